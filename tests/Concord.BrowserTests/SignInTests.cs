@@ -86,7 +86,7 @@ public sealed partial class SignInTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_lacks_a_right_learns_which_and_from_whom_to_get_it()
+    public async Task A_user_without_a_permission_sees_who_can_grant_it()
     {
         var page = await OpenAsync("apps/payments/prod");
 
@@ -96,7 +96,7 @@ public sealed partial class SignInTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_somebody_has_typed_is_not_offered_to_who_signs_in_next()
+    public async Task Typed_text_is_not_offered_to_the_next_user_who_signs_in()
     {
         var page = await OpenAsync(Editor);
         await page.Locator("#text").FillAsync("Password: of ann\n");

@@ -173,7 +173,7 @@ public sealed class ClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_removed_member_is_told_so_and_stops_even_if_all_others_were_restarted_since()
+    public async Task A_removed_member_learns_of_it_and_stops_even_if_all_others_were_restarted()
     {
         await using var cluster = await ClusterProcesses.StartAsync(4);
         var leader = await cluster.LeaderAsync();
@@ -270,7 +270,7 @@ public sealed class ClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task When_the_majority_is_lost_for_good_one_member_goes_on_alone_and_grows_again()
+    public async Task After_a_permanent_loss_of_the_majority_one_member_continues_alone_and_adds_others()
     {
         await using var cluster = await ClusterProcesses.StartAsync(3, "--snapshot-count", "100");
         for (var i = 0; i < 150; i++)

@@ -46,7 +46,7 @@ public sealed class HostCheckerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Only_what_changes_a_state_is_told_and_only_after_several_in_a_row()
+    public async Task A_result_is_reported_only_when_several_in_a_row_change_the_state()
     {
         _targets["a"] = CheckState.Passing;
         Assign(One("a"));
@@ -110,7 +110,7 @@ public sealed class HostCheckerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_report_that_is_refused_is_dropped_and_the_next_look_has_another()
+    public async Task A_refused_report_is_dropped_and_the_next_check_reports_again()
     {
         _targets["a"] = CheckState.Critical;
         Assign(One("a", InstanceState.Passing));
@@ -127,7 +127,7 @@ public sealed class HostCheckerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_is_not_assigned_any_more_is_not_looked_at()
+    public async Task An_instance_that_is_no_longer_assigned_is_not_checked()
     {
         _targets["a"] = _targets["b"] = _targets["c"] = CheckState.Passing;
         Assign(One("a"), One("b"), One("c"));

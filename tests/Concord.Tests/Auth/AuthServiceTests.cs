@@ -201,7 +201,7 @@ public sealed class AuthServiceTests
     }
 
     [Fact]
-    public async Task Nobody_and_users_without_rights_are_told_so()
+    public async Task Anonymous_callers_and_users_without_permissions_are_refused()
     {
         await using var server = await AuthServer.EnabledAsync();
         var nobody = server.Kv(server.Anonymous);

@@ -148,7 +148,7 @@ public sealed class ClientSignInTests
     }
 
     [Fact]
-    public async Task A_watch_of_nobody_is_told_once_that_access_is_checked()
+    public async Task An_anonymous_watch_ends_when_access_control_is_switched_on()
     {
         await using var server = await AuthServer.StartAsync();
         await using var root = server.Client("root", "root");

@@ -83,7 +83,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_edits_need_not_be_who_publishes()
+    public async Task Editing_and_publishing_are_separate_permissions()
     {
         await GrantAsync(KeyAccess.ReadWrite, Drafts + "orders/prod/");
         await PutAsync(Alice, "orders/prod", "b=5");

@@ -92,7 +92,7 @@ public sealed class GuardTests
         Assert.Equal(guard, Guards.Of(path).ToString());
 
     [Fact]
-    public async Task Whoever_has_no_business_is_stopped_before_a_service_sees_the_call()
+    public async Task A_call_without_permission_is_refused_before_it_reaches_a_service()
     {
         await using var server = await AuthServer.EnabledAsync();
         var alice = await server.AsAsync("alice");

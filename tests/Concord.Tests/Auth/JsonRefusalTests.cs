@@ -10,7 +10,7 @@ public sealed class JsonRefusalTests
     [Theory]
     [InlineData("/v3/auth/role/delete", "role")]
     [InlineData("/v3/auth/user/delete", "name")]
-    public async Task Who_sends_much_and_may_not_is_told_so(string path, string field)
+    public async Task A_large_request_without_permission_gets_permission_denied(string path, string field)
     {
         await using var server = await AuthServer.EnabledAsync();
         using var http = new HttpClient { BaseAddress = new(server.Url) };

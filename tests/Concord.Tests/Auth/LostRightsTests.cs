@@ -69,7 +69,7 @@ public sealed class LostRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_does_not_read_loses_all_its_instances_too()
+    public async Task A_client_that_loses_its_permission_loses_its_instances_even_if_it_does_not_read()
     {
         const int Count = 400;
         await _server.GrantAsync(PermissionType.Readwrite, Instances, Instances[..^1] + "0");
@@ -135,7 +135,7 @@ public sealed class LostRightsTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Who_waits_for_a_lock_or_an_election_leaves_the_queue_with_its_rights(bool isDeleted)
+    public async Task A_waiter_for_a_lock_or_an_election_leaves_the_queue_when_it_loses_its_permission(bool isDeleted)
     {
         await _server.GrantAsync(PermissionType.Readwrite, "q/", "q0");
         var (locks, elections) = (new Protocol.Etcd.Lock.LockClient(_root), new Election.ElectionClient(_root));
@@ -230,7 +230,7 @@ public sealed class LostRightsTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Who_observes_an_election_is_told_at_once(bool isDeleted)
+    public async Task An_observer_of_an_election_is_refused_as_soon_as_it_loses_its_permission(bool isDeleted)
     {
         await _server.GrantAsync(PermissionType.Read, "q/", "q0");
         await new Election.ElectionClient(_root).CampaignAsync(new() { Name = Bytes("q") });

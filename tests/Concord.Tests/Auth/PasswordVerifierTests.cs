@@ -51,7 +51,7 @@ public sealed class PasswordVerifierTests
     }
 
     [Fact]
-    public async Task What_was_good_is_not_for_another_hash_and_not_for_ever()
+    public async Task A_verified_password_is_not_remembered_for_another_hash_or_forever()
     {
         using var desk = new PasswordVerifier(PasswordHashes.CostMin, _time);
         Assert.True(await desk.VerifyAsync("alice", User("alice", "secret"), "secret", Here));

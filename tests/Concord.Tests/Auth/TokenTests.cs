@@ -49,7 +49,7 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
-    public async Task Whatever_is_changed_in_a_token_makes_it_none()
+    public async Task Any_change_makes_a_token_invalid()
     {
         using var tokens = Signed();
         var token = tokens.Issue(_store.Auth, "alice");
@@ -86,7 +86,7 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_that_is_behind_has_to_look_again()
+    public async Task A_member_that_is_behind_recognises_that_a_token_is_newer_than_its_state()
     {
         using var tokens = Signed();
         var behind = _store.Auth;

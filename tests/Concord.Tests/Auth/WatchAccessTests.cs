@@ -48,7 +48,7 @@ public sealed class WatchAccessTests
     }
 
     [Fact]
-    public async Task Nothing_that_happens_after_a_right_was_taken_is_told()
+    public async Task A_watch_gets_no_events_after_its_permission_was_revoked()
     {
         await using var server = await AuthServer.EnabledAsync();
         await server.GrantAsync(PermissionType.Read, "a", "b");

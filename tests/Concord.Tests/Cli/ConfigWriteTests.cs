@@ -280,7 +280,7 @@ public sealed class ConfigWriteTests : CliTests
     }
 
     [Fact]
-    public async Task Discarding_nothing_is_told()
+    public async Task Discarding_a_missing_draft_is_an_error()
     {
         Server.Configs.On<DiscardDraftRequest>(_ => new DiscardDraftResponse());
 

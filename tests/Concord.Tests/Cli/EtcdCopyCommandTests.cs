@@ -110,7 +110,7 @@ public sealed class EtcdCopyCommandTests : CliTests
     }
 
     [Fact]
-    public async Task A_file_without_a_hash_is_taken_only_when_that_is_said()
+    public async Task A_file_without_a_hash_is_restored_only_with_skip_hash_check()
     {
         await System.IO.File.WriteAllBytesAsync(File, Databases.OfEtcd()[..^32]);
 

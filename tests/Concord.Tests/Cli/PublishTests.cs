@@ -104,7 +104,7 @@ public sealed class PublishTests : CliTests
     }
 
     [Fact]
-    public async Task Whose_drafts_go_along_is_said()
+    public async Task Publish_names_the_other_authors_whose_drafts_it_includes()
     {
         Server.Configs.On<PublishRequest>(_ => new PublishResponse(Answer())
         {
@@ -253,7 +253,7 @@ public sealed class PublishTests : CliTests
     [InlineData("unresolved_reference", 2)]
     [InlineData("unknown_import", 2)]
     [InlineData("cannot_edit", 2)]
-    public async Task What_is_written_wrongly_is_told_from_what_only_fails_now(string code, int exitCode)
+    public async Task Invalid_input_and_temporary_failures_have_different_exit_codes(string code, int exitCode)
     {
         Server.Configs.On<PublishRequest>(_ =>
             throw FakeConcord.Refusal(StatusCode.FailedPrecondition, new() { Code = code, Message = "No." })

@@ -147,7 +147,7 @@ public sealed class ServiceCommandTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
-    public async Task One_that_is_held_goes_when_the_command_is_stopped()
+    public async Task A_held_instance_is_deregistered_when_the_command_is_stopped()
     {
         using var stop = new CancellationTokenSource(Wait.Bound);
         var run = await new CliStart
@@ -180,7 +180,7 @@ public sealed class ServiceCommandTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
-    public async Task One_that_is_held_says_when_nobody_could_be_told_of_its_end()
+    public async Task The_command_reports_when_a_held_instance_could_not_be_deregistered()
     {
         using var stop = new CancellationTokenSource(Wait.Bound);
         var gone = await ConcordServer.StartAsync(
@@ -302,7 +302,7 @@ public sealed class ServiceCommandTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
-    public async Task What_is_missing_or_does_not_belong_together_is_said()
+    public async Task Missing_and_conflicting_options_are_reported()
     {
         await RefusedAsync("--address is", "register", "a", "--id", "b");
         await RefusedAsync("not an address", "register", "a", "--id", "b", "--address", "nonsense");
@@ -331,7 +331,7 @@ public sealed class ServiceCommandTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
-    public async Task A_panic_is_said_beside_the_answer()
+    public async Task The_output_notes_when_the_panic_threshold_is_active()
     {
         foreach (var id in (string[])["one", "two", "three", "four"])
         {

@@ -155,7 +155,7 @@ public sealed class SnapshotCommandTests : CliTests
 
     /// <summary>It does not know its newest promises, and the original may still run.</summary>
     [Fact]
-    public async Task A_restored_cluster_is_no_region_and_keeps_the_shared_values()
+    public async Task A_restored_cluster_leaves_the_regions_and_keeps_the_shared_values()
     {
         string[] kept = [RegionKeys.Values + "switch", RegionKeys.Versions + "switch", RegionKeys.Agreed];
         string[] gone =

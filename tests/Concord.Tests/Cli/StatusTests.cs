@@ -19,7 +19,7 @@ public sealed class StatusTests : CliTests
     }
 
     [Fact]
-    public async Task A_server_of_etcd_is_told_as_such()
+    public async Task An_etcd_server_is_shown_as_etcd()
     {
         Server.Maintenance.Version = null;
         Assert.Matches(" leader +etcd 3\\.6\\.0 +42 ", (await RunAsync("status")).Out);

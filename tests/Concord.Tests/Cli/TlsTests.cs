@@ -41,7 +41,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_server_that_is_not_trusted_is_told_with_the_remedy()
+    public async Task An_untrusted_server_is_reported_with_the_remedy()
     {
         await using var server = await StartAsync();
         using var other = new TestAuthority("other");

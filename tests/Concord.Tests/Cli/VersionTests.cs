@@ -6,7 +6,7 @@ namespace Concord.Tests.Cli;
 public sealed class VersionTests : CliTests
 {
     [Fact]
-    public async Task Both_sides_are_told_with_what_they_speak()
+    public async Task The_versions_of_the_command_and_the_server_are_shown()
     {
         var run = await RunAsync("version");
 
@@ -31,7 +31,7 @@ public sealed class VersionTests : CliTests
     }
 
     [Fact]
-    public async Task Its_own_version_is_told_without_a_server()
+    public async Task The_version_of_the_command_is_shown_without_a_server()
     {
         var run = await RunAsync("version", "--endpoints", "http://127.0.0.1:1");
 

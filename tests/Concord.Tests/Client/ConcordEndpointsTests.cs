@@ -35,7 +35,7 @@ public sealed class ConcordEndpointsTests
     [InlineData("ftp://a")]
     [InlineData("http://a/path")]
     [InlineData("http://user@a")]
-    public void What_is_no_endpoint_is_refused_with_advice(string text)
+    public void An_invalid_endpoint_is_refused_with_advice(string text)
     {
         var error = Assert.Throws<FormatException>(() => ConcordEndpoints.Parse(text));
 

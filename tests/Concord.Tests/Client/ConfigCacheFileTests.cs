@@ -101,7 +101,7 @@ public sealed class ConfigCacheFileTests : IDisposable
     }
 
     [Fact]
-    public void A_missing_file_is_no_fault() => Assert.False(File().TryLoad(out _));
+    public void A_missing_file_is_not_an_error() => Assert.False(File().TryLoad(out _));
 
     [Fact]
     public void Damage_anywhere_is_noticed()
@@ -184,7 +184,7 @@ public sealed class ConfigCacheFileTests : IDisposable
     }
 
     [Fact]
-    public void A_place_that_cannot_be_written_is_no_reason_to_fail()
+    public void A_directory_that_cannot_be_written_causes_no_failure()
     {
         Directory.CreateDirectory(_directory);
         var blocked = Path.Combine(_directory, "file");

@@ -36,7 +36,7 @@ public sealed class ConfigurationPathTests
     [InlineData("a/b@", "'' in 'a/b@' is not LABEL=VALUE")]
     [InlineData("a/b@=x", "'=x' in 'a/b@=x' is not LABEL=VALUE")]
     [InlineData("a/b@x=1,x=2", "the label 'x' is given twice")]
-    public void What_is_no_path_is_told(string text, string problem) =>
+    public void An_invalid_path_is_refused_with_the_reason(string text, string problem) =>
         Assert.Contains(
             problem,
             Assert.Throws<FormatException>(() => ConfigurationPath.Parse(text)).Message,

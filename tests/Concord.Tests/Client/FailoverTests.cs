@@ -43,7 +43,7 @@ public sealed class FailoverTests
     [InlineData("", "-ERR unknown command\r\n")]
     [InlineData("SSH-2.0-OpenSSH_9.2\r\n", "")]
     [InlineData("", "")]
-    public async Task What_is_no_server_is_told_as_such(string greeting, string answer)
+    public async Task Another_program_at_the_endpoint_is_reported_as_not_a_server(string greeting, string answer)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -90,7 +90,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task What_the_server_says_no_to_is_not_asked_elsewhere_and_carries_field_and_remedy()
+    public async Task A_refusal_is_not_retried_elsewhere_and_has_field_and_remedy()
     {
         await using var server = await FakeConfigServer.StartAsync();
         await using var other = await FakeConfigServer.StartAsync();

@@ -65,7 +65,7 @@ public sealed class FrozenEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_under_way_when_a_server_freezes_is_read_elsewhere_and_not_written_twice()
+    public async Task When_a_server_freezes_a_read_moves_to_another_one_and_a_write_is_not_repeated()
     {
         await using var client = Client();
         await client.Kv.PutAsync("a", "1", cancellationToken: Stop);

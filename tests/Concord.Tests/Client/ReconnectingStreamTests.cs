@@ -31,7 +31,7 @@ public sealed class ReconnectingStreamTests
     [InlineData("ended")]
     [InlineData("broken")]
     [InlineData("silent")]
-    public async Task A_lost_stream_is_told_once_and_goes_on_at_another_server(string how)
+    public async Task A_lost_stream_is_reported_once_and_continues_at_another_server(string how)
     {
         await using var letters = Stream();
         Assert.Equal("a", (await letters.NextAsync(Stop)).Message);
@@ -107,7 +107,7 @@ public sealed class ReconnectingStreamTests
     [InlineData(StatusCode.Unimplemented, true, 1)]
     [InlineData(StatusCode.Internal, false, 1)]
     [InlineData(StatusCode.Unavailable, false, 1)]
-    public async Task A_refusal_ends_the_stream_for_good_and_a_fault_of_the_server_does_not(
+    public async Task A_refusal_ends_the_stream_permanently_and_a_server_error_does_not(
         StatusCode status,
         bool isFinal,
         int next
@@ -140,7 +140,7 @@ public sealed class ReconnectingStreamTests
     }
 
     [Fact]
-    public async Task Who_stops_ends_the_stream_at_the_server()
+    public async Task Cancelling_the_reader_ends_the_stream_at_the_server()
     {
         using var stop = new CancellationTokenSource();
         await using var letters = Stream();

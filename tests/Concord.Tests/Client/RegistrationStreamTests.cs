@@ -18,7 +18,7 @@ public sealed class RegistrationStreamTests
     /// first.
     /// </summary>
     [Fact]
-    public async Task An_answer_is_for_what_was_said_before_it_and_not_for_what_came_later()
+    public async Task An_answer_applies_to_the_earlier_request_and_not_to_a_later_one()
     {
         var reports = new List<string>();
         await using var stream = Stream(request =>
@@ -64,7 +64,7 @@ public sealed class RegistrationStreamTests
     }
 
     [Fact]
-    public async Task The_servers_trouble_is_no_refusal()
+    public async Task A_temporary_server_error_does_not_end_the_registration()
     {
         var puts = 0;
         await using var stream = Stream(request =>
@@ -99,7 +99,7 @@ public sealed class RegistrationStreamTests
     /// known by a generation that is newer than the one from the empty store.
     /// </summary>
     [Fact]
-    public async Task Who_comes_back_to_a_store_that_knows_it_takes_its_former_entry_up()
+    public async Task An_instance_continues_its_former_registration_when_its_store_is_back()
     {
         var (puts, isLost) = (new ConcurrentQueue<long>(), false);
         await using var stream = Stream(request =>
@@ -145,7 +145,7 @@ public sealed class RegistrationStreamTests
     }
 
     [Fact]
-    public async Task Who_was_replaced_by_another_process_ends_after_all_its_generations_were_refused()
+    public async Task A_replaced_instance_stops_after_all_its_generations_were_refused()
     {
         var puts = new ConcurrentQueue<long>();
         await using var stream = Stream(request =>
@@ -186,7 +186,7 @@ public sealed class RegistrationStreamTests
 
     /// <summary>When its servers are back after a long outage it has its time to live, and not longer.</summary>
     [Fact]
-    public async Task An_instance_looks_for_missing_servers_several_times_within_its_time_to_live()
+    public async Task An_instance_tries_to_reconnect_several_times_within_its_time_to_live()
     {
         var waits = new ConcurrentQueue<TimeSpan>();
         var timeToLive = TimeSpan.FromSeconds(3);

@@ -112,7 +112,7 @@ public sealed class RepeatTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Whatever_only_looks_is_a_read()
+    public void Every_list_get_diff_and_explain_method_counts_as_a_read()
     {
         string[] words = ["List", "Get", "Diff", "Explain"];
         var looks = new[]

@@ -9,7 +9,7 @@ public sealed class SlowConsumerTests
 {
     /// <summary>What is silent meanwhile is the consumer, not the server.</summary>
     [Fact]
-    public async Task Who_takes_long_over_an_event_finds_the_next_one_and_no_lost_connection()
+    public async Task A_slow_consumer_gets_the_next_event_and_keeps_its_connection()
     {
         var time = new FakeTimeProvider();
         await using var server = await FakeConcord.StartAsync();

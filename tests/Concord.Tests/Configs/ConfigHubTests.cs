@@ -58,7 +58,7 @@ public sealed class ConfigHubTests
     }
 
     [Fact]
-    public async Task Who_follows_a_fixed_release_hears_of_no_other()
+    public async Task A_subscriber_to_a_fixed_release_gets_no_later_release()
     {
         await using var centre = await StartAsync("a=1\n");
         await centre.ReleaseAsync("orders/prod", "a=2\n");
@@ -354,7 +354,7 @@ public sealed class ConfigHubTests
     }
 
     [Fact]
-    public async Task Who_held_a_view_that_was_withdrawn_is_told_so()
+    public async Task A_client_that_had_a_withdrawn_view_gets_an_error()
     {
         await using var centre = await StartAsync("a=1\n");
         var version = centre.View("orders", "prod").Version;

@@ -172,7 +172,7 @@ public sealed class DocumentEditorTests
     [InlineData(ConfigFormat.Json, "\uFEFF{\"a\": \"1\"}", "{\"a\": \"x\"}")]
     [InlineData(ConfigFormat.Properties, "\uFEFFa=1\n", "a=x\n")]
     [InlineData(ConfigFormat.Yaml, "\uFEFFa: '1'\n", "a: \"x\"\n")]
-    public void A_byte_order_mark_is_no_part_of_the_document(ConfigFormat format, string before, string after) =>
+    public void A_byte_order_mark_is_not_part_of_the_document(ConfigFormat format, string before, string after) =>
         Assert.Equal(after, Set(format, before, "a", "x"));
 
     [Theory]

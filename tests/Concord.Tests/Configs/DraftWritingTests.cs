@@ -177,7 +177,7 @@ public sealed class DraftWritingTests
     }
 
     [Fact]
-    public async Task A_document_that_is_put_after_a_rollback_has_withdrawn_it_is_no_withdrawal()
+    public async Task A_document_can_be_put_again_after_a_rollback_has_withdrawn_it()
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod/limits", "x=1\n");
@@ -208,7 +208,7 @@ public sealed class DraftWritingTests
     }
 
     [Fact]
-    public async Task Putting_an_older_version_back_is_allowed_and_said()
+    public async Task Putting_an_older_version_back_is_allowed_with_a_note()
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
@@ -431,7 +431,7 @@ public sealed class DraftWritingTests
 
     /// <summary>Often one person or a program publishes what others have drafted.</summary>
     [Fact]
-    public async Task Whose_change_it_is_does_not_depend_on_who_published_it()
+    public async Task The_author_of_a_change_does_not_depend_on_who_published_it()
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ci", "a=1\nb=1\nc=1\n");
@@ -464,7 +464,7 @@ public sealed class DraftWritingTests
     }
 
     [Fact]
-    public async Task New_names_and_slips_are_said_when_a_draft_is_written()
+    public async Task A_draft_gets_notes_about_new_names_and_likely_typing_errors()
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ann", "a=1\n");
@@ -499,7 +499,7 @@ public sealed class DraftWritingTests
     }
 
     [Fact]
-    public async Task Imports_that_an_environment_loses_by_a_list_of_its_own_are_said()
+    public async Task A_note_lists_the_imports_that_an_environment_loses_by_its_own_list()
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("shared/default", "s=1\n");
@@ -522,7 +522,7 @@ public sealed class DraftWritingTests
     [InlineData("orders/prod", "logging:\n#  level: debug\n", "'logging' is a single value here", "'logging:format'")]
     [InlineData("orders/prod@zone=eu", "http: {client: 5s}\n", "'http:client' is", "'http:client:timeout'")]
     [InlineData("orders/prod", "logging: {}\nhttp: {client: {timeout: 5s}}\nlist: []\n", null, null)]
-    public async Task A_value_that_hides_a_group_of_the_defaults_is_said(
+    public async Task A_note_warns_when_a_value_hides_a_group_of_the_defaults(
         string path,
         string text,
         string? place,
@@ -556,7 +556,11 @@ public sealed class DraftWritingTests
     [InlineData(ConfigFormat.Properties, "a=1\ndb.port=5432 ; main\n", true)]
     [InlineData(ConfigFormat.Properties, "# main\ndb.port=5432\ncolor=#fff\n", false)]
     [InlineData(ConfigFormat.Yaml, "db:\n  port: 5432 # main\n", false)]
-    public async Task A_comment_after_a_value_is_said_where_it_is_none(ConfigFormat format, string text, bool isSaid)
+    public async Task A_note_warns_when_an_apparent_comment_is_part_of_the_value(
+        ConfigFormat format,
+        string text,
+        bool isSaid
+    )
     {
         await using var centre = new ConfigCentre();
 

@@ -71,7 +71,7 @@ public sealed class ForeignDocumentTests
     [Theory]
     [InlineData("layout=${longdate} ${message}\n", "longdate")]
     [InlineData("port=${PORT:8080}\n", "PORT:8080")]
-    public async Task What_a_publish_will_refuse_is_said_when_it_is_put(string content, string missing)
+    public async Task A_put_warns_when_the_publish_will_be_refused(string content, string missing)
     {
         await using var centre = new ConfigCentre();
 
@@ -118,7 +118,7 @@ public sealed class ForeignDocumentTests
     /// The name is accepted, because a service may read both. But most services read only 'application'.
     /// </summary>
     [Fact]
-    public async Task A_reference_into_another_configuration_is_said_once()
+    public async Task A_reference_into_another_configuration_gets_one_note()
     {
         await using var centre = new ConfigCentre();
         await centre.PutAsync("orders/prod/db", "db.host=h1\n");

@@ -45,7 +45,7 @@ public sealed class StrayKeyTests
     [Theory]
     [InlineData("heads")]
     [InlineData("drafts")]
-    public async Task A_key_or_value_that_is_none_of_ours_disturbs_nobody(string kind)
+    public async Task A_foreign_key_or_value_does_not_affect_other_configurations(string kind)
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("team/prod", "t=1\n");
@@ -91,7 +91,7 @@ public sealed class StrayKeyTests
 
     /// <summary>A record that refers to itself would be followed without end.</summary>
     [Fact]
-    public async Task A_content_that_refers_to_itself_is_none()
+    public async Task A_stored_content_that_refers_to_itself_is_invalid()
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("team/prod", "t=1\n");

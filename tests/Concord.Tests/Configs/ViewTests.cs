@@ -105,7 +105,7 @@ public sealed class ViewTests
     [Theory]
     [InlineData("a b c d e f g h i j k l m n o p q")]
     [InlineData(null)]
-    public void Settings_are_looked_through_for_a_few_words(string? text) =>
+    public void A_search_text_that_is_too_long_is_refused(string? text) =>
         ConfigErrors.Of(
             () => SettingsPage.From(text ?? new('x', ConfigLimits.KeyCharacters + 1), 0, 0),
             ConfigErrorCode.TooLarge,
@@ -127,7 +127,7 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task A_key_longer_than_any_is_not_looked_for()
+    public async Task A_key_above_the_length_limit_is_reported_as_unknown()
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "colour=red\n");

@@ -72,7 +72,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
     }
 
     [Fact]
-    public async Task What_the_store_lacks_and_what_to_do_is_said()
+    public async Task Missing_data_in_the_store_is_reported_with_the_remedy()
     {
         await using var redis = await RealStore.StartAsync("redis");
         await using (var server = await StartAsync(redis.Url, peer: 1))

@@ -47,7 +47,7 @@ public sealed class EngineMoveTests
     }
 
     [Fact]
-    public async Task A_record_that_is_written_anew_has_another_version()
+    public async Task A_recreated_record_has_another_version()
     {
         await using var redis = await RealStore.StartAsync("redis");
         var versions = new List<long>();

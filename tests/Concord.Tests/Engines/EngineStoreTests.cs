@@ -298,7 +298,7 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
     }
 
     [Fact]
-    public async Task What_a_redis_cannot_promise_is_said()
+    public async Task Unsafe_settings_of_redis_are_reported()
     {
         await using var real = await RealStore.StartAsync("redis");
         using var store = Open(real.Url);

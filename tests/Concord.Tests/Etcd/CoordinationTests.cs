@@ -40,7 +40,7 @@ public sealed class CoordinationTests(EtcdServer server) : IClassFixture<EtcdSer
     }
 
     [Fact]
-    public async Task Whoever_waits_gets_the_lock_when_the_holder_lets_go()
+    public async Task A_waiter_gets_the_lock_when_the_holder_releases_it()
     {
         var (first, second) = (await GrantAsync(), await GrantAsync());
         var held = await server.Lock.LockAsync(new LockRequest { Name = Bytes("lock/b"), Lease = first });
@@ -54,7 +54,7 @@ public sealed class CoordinationTests(EtcdServer server) : IClassFixture<EtcdSer
     }
 
     [Fact]
-    public async Task Whoever_stops_waiting_leaves_the_queue()
+    public async Task A_cancelled_waiter_leaves_the_queue()
     {
         var (first, second) = (await GrantAsync(), await GrantAsync());
         await server.Lock.LockAsync(new LockRequest { Name = Bytes("lock/c"), Lease = first });

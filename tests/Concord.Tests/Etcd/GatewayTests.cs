@@ -166,7 +166,7 @@ public sealed class GatewayTests(EtcdServer server) : IClassFixture<EtcdServer>
     [InlineData("""{"key":""")]
     [InlineData("""{"key":5}""")]
     [InlineData("""[]""")]
-    public async Task What_is_no_request_is_refused_with_a_reason(string body)
+    public async Task An_invalid_body_is_refused_with_a_reason(string body)
     {
         using var answer = await Http.PostAsync(server.Url + "v3/kv/range", new StringContent(body), _cancellation);
 
@@ -267,7 +267,7 @@ public sealed class GatewayTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
-    public async Task A_timeout_beyond_the_calendar_is_as_good_as_none()
+    public async Task A_huge_timeout_counts_as_no_timeout()
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, server.Url + "v3/kv/range")
         {

@@ -131,7 +131,7 @@ public abstract class LeanCallTests(EtcdServer server) : IDisposable
     [InlineData("two messages", "00000000030a01610000000003" + "0a0161")]
     [InlineData("compressed without a name", "01000000030a0161")]
     [InlineData("not a message", "0000000003ffffff")]
-    public async Task What_is_no_plain_call_is_answered_by_the_framework(string what, string hex)
+    public async Task An_unusual_call_is_answered_by_the_framework(string what, string hex)
     {
         var (lean, framework) = await BothAsync("Range", Convert.FromHexString(hex));
         AssertAlike(framework, lean);

@@ -49,7 +49,7 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
 
     /// <summary>For example dotnet-counters. JSON calls use a connection without an address.</summary>
     [Fact]
-    public async Task Who_measures_the_web_servers_connections_does_not_stop_them()
+    public async Task A_listener_for_connection_metrics_does_not_break_connections()
     {
         using var listener = new MeterListener();
         listener.InstrumentPublished = static (instrument, self) =>

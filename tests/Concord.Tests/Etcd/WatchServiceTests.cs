@@ -31,7 +31,7 @@ public sealed class WatchServiceTests(EtcdServer server) : IClassFixture<EtcdSer
     }
 
     [Fact]
-    public async Task History_is_told_from_the_start_revision_on_and_one_revision_is_never_split()
+    public async Task History_is_sent_from_the_start_revision_and_a_revision_is_never_split()
     {
         var start = (await server.PutAsync("history/a", "1")).Header.Revision;
         await server.Kv.TxnAsync(new TxnRequest { Success = { Put("history/b"), Put("history/c") } });

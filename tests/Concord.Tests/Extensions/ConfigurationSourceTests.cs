@@ -126,7 +126,7 @@ public sealed class ConfigurationSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task Nobody_is_told_of_a_release_that_changes_no_value()
+    public async Task A_release_that_changes_no_value_is_not_announced()
     {
         await using var server = await FakeConfigServer.StartAsync(("a", "1"));
         using var manager = _test.Manager(server.Endpoint);
@@ -155,7 +155,7 @@ public sealed class ConfigurationSourceTests : IDisposable
     }
 
     [Fact]
-    public void Required_without_server_and_file_fails_and_says_where_it_looked_and_what_to_do()
+    public void A_required_source_without_server_and_file_fails_with_both_places_and_the_remedy()
     {
         var endpoint = TestClients.Dead();
 
@@ -228,7 +228,7 @@ public sealed class ConfigurationSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_file_is_as_good_as_none()
+    public async Task A_damaged_file_is_treated_as_missing()
     {
         await using (var server = await FakeConfigServer.StartAsync(("a", "1")))
         {

@@ -197,7 +197,7 @@ public sealed class LiveOptionsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_validator_that_looks_at_other_options_sees_the_same_candidate()
+    public async Task A_validator_that_reads_other_options_sees_the_same_candidate()
     {
         await using var server = await FakeConfigServer.StartAsync(
             ("Pricing:Discount", "0.1"),

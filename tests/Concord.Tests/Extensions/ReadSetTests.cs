@@ -30,7 +30,7 @@ public sealed class ReadSetTests
     }
 
     [Fact]
-    public async Task Whoever_listed_the_root_is_touched_by_everything_and_by_nothing_of_another_source()
+    public async Task A_reader_of_the_root_is_affected_by_every_change_of_its_source_and_no_other()
     {
         await using var client = new ConcordClient(TestClients.Options(TestClients.Dead()));
         await using var follower = Follower(client);

@@ -186,7 +186,7 @@ public sealed class SettingsResolverTests
         );
 
     [Fact]
-    public void What_is_no_time_is_refused() =>
+    public void An_invalid_time_is_refused() =>
         Assert.Contains(
             "Concord:StartupBudget is 'soon': write a time such as 00:00:10 or 10s.",
             Assert

@@ -28,7 +28,7 @@ public sealed class GatewayStartTests(RestServer server) : IClassFixture<RestSer
     /// 404. So it must not replace one that works.
     /// </summary>
     [Fact]
-    public async Task A_gateway_that_was_never_told_its_routes_is_not_ready()
+    public async Task A_gateway_that_never_received_its_routes_is_not_ready()
     {
         await using var app = GatewayHost.Build(
             new()

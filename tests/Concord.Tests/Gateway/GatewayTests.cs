@@ -55,7 +55,7 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
     }
 
     [Fact]
-    public async Task Routes_change_while_a_request_is_under_way_and_it_ends_as_it_began()
+    public async Task A_request_in_flight_keeps_its_route_when_the_routes_change()
     {
         var release = new TaskCompletionSource();
         await using var slow = await TestBackend.StartAsync(async context =>
@@ -142,7 +142,7 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
     /// A frozen host keeps its connections open. So only the registry shows that there will be no answer.
     /// </summary>
     [Fact]
-    public async Task Who_waits_for_an_instance_that_stays_critical_is_answered_by_another_unless_the_answer_has_begun()
+    public async Task A_request_to_a_critical_instance_moves_to_another_unless_the_response_has_begun()
     {
         var end = new TaskCompletionSource();
         await using var frozen = await TestBackend.StartAsync(async context =>
@@ -180,7 +180,7 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
     [InlineData("GET", null)]
     [InlineData("PUT", "small")]
     [InlineData("POST", "was never sent")]
-    public async Task Whoever_cannot_be_connected_to_is_passed_over(string method, string? body)
+    public async Task An_unreachable_instance_is_skipped(string method, string? body)
     {
         await using var alive = await TestBackend.StartAsync(async context =>
             await context.Response.WriteAsync($"alive {await new StreamReader(context.Request.Body).ReadToEndAsync()}")

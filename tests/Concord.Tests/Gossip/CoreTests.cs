@@ -7,7 +7,7 @@ namespace Concord.Tests.Gossip;
 public sealed class CoreTests
 {
     [Fact]
-    public void All_that_is_wrong_with_options_is_said_at_once()
+    public void All_invalid_options_are_reported_at_once()
     {
         var options = new GossipOptions
         {
@@ -58,7 +58,7 @@ public sealed class CoreTests
 
     /// <summary>A member that joins alone sends no news that everybody knows.</summary>
     [Fact]
-    public void A_newcomer_does_not_spread_what_it_was_just_told() =>
+    public void A_new_member_does_not_spread_what_it_has_just_learned() =>
         Assert.Equal(0, new SingleMember(500).Core.Waiting);
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class CoreTests
     [InlineData(MemberStatus.Suspect, MemberStatus.Suspect)]
     [InlineData(MemberStatus.Left, MemberStatus.Left)]
     [InlineData(MemberStatus.Alive, MemberStatus.Alive)]
-    public void A_death_told_by_an_exchange_is_a_suspicion_only(MemberStatus told, MemberStatus then)
+    public void A_death_learned_from_an_exchange_counts_only_as_a_suspicion(MemberStatus told, MemberStatus then)
     {
         var me = new SingleMember(3);
         me.Core.StreamReceived(0, 1, new GossipMessage.PushPull(0, new MemberState[] { new(Other(0), 0, told) }));
@@ -254,7 +254,7 @@ public sealed class CoreTests
     /// A member that missed a refutation would go on to declare the death of one that answers its probes.
     /// </summary>
     [Fact]
-    public void Who_accuses_an_old_incarnation_is_told_the_newer_one()
+    public void A_suspicion_of_an_old_incarnation_is_answered_with_the_newer_one()
     {
         var me = new SingleMember(3);
         me.Receive(new GossipMessage.Alive(4, Other(0)));
@@ -320,7 +320,7 @@ public sealed class CoreTests
     }
 
     [Fact]
-    public void A_goodbye_that_cannot_be_told_ends_with_the_timeout()
+    public void A_leave_that_cannot_be_announced_ends_with_the_timeout()
     {
         var me = new SingleMember(1, o => o with { GossipInterval = 4_000, RetransmitMultiplier = 4 });
         me.Core.Leave(0);
@@ -329,7 +329,7 @@ public sealed class CoreTests
     }
 
     [Fact]
-    public void User_events_are_told_once_and_old_ones_not_at_all()
+    public void User_events_are_delivered_once_and_old_ones_not_at_all()
     {
         var me = new SingleMember(1);
         var first = new GossipMessage.UserEvent(700, "x", "n", "p"u8.ToArray());

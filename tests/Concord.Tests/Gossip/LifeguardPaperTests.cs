@@ -137,7 +137,7 @@ public sealed class LifeguardPaperTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_suspect_is_told_with_the_ping(bool buddies)
+    public void A_ping_tells_a_member_that_it_is_suspected(bool buddies)
     {
         var me = new SingleMember(1, o =>
             o with

@@ -125,7 +125,7 @@ public sealed class SwimPaperTests
     /// Section 4.2: a member that does not answer is suspected. It is declared dead only after a timeout.
     /// </summary>
     [Fact]
-    public void Who_does_not_answer_is_suspected_and_then_dead()
+    public void A_silent_member_is_suspected_and_then_declared_dead()
     {
         var me = new SingleMember(1);
         me.NextPing();

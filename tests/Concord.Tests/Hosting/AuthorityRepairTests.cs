@@ -35,7 +35,7 @@ public sealed class AuthorityRepairTests
     [InlineData("http://127.0.0.1:2379", false)]
     [InlineData("#initially=[127.0.0.1:2379]", false)]
     [InlineData(":2379", false)]
-    public void Host_names_are_told_from_other_authorities(string authority, bool isHost) =>
+    public void Host_names_are_distinguished_from_other_authorities(string authority, bool isHost) =>
         Assert.Equal(isHost, AuthorityField.IsHost(authority));
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class AuthorityRepairTests
     }
 
     [Fact]
-    public void After_a_first_request_with_a_host_nothing_is_looked_at()
+    public void After_a_first_valid_authority_the_connection_is_not_inspected()
     {
         var good = Block(Encoding.ASCII.GetBytes("localhost:1"), isHuffman: false);
         var bad = Block(Encoding.ASCII.GetBytes("http://a:1"), isHuffman: false);

@@ -59,7 +59,7 @@ public sealed class ConcordServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_connection_that_says_nothing_and_goes_is_no_error()
+    public async Task A_connection_that_closes_without_data_is_not_an_error()
     {
         await using var server = await StartAsync();
         using (var socket = new TcpClient())

@@ -31,7 +31,7 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
-    public void Who_says_nothing_for_a_while_gives_way_and_who_spoke_stays()
+    public void A_silent_connection_is_closed_for_a_new_one_and_an_active_one_stays()
     {
         var limit = new ConnectionLimit(2, _time, NullLogger.Instance);
         var (speaks, silent) = (Connection(), Connection());

@@ -272,7 +272,7 @@ public sealed class CountedCallTests
     }
 
     [Fact]
-    public async Task A_put_for_which_there_is_no_room_is_told_so()
+    public async Task A_put_that_does_not_fit_is_refused()
     {
         await using var server = await StartAsync(isAccessChecked: false);
         await FillAsync(server, ValueBytes / 2);

@@ -127,7 +127,7 @@ public sealed class ExposureTests
     }
 
     [Fact]
-    public async Task What_is_open_is_said_at_start()
+    public async Task Unprotected_addresses_are_logged_at_start()
     {
         using var log = new RecordedLog();
         using var logging = new LoggerFactory([log]);

@@ -75,7 +75,7 @@ public sealed class HostileClientTests(EtcdServer server) : IClassFixture<EtcdSe
     }
 
     [Fact]
-    public async Task Messages_that_are_none_get_an_error_and_nothing_else()
+    public async Task Malformed_messages_get_an_error_and_do_no_harm()
     {
         var answers = new Dictionary<StatusCode, int>();
         for (var seed = 1; seed <= Messages; seed++)
@@ -97,7 +97,7 @@ public sealed class HostileClientTests(EtcdServer server) : IClassFixture<EtcdSe
     }
 
     [Fact]
-    public void Members_are_not_disturbed_by_strangers_on_their_port()
+    public void Invalid_connections_to_the_peer_port_do_not_disturb_the_members()
     {
         using var a = new PeerEnd(1);
         using var b = new PeerEnd(2);

@@ -62,7 +62,7 @@ public sealed class LoggingTests
     }
 
     [Fact]
-    public void What_users_have_written_moves_nothing_on_a_terminal()
+    public void Text_from_users_cannot_control_the_terminal()
     {
         var written = new WrittenLines();
         using var provider = new RateLimitedLoggerProvider(written, new FakeTimeProvider());

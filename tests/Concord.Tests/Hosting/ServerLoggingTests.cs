@@ -7,7 +7,7 @@ public sealed class ServerLoggingTests
 {
     /// <summary>The framework would log the text of every error that a client is answered.</summary>
     [Fact]
-    public void What_clients_are_answered_is_in_no_log()
+    public void Answers_to_clients_are_not_logged()
     {
         using var logging = ServerLogging.Create(new() { LogLevel = LogLevel.Debug });
         Assert.False(logging.CreateLogger("Grpc.AspNetCore.Server.ServerCallHandler").IsEnabled(LogLevel.Information));

@@ -12,7 +12,7 @@ public sealed class MirrorInputTests
     [InlineData("http://127.0.0.1", "redis://HOST:PORT")]
     [InlineData("redis://127.0.0.1/settings", "write its number")]
     [InlineData("zookeeper://ann@127.0.0.1", "USER:PASSWORD@")]
-    public async Task An_address_that_is_none(string url, string remedy)
+    public async Task An_invalid_address_is_refused_with_a_remedy(string url, string remedy)
     {
         await using var concord = await RedisDoorServer.StartAsync();
         await concord.ReleaseAsync("orders/prod", "a=1");

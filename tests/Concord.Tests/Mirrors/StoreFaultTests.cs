@@ -64,7 +64,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
 
     /// <summary>Many are set up to end connections that say nothing for a while.</summary>
     [Fact]
-    public async Task Redis_has_closed_the_connection_since_the_last_look()
+    public async Task A_read_succeeds_after_redis_has_closed_the_connection()
     {
         await using var other = await RealStore.StartAsync("redis");
         await using var settings = MirrorStores.Open(other.Url, "orders");

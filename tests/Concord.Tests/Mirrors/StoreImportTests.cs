@@ -69,7 +69,7 @@ public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
     }
 
     [Fact]
-    public async Task Names_that_would_become_one_are_told()
+    public async Task Names_that_would_collide_are_reported()
     {
         await using var etcd = await RealStore.StartAsync("etcd");
         await using (var settings = MirrorStores.Open(etcd.Url, "orders"))

@@ -93,7 +93,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
     }
 
     [Fact]
-    public async Task New_nodes_have_the_rights_of_the_one_above_and_a_wrong_password_is_told()
+    public async Task New_nodes_inherit_the_acl_of_their_parent_and_a_wrong_password_is_reported()
     {
         var other = await shared.Store;
         await using var ann = await ConnectAsync(other, "ann:secret");
@@ -151,7 +151,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
     }
 
     [Fact]
-    public async Task A_release_that_is_too_large_is_told_and_changes_nothing()
+    public async Task A_release_that_is_too_large_is_refused_and_changes_nothing()
     {
         var other = await shared.Store;
         await using var settings = MirrorStores.Open(other.Url, "large");
@@ -168,7 +168,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
     [InlineData("a//b", "may be empty")]
     [InlineData("a/../b", "may be empty, '.' or '..'")]
     [InlineData("a\u0001", "not allowed there")]
-    public async Task A_name_that_cannot_be_a_node_is_told(string name, string reason)
+    public async Task A_name_that_cannot_be_a_node_is_refused(string name, string reason)
     {
         await using var settings = MirrorStores.Open("zookeeper://127.0.0.1", "orders");
         var refused = await Assert.ThrowsAsync<MirrorException>(() =>
@@ -192,7 +192,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         );
 
     [Fact]
-    public async Task A_quota_that_is_used_up_is_told_and_changes_nothing()
+    public async Task A_full_quota_is_reported_and_nothing_changes()
     {
         var other = await shared.Store;
         await using var settings = MirrorStores.Open(other.Url, "small");

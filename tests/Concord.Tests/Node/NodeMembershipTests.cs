@@ -122,7 +122,7 @@ public sealed class NodeMembershipTests
     }
 
     [Fact]
-    public void Who_was_removed_is_part_of_the_agreed_configuration_and_does_not_come_back()
+    public void A_removal_is_part_of_the_agreed_configuration_and_the_member_cannot_return()
     {
         var group = new NodeGroup(1, 2, 3);
         group.Elect(1);

@@ -8,7 +8,7 @@ public sealed class PendingCommandsTests
     private readonly PendingCommands _pending = new();
 
     [Fact]
-    public void Who_waits_for_an_entry_that_another_leader_replaced_is_told_so()
+    public void A_command_is_superseded_when_another_leader_replaces_its_entry()
     {
         Add(5, 1, 50);
         Add(6, 1, 60);
@@ -66,7 +66,7 @@ public sealed class PendingCommandsTests
     }
 
     [Fact]
-    public void Who_waits_for_an_entry_that_a_snapshot_replaced_is_known()
+    public void Commands_whose_entries_a_snapshot_replaced_are_returned()
     {
         Add(5, 1, 50);
         Add(6, 1, 60);

@@ -38,7 +38,7 @@ public sealed class ProposerTests
     }
 
     [Fact]
-    public void Whoever_comes_late_is_told_so_and_goes_before_next_time()
+    public void A_proposer_with_an_old_ballot_loses_and_wins_the_next_time()
     {
         var (early, late) = (new Proposer(2, Quorums.Of(3)), new Proposer(1, Quorums.Of(3)));
         for (var i = 0; i < 5; i++)

@@ -70,7 +70,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void A_state_is_told_as_before_there_were_users_unless_there_are()
+    public void A_state_hash_keeps_its_old_encoding_while_there_are_no_users()
     {
         var before = new PeerMessage.StateHash(new(9), 8, 7, AuthChanges: 0, 0xfedcba98);
         Assert.Equal(before with { From = From }, RoundTrip(before));

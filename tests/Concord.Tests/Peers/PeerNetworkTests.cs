@@ -52,7 +52,7 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
-    public async Task Whoever_is_not_known_yet_is_answered_where_it_says_that_it_is()
+    public async Task An_unknown_member_is_answered_at_the_address_that_it_announces()
     {
         using PeerEnd known = new(1),
             stranger = new(2);
@@ -229,7 +229,7 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
-    public void Who_does_not_answer_is_named_with_the_reason()
+    public void An_unreachable_member_is_reported_with_the_reason()
     {
         int port;
         using (PeerEnd gone = new(2))

@@ -152,7 +152,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public async Task A_member_that_has_more_already_takes_none_and_the_leader_goes_on()
+    public async Task A_member_that_is_further_ahead_declines_the_snapshot_and_the_leader_continues()
     {
         using var storage = Open(1);
         using var target = Open(2);
@@ -171,7 +171,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public async Task A_member_that_cannot_be_reached_gets_none_and_the_leader_is_told()
+    public async Task A_transfer_to_an_unreachable_member_is_reported_as_failed()
     {
         using var storage = Open(1);
         Write(storage, keys: 10);
@@ -190,7 +190,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public async Task A_receiver_whose_disk_is_full_keeps_nothing_and_the_leader_is_told()
+    public async Task A_transfer_to_a_full_disk_fails_and_leaves_no_file()
     {
         using var storage = Open(1);
         var disk = new SharedDisk(new SimulatedDisk(seed: 2));

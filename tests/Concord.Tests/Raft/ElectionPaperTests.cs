@@ -166,7 +166,7 @@ public sealed class ElectionPaperTests
 
     /// <summary>If the same vote is requested again before it is durable, the second answer must wait too.</summary>
     [Fact]
-    public void A_repeated_vote_waits_for_the_write_under_way()
+    public void A_repeated_vote_waits_for_the_write_in_progress()
     {
         var core = Of(3);
         var request = new RaftMessage.RequestVote(Peer(2), Me, new Term(1), LogIndex.Zero, Term.Zero, Transfer: false);

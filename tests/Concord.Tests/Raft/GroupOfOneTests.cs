@@ -42,7 +42,7 @@ public sealed class GroupOfOneTests
     }
 
     [Fact]
-    public void Several_writes_may_be_under_way_and_one_report_covers_them()
+    public void Several_writes_may_be_in_flight_and_one_report_covers_them()
     {
         Lead();
         _core.Propose("a"u8.ToArray());

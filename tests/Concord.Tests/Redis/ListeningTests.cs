@@ -16,7 +16,7 @@ namespace Concord.Tests.Redis;
 public sealed class ListeningTests
 {
     [Fact]
-    public async Task A_release_is_told_on_the_channels_of_the_keys_that_it_changes()
+    public async Task A_release_is_announced_on_the_channels_of_the_keys_that_it_changes()
     {
         await using var server = await RedisDoorServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
@@ -45,7 +45,7 @@ public sealed class ListeningTests
     }
 
     [Fact]
-    public async Task What_a_client_keeps_is_told_to_be_old_once()
+    public async Task A_cached_key_is_invalidated_once()
     {
         await using var server = await RedisDoorServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
@@ -208,7 +208,7 @@ public sealed class ListeningTests
 
     /// <summary>Somebody deletes all keys, with <c>etcdctl del --prefix ""</c> for example.</summary>
     [Fact]
-    public async Task Keys_that_were_deleted_without_a_release_are_told_too()
+    public async Task Keys_that_were_deleted_without_a_release_are_announced_too()
     {
         await using var server = await RedisDoorServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");

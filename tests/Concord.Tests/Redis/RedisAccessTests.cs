@@ -71,7 +71,7 @@ public sealed class RedisAccessTests
     }
 
     [Fact]
-    public async Task Who_listens_hears_of_what_it_may_read_and_leaves_with_its_user()
+    public async Task A_subscriber_hears_only_of_readable_keys_and_is_closed_when_its_user_is_deleted()
     {
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");
@@ -92,7 +92,7 @@ public sealed class RedisAccessTests
 
     /// <summary>A refused key is not tracked. The time of its release is as secret as its content.</summary>
     [Fact]
-    public async Task Who_keeps_copies_hears_nothing_of_what_it_may_not_read()
+    public async Task A_tracking_client_hears_nothing_of_keys_that_it_may_not_read()
     {
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");

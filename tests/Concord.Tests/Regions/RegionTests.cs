@@ -233,7 +233,7 @@ public sealed class RegionTests
     }
 
     [Fact]
-    public async Task A_value_that_is_no_release_does_not_keep_a_region_from_the_others()
+    public async Task An_invalid_shared_release_does_not_block_the_other_values()
     {
         await using var world = await RegionWorld.StartAsync(2);
         await Assert.ThrowsAnyAsync<ConcordException>(() => SetAsync(world[0], "release/orders/prod", "{"));

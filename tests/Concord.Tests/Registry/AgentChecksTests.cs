@@ -74,7 +74,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_servers_leave_the_instances_of_an_agent_that_looks_to_it_and_take_them_when_it_is_gone()
+    public async Task The_servers_leave_checks_to_an_agent_and_take_them_over_when_it_is_gone()
     {
         await StartAsync();
         Say(checking: "host-a");
@@ -106,7 +106,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_a_restart_the_servers_look_also_when_the_store_is_full()
+    public async Task After_a_restart_the_servers_run_checks_even_if_the_store_is_full()
     {
         await RegisterAsync("own", null);
         ((FullStore)_centre.Bare).IsFull = true;
@@ -116,7 +116,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Without_gossip_the_servers_look_at_everything_at_once()
+    public async Task Without_gossip_the_servers_start_all_checks_at_once()
     {
         _ = AcceptAsync();
         await _centre.StartHubAsync();
@@ -231,7 +231,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
     /// Any caller can name a host. Whoever may register one instance there must not keep the servers from the others.
     /// </summary>
     [Fact]
-    public async Task Who_poses_as_the_agent_of_a_host_speaks_only_for_what_it_may_register()
+    public async Task A_caller_that_claims_to_be_an_agent_reports_only_on_what_it_may_register()
     {
         _centre.Change(
             new AddUser("root", "hash", HasNoPassword: false),
@@ -285,7 +285,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_agent_is_told_what_is_its_own_and_every_change_of_it()
+    public async Task An_agent_gets_its_own_checks_and_every_change_of_them()
     {
         await StartAsync();
         Say(checking: "host-a");

@@ -18,7 +18,7 @@ public sealed class ExpiryTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
 
     [Fact]
-    public async Task One_that_gives_no_sign_of_life_is_critical_first_and_gone_later()
+    public async Task A_silent_instance_becomes_critical_first_and_is_removed_later()
     {
         await RegisterAsync(5);
         _centre.EndLeases("orders", "i0");
@@ -36,7 +36,7 @@ public sealed class ExpiryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task One_that_was_critical_already_goes_at_once_when_its_time_is_over()
+    public async Task A_critical_instance_is_removed_as_soon_as_its_time_is_over()
     {
         await RegisterAsync(5);
         await _centre.Desk.SetStateAsync("orders", "i0", 0, InstanceState.Critical, "its connection broke", default);
@@ -124,7 +124,7 @@ public sealed class ExpiryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task One_that_comes_back_while_it_is_swept_stays()
+    public async Task An_instance_that_returns_during_the_sweep_stays()
     {
         await RegisterAsync(5);
         _centre.EndLeases("orders", "i0");
@@ -140,7 +140,7 @@ public sealed class ExpiryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_new_leader_hastens_nobodys_end()
+    public async Task A_new_leader_does_not_expire_instances_earlier()
     {
         await RegisterAsync(10);
         _centre.EndLeases("orders", [.. Enumerable.Range(0, 10).Select(n => $"i{n}")]);

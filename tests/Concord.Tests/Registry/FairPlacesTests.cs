@@ -9,7 +9,7 @@ public sealed class FairPlacesTests
     /// A check of an instance that hangs takes the whole timeout, and somebody may have registered thousands of them.
     /// </summary>
     [Fact]
-    public async Task Who_waits_with_many_holds_up_nobody()
+    public async Task A_user_with_many_waiting_calls_does_not_delay_others()
     {
         var places = new FairPlaces(2);
         for (var i = 0; i < 100; i++)
@@ -25,7 +25,7 @@ public sealed class FairPlacesTests
     }
 
     [Fact]
-    public async Task Who_gave_up_gets_no_place()
+    public async Task A_cancelled_waiter_gets_no_place()
     {
         var places = new FairPlaces(1);
         await places.EnterAsync("a", default);

@@ -8,7 +8,7 @@ public sealed class FollowerSignalTests
     private readonly FollowerSignal _signal = new();
 
     [Fact]
-    public async Task One_that_waits_is_taken_once_and_goes_on_with_the_completion()
+    public async Task A_waiter_is_taken_once_and_continues_with_the_completion()
     {
         for (var round = 0; round < 3; round++)
         {
@@ -39,7 +39,7 @@ public sealed class FollowerSignalTests
     [InlineData(false, false)]
     [InlineData(true, true)]
     [InlineData(false, true)]
-    public async Task Who_looks_and_then_waits_misses_nothing(bool looksElsewhere, bool othersWake)
+    public async Task A_reader_that_checks_and_then_waits_misses_nothing(bool looksElsewhere, bool othersWake)
     {
         const int Rounds = 5000;
         var (written, seen) = (0, 0);

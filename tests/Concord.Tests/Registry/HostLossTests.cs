@@ -106,7 +106,7 @@ public sealed class HostLossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task One_that_drains_is_left_to_its_end_and_a_suspicion_is_no_death()
+    public async Task A_draining_instance_is_not_changed_and_a_suspected_host_is_not_dead()
     {
         await RegisterAsync("orders", "a1", "host-a");
         await _centre.Desk.SetStateAsync("orders", "a1", 0, InstanceState.Draining, "", default);
@@ -150,7 +150,7 @@ public sealed class HostLossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_a_start_anew_of_the_host_what_is_looked_at_waits_for_a_look()
+    public async Task After_a_restart_of_the_host_a_checked_instance_waits_for_its_check()
     {
         await RegisterCheckedAsync("a");
         await RegisterAsync("orders", "unchecked", "host-a");

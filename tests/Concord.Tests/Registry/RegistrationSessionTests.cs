@@ -62,7 +62,7 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task One_that_registers_anew_on_its_stream_is_not_taken_for_superseded_by_itself()
+    public async Task An_instance_that_registers_again_on_its_stream_does_not_supersede_itself()
     {
         await using var call = new Call(this);
         var first = await call.PutAsync();

@@ -126,7 +126,7 @@ public sealed class RegistrationTests : IAsyncDisposable
     /// instance, and registers again.
     /// </summary>
     [Fact]
-    public async Task A_registration_that_the_store_does_not_know_is_to_be_made_anew()
+    public async Task A_generation_that_the_store_does_not_know_is_an_unknown_instance()
     {
         var copied = await _centre.RegisterAsync("orders", "a");
         var lost = copied.Generation + 100;
@@ -255,7 +255,7 @@ public sealed class RegistrationTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task When_too_few_are_healthy_all_are_given_and_that_is_said()
+    public async Task When_too_few_are_healthy_all_are_returned_with_the_panic_flag()
     {
         foreach (var id in (string[])["a", "b", "c", "d"])
         {

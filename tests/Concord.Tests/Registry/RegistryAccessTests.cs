@@ -92,7 +92,7 @@ public sealed class RegistryAccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_agent_is_told_of_what_it_may_register_and_reports_on_nothing_else()
+    public async Task An_agent_gets_only_checks_that_it_may_register_and_reports_on_nothing_else()
     {
         var (root, alice) = (
             new V1.Registry.RegistryClient(_root!.Invoker),
@@ -173,7 +173,7 @@ public sealed class RegistryAccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_follows_and_loses_the_right_is_told_at_once()
+    public async Task A_watch_ends_as_soon_as_its_user_loses_the_permission()
     {
         await GrantAsync(KeyAccess.Read, Instances + "orders/");
         await using var watch = Alice.WatchAsync(InstanceFilter.Of("orders"), Patience).GetAsyncEnumerator(Patience);

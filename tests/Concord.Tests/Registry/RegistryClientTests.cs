@@ -34,7 +34,7 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
     public ValueTask DisposeAsync() => _client!.DisposeAsync();
 
     [Fact]
-    public async Task A_registration_is_seen_told_drained_and_gone()
+    public async Task A_registration_is_listed_updated_drained_and_removed()
     {
         await using var watch = Registry.WatchAsync(InstanceFilter.Of("held"), Patience).GetAsyncEnumerator(Patience);
         Assert.Empty((await NextAsync<ServiceWatchEvent.Full>(watch)).View.Instances);
@@ -98,7 +98,7 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
-    public async Task Who_registers_the_same_id_replaces_the_one_before_and_that_one_learns_it()
+    public async Task A_registration_with_the_same_id_replaces_the_earlier_one_and_notifies_it()
     {
         var options = new ServiceRegistrationOptions
         {
@@ -115,7 +115,7 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
-    public async Task One_that_was_removed_by_an_operator_and_lives_registers_again()
+    public async Task A_running_instance_registers_again_after_an_operator_removed_it()
     {
         var options = new ServiceRegistrationOptions
         {

@@ -231,7 +231,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task One_that_is_slow_gets_one_difference_over_all_it_missed()
+    public async Task A_slow_watcher_gets_one_delta_for_all_missed_changes()
     {
         await _centre.StartHubAsync();
         using var slow = await FollowAsync(RegistryCentre.Query("orders"));
@@ -323,7 +323,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_comes_back_and_has_missed_nothing_hears_at_once_that_somebody_is_there()
+    public async Task A_resumed_watch_that_missed_nothing_gets_a_heartbeat_at_once()
     {
         await _centre.RegisterAsync("orders", "a");
         await _centre.StartHubAsync();
@@ -489,7 +489,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_follows_very_many_parts_keeps_nobody_from_a_whole_service()
+    public async Task Many_filtered_watches_do_not_block_a_watch_of_a_whole_service()
     {
         var parts = new List<InstancesFollowing>();
         for (var tag = 0; tag < RegistryLimits.WatchedViews; tag++)

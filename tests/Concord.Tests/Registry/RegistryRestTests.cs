@@ -168,7 +168,7 @@ public sealed class RegistryRestTests(RestServer server) : IClassFixture<RestSer
     }
 
     [Fact]
-    public async Task What_is_wrong_is_said_with_its_field()
+    public async Task An_error_names_the_invalid_field()
     {
         Assert.Equal(
             "endpoints[0].port",

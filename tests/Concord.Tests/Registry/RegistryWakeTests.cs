@@ -129,7 +129,7 @@ public sealed class RegistryWakeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_loses_the_right_is_woken_and_refused_and_others_wait_on()
+    public async Task A_watcher_that_loses_its_permission_is_refused_and_others_keep_waiting()
     {
         var range = RegistryKeys.Instances("orders");
         _centre.Change(
@@ -209,7 +209,7 @@ public sealed class RegistryWakeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task No_change_is_missed_by_those_who_look_while_it_is_made()
+    public async Task Watchers_that_read_during_a_change_do_not_miss_it()
     {
         const int Count = 16;
         const int Changes = 300;

@@ -29,7 +29,7 @@ public sealed class HugePagesTests
     [InlineData(0x7f1000600001ul)]
     [InlineData(0x7f0f00000000ul)]
     [InlineData(0ul)]
-    public void What_is_a_file_or_nothing_is_no_heap(ulong address) =>
+    public void A_mapped_file_or_an_unmapped_address_is_not_a_heap(ulong address) =>
         Assert.Equal((0ul, 0ul), HugePages.Around(address, Maps));
 
     [Fact]

@@ -307,7 +307,7 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
-    public async Task A_call_that_takes_too_long_is_told_that_its_fate_is_unknown_and_applies_later()
+    public async Task A_call_that_times_out_has_an_unknown_outcome_and_is_applied_later()
     {
         var disk = NewDisk();
         await using var replica = await StartAsync(
@@ -428,7 +428,7 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
-    public async Task A_lease_ends_by_the_ticks_is_kept_by_renewing_and_its_time_left_is_told()
+    public async Task A_lease_expires_by_ticks_can_be_renewed_and_reports_its_remaining_time()
     {
         var time = new FakeTimeProvider();
         await using var replica = await StartAsync(NewDisk(), Options with { Time = time });
@@ -502,7 +502,7 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
-    public async Task A_stop_lets_calls_under_way_finish_and_refuses_new_ones()
+    public async Task A_stop_lets_calls_in_flight_finish_and_refuses_new_ones()
     {
         var disk = NewDisk();
         var replica = await StartAsync(disk);
@@ -522,7 +522,7 @@ public sealed class LocalReplicaTests
     /// A request of an operator may arrive while the process is stopping, or after the replica has failed.
     /// </summary>
     [Fact]
-    public async Task Who_asks_a_stopped_replica_for_a_backup_or_a_new_leader_is_told_so()
+    public async Task A_stopped_replica_refuses_a_backup_and_a_transfer_of_leadership()
     {
         var replica = await StartAsync(NewDisk());
         await replica.StopAsync();

@@ -9,7 +9,7 @@ public sealed class MemberConditionsTests
 {
     /// <summary>Otherwise the others would still show an alarm that has ended.</summary>
     [Fact]
-    public void Who_has_room_again_says_so_at_once_and_is_silent_then()
+    public void A_member_announces_once_that_its_disk_has_room_again()
     {
         var (network, time) = (new SentMessages(), new FakeTimeProvider());
         var conditions = new MemberConditions(network, time, new(1));

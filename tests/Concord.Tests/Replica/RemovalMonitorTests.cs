@@ -63,7 +63,7 @@ public sealed class RemovalMonitorTests
     /// committed.
     /// </summary>
     [Fact]
-    public void Who_leaves_together_with_others_believes_those_who_stay()
+    public void A_member_that_is_removed_with_others_believes_the_remaining_members()
     {
         _group.Loses = message =>
             message.From == new MemberId(1) && message is not RaftMessage.AppendEntries { Entries.Length: > 0 };

@@ -183,7 +183,7 @@ public sealed class ReplicaGroupTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task Who_changes_one_fact_of_a_member_does_not_take_back_another(int askedAfterLeader)
+    public async Task Changing_one_property_of_a_member_does_not_undo_another(int askedAfterLeader)
     {
         await using var group = await ReplicaGroup.StartAsync(3);
         var leader = await group.LeaderAsync();
@@ -298,7 +298,7 @@ public sealed class ReplicaGroupTests
     }
 
     [Fact]
-    public async Task A_watcher_whose_history_the_snapshot_lacks_is_cancelled_and_told_why()
+    public async Task A_watcher_whose_history_the_snapshot_lacks_is_cancelled_with_the_reason()
     {
         await using var group = await ReplicaGroup.StartAsync(3, snapshotEntries: 50, catchUpEntries: 5);
         var leader = await group.LeaderAsync();
@@ -359,7 +359,7 @@ public sealed class ReplicaGroupTests
     }
 
     [Fact]
-    public async Task Who_belongs_to_the_cluster_is_known_everywhere_and_can_be_changed_anywhere()
+    public async Task Every_member_knows_the_members_and_can_change_them()
     {
         await using var group = await ReplicaGroup.StartAsync(3);
         var follower = (await group.LeaderAsync() + 1) % 3;

@@ -189,7 +189,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public async Task Progress_is_told_for_what_the_asker_may_know_and_after_the_events_before_it()
+    public async Task Progress_has_the_revision_of_the_request_and_follows_earlier_events()
     {
         using var stream = _hub.OpenStream();
         stream.Create(new(KeyRange.Single("a"u8.ToArray())));
@@ -203,7 +203,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public async Task Progress_that_is_asked_for_while_a_watch_reads_history_is_told_behind_it()
+    public async Task Progress_requested_during_a_read_of_history_is_sent_after_it()
     {
         Put("a");
         Put("a");
@@ -225,7 +225,7 @@ public sealed class WatchHubTests : IDisposable
     /// further. A requested progress notice must then not have a lower revision, and it must not be forgotten.
     /// </summary>
     [Fact]
-    public void Progress_is_told_although_a_watch_has_read_further_than_the_hub()
+    public void Progress_is_sent_although_a_watch_has_read_further_than_the_hub()
     {
         using var hub = WatchHub.Stepped(
             _space.View,
@@ -264,7 +264,7 @@ public sealed class WatchHubTests : IDisposable
     /// nothing else may happen for a long time.
     /// </summary>
     [Fact]
-    public void Progress_is_told_although_the_only_watch_was_replaced_meanwhile()
+    public void Progress_is_sent_although_the_only_watch_was_replaced_meanwhile()
     {
         using var hub = WatchHub.Stepped(
             _space.View,
@@ -287,7 +287,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public async Task An_idle_watch_that_asked_for_it_is_told_its_progress_and_a_busy_one_is_not()
+    public async Task An_idle_watch_that_asked_for_progress_gets_it_and_a_busy_one_does_not()
     {
         using var stream = _hub.OpenStream();
         stream.Create(new(KeyRange.Single("quiet"u8.ToArray()), ProgressNotify: true));
@@ -349,7 +349,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_creates_watches_for_others_waits_until_their_reader_keeps_up()
+    public async Task Creating_watches_waits_until_the_reader_catches_up()
     {
         using var stream = _hub.OpenStream();
         for (var i = 0; i < WatchHub.WaitingMaxDefault; i++)

@@ -190,7 +190,7 @@ public sealed class CallerRoutingTests(RestServer server) : IClassFixture<RestSe
     }
 
     [Fact]
-    public void Environment_and_labels_are_the_hosts_unless_said_otherwise()
+    public void Environment_and_labels_come_from_the_host_by_default()
     {
         var labels = new Dictionary<string, string> { ["edge"] = "eu" };
         var said = new ConcordBalancingOptions { Region = "eu" };

@@ -11,7 +11,7 @@ public sealed class DocumentBytesTests
     [InlineData("utf-16BE")]
     [InlineData("utf-32")]
     [InlineData("utf-32BE")]
-    public void Unicode_is_told_with_and_without_a_byte_order_mark(string name)
+    public void Unicode_is_detected_with_and_without_a_byte_order_mark(string name)
     {
         var encoding = Encoding.GetEncoding(name);
         foreach (var format in (string[])["json", "yaml", "properties", "toml", "xml", "text", "ini", "env"])

@@ -50,7 +50,7 @@ public sealed class KernelPurityTests
         ];
 
     [Fact]
-    public void The_kernel_is_the_projects_that_the_house_plan_names() =>
+    public void The_kernel_includes_raft_gossip_mvcc_and_node() =>
         Assert.Superset(
             new HashSet<string> { "Concord.Raft", "Concord.Gossip", "Concord.Mvcc", "Concord.Node" },
             Kernel.Select(row => row.Data).ToHashSet()

@@ -33,7 +33,7 @@ public sealed class AutoCompactionTests
     [InlineData("periodic", "99999999999999999999")]
     [InlineData("revision", "10m")]
     [InlineData("revision", "-5")]
-    public void What_is_none_is_refused_with_the_remedy(string mode, string text)
+    public void An_invalid_retention_is_refused_with_the_remedy(string mode, string text)
     {
         Assert.Contains("write", AutoCompaction.Parse(mode, text, out _)!, StringComparison.Ordinal);
         var problems = ServerOptionsReader

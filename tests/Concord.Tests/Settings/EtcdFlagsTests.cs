@@ -11,7 +11,7 @@ public sealed class EtcdFlagsTests
     private static readonly string[] Ours = ["dev", "otlp-endpoint", "otlp-protocol"];
 
     [Fact]
-    public void What_has_no_effect_is_taken_and_said()
+    public void A_flag_without_effect_is_accepted_with_a_warning()
     {
         var (options, problems) = Read(("max-wals", "5"), ("logger", "zap"));
 
@@ -27,7 +27,7 @@ public sealed class EtcdFlagsTests
     [InlineData("pre-vote", "false", "--pre-vote=false has no effect, it is always true: a member that was cut off")]
     [InlineData("enable-v2", "false", null)]
     [InlineData("enable-v2", "true", "--enable-v2=true has no effect, it is always false: the v2 API")]
-    public void What_cannot_be_changed_is_said(string flag, string value, string? warning)
+    public void Another_value_for_a_fixed_setting_gets_a_warning(string flag, string value, string? warning)
     {
         var (options, problems) = Read((flag, value));
 

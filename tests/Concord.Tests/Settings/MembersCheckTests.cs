@@ -18,7 +18,7 @@ public sealed class MembersCheckTests
     }
 
     [Fact]
-    public void A_member_that_is_alone_opens_the_peer_port_only_when_told_to()
+    public void A_single_member_opens_the_peer_port_only_if_it_is_configured()
     {
         Assert.False(Read("name=n1").Options.HasPeerPort);
         Assert.True(Read("name=n1 listen-peer-urls=http://127.0.0.1:2380").Options.HasPeerPort);

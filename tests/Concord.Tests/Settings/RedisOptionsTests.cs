@@ -6,7 +6,7 @@ namespace Concord.Tests.Settings;
 public sealed class RedisOptionsTests
 {
     [Fact]
-    public void The_door_is_closed_unless_somebody_asks()
+    public void The_redis_port_is_off_by_default()
     {
         Assert.Empty(Read().Options.ListenRedisUrls);
         var (options, problems) = Read(

@@ -160,7 +160,7 @@ public sealed class ServerOptionsReaderTests
     }
 
     [Fact]
-    public void A_file_that_is_no_yaml_is_refused_with_line_and_column()
+    public void A_file_that_is_not_yaml_is_refused_with_line_and_column()
     {
         var path = WriteFile("name: [a\n");
         _flags["config-file"] = path;

@@ -19,7 +19,7 @@ public sealed class TelemetryOptionsTests
     [InlineData("OTEL_EXPORTER_OTLP_ENDPOINT", "http://shared:4318/base", null, "http://shared:4318/base")]
     [InlineData("OTEL_EXPORTER_OTLP_ENDPOINT", "http://shared:4318", "http://own:4317", "http://own:4317")]
     [InlineData("CONCORD_OTLP_ENDPOINT", "http://own:4317", null, "http://own:4317")]
-    public void The_collector_is_the_flag_or_what_every_program_here_is_told(
+    public void The_collector_comes_from_the_flag_or_the_standard_environment_variables(
         string variable,
         string value,
         string? flag,

@@ -4,7 +4,7 @@ using Concord.Simulator.Load;
 namespace Concord.Tests.Simulator;
 
 /// <summary>
-/// Checks the statements of docs/design/0014-balancing.md about the policies, with shorter runs than in its table. The
+/// Checks the statements of bench/results/balancing.md about the policies, with shorter runs than in its table. The
 /// time is simulated, so the machine does not matter.
 /// </summary>
 public sealed class LoadSimulationTests
@@ -48,7 +48,7 @@ public sealed class LoadSimulationTests
     }
 
     [Fact]
-    public void Sizes_that_nobody_told_are_found_by_looking_at_load()
+    public void Unknown_capacities_are_found_from_the_load()
     {
         var turns = Run("untold", "round_robin");
 
@@ -58,7 +58,7 @@ public sealed class LoadSimulationTests
     }
 
     [Fact]
-    public void Sizes_that_were_told_need_no_more_than_weights() =>
+    public void Known_capacities_need_only_weights() =>
         Assert.True(Run("sizes", "weighted").Percentile(0.99) < Run("sizes", "round_robin").Percentile(0.99) / 2);
 
     [Fact]

@@ -88,7 +88,7 @@ public sealed class FileDiskTests : IDisposable
     }
 
     [Fact]
-    public void No_room_is_told_apart_from_other_errors()
+    public void A_full_disk_is_distinguished_from_other_errors()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && File.Exists("/dev/full"), "needs a device that is always full");
         Directory.CreateDirectory(_root);

@@ -183,7 +183,7 @@ public sealed class LogDamageTests
     }
 
     [Fact]
-    public void An_unflushed_hole_is_cut_with_everything_after_it_and_said()
+    public void An_unflushed_hole_is_cut_off_with_everything_after_it_and_reported()
     {
         SimulatedDisk disk = TwoSegments(out LogEntry[] entries);
         using (ReplicaStorage storage = Sample.Open(disk))

@@ -89,7 +89,7 @@ public sealed class ServerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_names_its_user_on_every_face()
+    public async Task A_certificate_names_its_user_in_every_api()
     {
         await using var server = await TlsServer.StartAsync(Mutual() with { ClientCertAuth = true });
         using var root = server.Client(_authority, _authority.Issue("root"));
@@ -230,7 +230,7 @@ public sealed class ServerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_was_certified_by_a_revoked_authority_is_refused()
+    public async Task A_certificate_from_a_revoked_authority_is_refused()
     {
         using var branch = new TestAuthority("branch", _authority);
         var list = Path.Combine(_authority.Folder, "branches.crl");
@@ -406,7 +406,7 @@ public sealed class ServerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_start_with_a_file_that_is_no_certificate_or_no_key_names_it()
+    public async Task A_start_with_an_invalid_certificate_or_key_file_names_the_file()
     {
         var (a, b) = (_authority.Issue("a"), _authority.Issue("b"));
         foreach (var file in Directory.GetFiles(_authority.Folder))
@@ -480,7 +480,7 @@ public sealed class ServerTlsTests : IDisposable
     }
 
     [Fact]
-    public void Auto_tls_makes_its_certificate_anew_while_the_server_runs()
+    public void Auto_tls_renews_its_certificate_while_the_server_runs()
     {
         using var folder = new TestAuthority();
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);

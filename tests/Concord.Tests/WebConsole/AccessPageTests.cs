@@ -40,7 +40,7 @@ public sealed class AccessPageTests
     }
 
     [Fact]
-    public async Task Who_may_read_a_part_of_the_keys_begins_there()
+    public async Task A_user_who_may_read_some_keys_starts_at_those_keys()
     {
         await using var server = await AuthServer.EnabledAsync();
         await RightsTests.GrantAsync(server, Permission.Types.Type.Read, "mine/");

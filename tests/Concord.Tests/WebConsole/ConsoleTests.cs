@@ -100,7 +100,7 @@ public sealed partial class ConsoleTests(RestServer server) : IClassFixture<Rest
     }
 
     [Fact]
-    public async Task A_form_that_cannot_be_read_is_no_fault_of_the_server()
+    public async Task An_unreadable_form_is_not_a_server_error()
     {
         using var form = new StringContent(
             string.Join('&', Enumerable.Range(0, 30_000).Select(static i => $"f{i}=1")),

@@ -287,7 +287,7 @@ public sealed class PageTests(RestServer server) : IClassFixture<RestServer>, ID
     [InlineData("nowhere", "Not found")]
     [InlineData("apps/nowhere/prod", "Not found")]
     [InlineData("releases/999999", "Not found")]
-    public async Task What_is_not_there_is_a_page_that_says_so(string place, string title) =>
+    public async Task A_missing_item_gets_a_not_found_page(string place, string title) =>
         Assert.Equal(
             title,
             (await _visitor.OpenAsync(place, HttpStatusCode.NotFound)).QuerySelector("h1")!.TextContent

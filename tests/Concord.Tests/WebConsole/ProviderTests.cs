@@ -46,7 +46,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whoever_lost_the_group_loses_the_role_also_in_a_session_that_is_open()
+    public async Task A_user_who_lost_the_group_loses_the_role_in_open_sessions_too()
     {
         using var ann = new Visitor(_server.Server);
         await ann.OpenAsync(Continue);
@@ -73,7 +73,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_provider_that_is_not_there_is_named_and_passwords_still_open_the_door()
+    public async Task An_unreachable_provider_is_reported_and_passwords_still_work()
     {
         // Bound and not listening: nobody else gets the port, and connections are refused.
         using var nobody = new Socket(SocketType.Stream, ProtocolType.Tcp);

@@ -48,7 +48,7 @@ public sealed class RightsTests
     }
 
     [Fact]
-    public async Task Who_may_edit_and_not_publish_sees_the_difference_and_no_button()
+    public async Task An_editor_who_may_not_publish_sees_the_difference_but_no_button()
     {
         await using var server = await AuthServer.EnabledAsync();
         using var root = await SignedInAsync(server, "root");

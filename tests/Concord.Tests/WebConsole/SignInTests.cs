@@ -10,7 +10,7 @@ public sealed class SignInTests
     private readonly CancellationToken _cancellation = TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Whoever_signs_in_gets_to_the_page_that_was_asked_for()
+    public async Task Signing_in_leads_to_the_requested_page()
     {
         await using var server = await AuthServer.EnabledAsync();
         using var visitor = new Visitor(server.Server);

@@ -256,7 +256,7 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
 
     /// <summary>Somebody undoes the release that a draft was begun on.</summary>
     [Fact]
-    public async Task A_draft_that_collides_with_a_release_can_be_published_after_a_look()
+    public async Task A_draft_that_collides_with_a_release_can_be_published_after_a_review()
     {
         const string Editor = "apps/crossed/dev/documents/application/edit";
         await server.ReleaseAsync("crossed/dev", "yaml", "a: 1\n");

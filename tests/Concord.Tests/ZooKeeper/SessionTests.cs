@@ -64,7 +64,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public async Task A_server_that_grants_no_session_is_told()
+    public async Task A_server_that_grants_no_session_is_a_protocol_error()
     {
         await Assert.ThrowsAsync<ZooKeeperProtocolException>(() => FakeZooKeeper.StartAsync(timeoutMs: 0));
     }

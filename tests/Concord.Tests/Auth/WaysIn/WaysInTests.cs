@@ -137,7 +137,7 @@ public sealed partial class WaysInTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Every_path_of_the_json_face_lets_in_whom_its_method_does()
+    public async Task Every_json_path_admits_the_same_callers_as_its_grpc_method()
     {
         using var http = new HttpClient { BaseAddress = new(_server.Url) };
         var wrong = new List<string>();

@@ -82,7 +82,7 @@ public sealed class DisruptionTests
     [Theory]
     [InlineData("ring_hash")]
     [InlineData("maglev")]
-    public void A_table_is_made_anew_only_when_keys_can_move(string name)
+    public void A_table_is_rebuilt_only_when_keys_can_move(string name)
     {
         var policy = BalancingPolicies.Parse(name, 1);
         var endpoints = Fleet.Weighted(100, 100, 100);

@@ -56,7 +56,7 @@ public sealed class DistributionTests
     /// </summary>
     [Theory]
     [InlineData("least_requests")]
-    public void Policies_that_look_at_load_follow_the_weights_while_there_is_none(string policy) =>
+    public void Policies_that_use_load_follow_the_weights_while_there_is_no_load(string policy) =>
         Gen.Int[1, 20]
             .Array[3, 8]
             .Sample(
@@ -192,7 +192,7 @@ public sealed class DistributionTests
     [Theory]
     [InlineData("least_requests")]
     [InlineData("peak_ewma")]
-    public void One_that_fails_quickly_does_not_attract_calls(string name)
+    public void An_instance_that_fails_quickly_does_not_attract_calls(string name)
     {
         var endpoints = Fleet.Weighted(100, 100, 100, 100);
         var policy = BalancingPolicies.Parse(name, 1);

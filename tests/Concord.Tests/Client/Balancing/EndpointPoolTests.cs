@@ -84,7 +84,7 @@ public sealed class EndpointPoolTests : IDisposable
 
     /// <summary>Its host is frozen: connections stay, and no answer comes.</summary>
     [Fact]
-    public void Who_waits_for_an_instance_that_stays_critical_is_told()
+    public void A_call_is_cancelled_when_its_instance_stays_critical()
     {
         var pool = Pool();
         pool.Update(Fleet.View(Fleet.Instance("a"), Fleet.Instance("b"), Fleet.Instance("c")));
@@ -131,7 +131,7 @@ public sealed class EndpointPoolTests : IDisposable
 
     /// <summary>A client that starts during an outage calls all instances, also those on frozen hosts.</summary>
     [Fact]
-    public void Who_waits_for_an_instance_that_was_never_seen_well_is_told_too()
+    public void A_call_is_also_cancelled_when_its_instance_was_never_healthy()
     {
         var pool = Pool();
         pool.Update(
@@ -299,7 +299,7 @@ public sealed class EndpointPoolTests : IDisposable
     }
 
     [Fact]
-    public void One_failure_among_hundreds_of_calls_is_no_outlier()
+    public void One_failure_among_hundreds_of_calls_ejects_no_instance()
     {
         var pool = Pool();
         pool.Update(Fleet.View(Fleet.Instances(6)));
@@ -351,7 +351,7 @@ public sealed class EndpointPoolTests : IDisposable
     }
 
     [Fact]
-    public void The_process_that_replaces_another_is_judged_anew_and_one_that_changes_is_not()
+    public void A_replaced_instance_starts_with_new_statistics_and_an_updated_one_keeps_them()
     {
         var pool = Pool();
         pool.Update(Fleet.View(Fleet.Instances(2)));
@@ -398,7 +398,7 @@ public sealed class EndpointPoolTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_follows_is_told_when_others_may_be_called()
+    public void Listeners_are_notified_when_the_callable_instances_change()
     {
         var pool = Pool();
         var told = new List<string>();

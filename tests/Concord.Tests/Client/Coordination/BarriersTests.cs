@@ -95,7 +95,7 @@ public sealed class BarriersTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
-    public async Task Who_comes_beyond_the_number_waits_for_the_next_round()
+    public async Task An_extra_participant_waits_for_the_next_round()
     {
         Task<BarrierPass>[] entering =
         [

@@ -46,7 +46,7 @@ public sealed class CountersTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
-    public async Task What_is_no_number_is_left_alone()
+    public async Task A_value_that_is_not_a_number_is_not_changed()
     {
         await server.PutAsync("n/c", "many");
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>

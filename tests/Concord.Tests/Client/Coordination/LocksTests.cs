@@ -72,7 +72,7 @@ public sealed class LocksTests(EtcdServer server) : IClassFixture<EtcdServer>, I
     }
 
     [Fact]
-    public async Task Who_has_lost_the_place_in_the_queue_is_told_while_somebody_else_holds_the_lock()
+    public async Task A_waiter_that_lost_its_place_fails_while_another_client_holds_the_lock()
     {
         await using var held = await _client.Locks.AcquireAsync("l/gone", cancellationToken: Stop);
         var waiting = _other.Locks.AcquireAsync("l/gone", cancellationToken: Stop);
@@ -105,7 +105,7 @@ public sealed class LocksTests(EtcdServer server) : IClassFixture<EtcdServer>, I
     }
 
     [Fact]
-    public async Task A_holder_whose_key_is_deleted_is_told()
+    public async Task A_holder_is_notified_when_its_key_is_deleted()
     {
         await using var held = await _client.Locks.AcquireAsync("l/d", cancellationToken: Stop);
         var lost = new TaskCompletionSource();
@@ -130,7 +130,7 @@ public sealed class LocksTests(EtcdServer server) : IClassFixture<EtcdServer>, I
     }
 
     [Fact]
-    public async Task A_waiter_that_loses_its_place_is_told_and_not_just_left_waiting()
+    public async Task A_waiter_that_loses_its_place_gets_an_error_and_stops_waiting()
     {
         await using var held = await _client.Locks.AcquireAsync("l/e", cancellationToken: Stop);
         var waiting = _other.Locks.AcquireAsync("l/e", new() { Ttl = TimeSpan.FromSeconds(1) }, Stop);

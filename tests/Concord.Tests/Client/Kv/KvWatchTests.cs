@@ -216,7 +216,7 @@ public sealed class KvWatchTests : KvFixture
     }
 
     [Fact]
-    public async Task A_server_that_is_behind_the_others_is_no_other_store()
+    public async Task A_server_that_is_behind_is_not_mistaken_for_another_store()
     {
         Server.Kv.Revision = 59;
         Server.Kv.Set("a", "1");

@@ -33,7 +33,7 @@ public sealed class KeptLeaseTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lease_is_renewed_after_a_third_of_its_time_and_its_time_starts_anew()
+    public async Task A_lease_is_renewed_after_a_third_of_its_time_to_live()
     {
         var lease = await _client.Leases.GrantAsync(Ttl, Stop);
         Assert.Equal((Ttl, Kept), (lease.Ttl, lease.Remaining));

@@ -81,7 +81,7 @@ public sealed class RestTests(RestServer server) : IClassFixture<RestServer>
     [Theory]
     [InlineData("<!DOCTYPE a><a/>", "The XML is malformed: A document type declaration is not allowed.")]
     [InlineData("<a/>x", "The XML is malformed: Data at the root level is invalid.")]
-    public async Task What_is_wrong_with_xml_is_said_in_words_of_the_document(string document, string detail)
+    public async Task An_xml_error_is_described_in_terms_of_the_document(string document, string detail)
     {
         var problem = await server.RefusedAsync(
             HttpStatusCode.BadRequest,
@@ -185,7 +185,7 @@ public sealed class RestTests(RestServer server) : IClassFixture<RestServer>
     }
 
     [Fact]
-    public async Task What_is_not_there_is_named_with_the_nearest_name()
+    public async Task An_unknown_name_is_reported_with_the_nearest_one()
     {
         await server.ReleaseAsync("nearest/prod", "yaml", "pricing:\n  discount: 1\n");
 

@@ -41,7 +41,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public async Task A_server_that_nobody_looks_after_forgets_old_history_and_keeps_every_key()
+    public async Task A_server_with_default_compaction_drops_old_history_and_keeps_every_key()
     {
         await using var server = await ConcordServer.StartAsync(
             new()

@@ -317,7 +317,7 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
 
     /// <summary>In a container, the address for others is only known when there is a route to the registry.</summary>
     [Fact]
-    public async Task Who_starts_before_the_registry_looks_for_it_again_soon()
+    public async Task An_application_that_starts_before_the_registry_retries_soon()
     {
         var looks = 0;
         await using var app = Build(

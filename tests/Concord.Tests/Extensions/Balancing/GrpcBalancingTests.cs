@@ -75,7 +75,7 @@ public sealed class GrpcBalancingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Those_that_come_and_go_are_followed_and_a_registration_anew_keeps_its_connection()
+    public async Task Calls_follow_new_and_removed_instances_and_a_repeated_registration_keeps_its_connection()
     {
         var client = Client(BalancingPolicies.RoundRobin(1));
         await CallAsync(client);
@@ -118,7 +118,7 @@ public sealed class GrpcBalancingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_that_is_gone_is_not_called()
+    public async Task A_stopped_instance_is_not_called()
     {
         var client = Client(BalancingPolicies.RoundRobin(1));
         for (var i = 0; i < 10; i++)

@@ -278,7 +278,7 @@ public sealed class HttpBalancingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_zone_dark_is_no_outage()
+    public async Task Calls_continue_when_one_zone_fails()
     {
         await using var far = await Backend.StartAsync("far");
         _registry.Set([
@@ -330,7 +330,7 @@ public sealed class HttpBalancingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_refused_watch_is_asked_again_and_nobody_there_is_said_in_words()
+    public async Task A_refused_watch_is_retried_and_an_empty_service_gets_a_clear_error()
     {
         _registry.Refuses = true;
         var client = Client(directory: new() { CacheDirectory = null, FirstAnswer = TimeSpan.FromMilliseconds(20) });

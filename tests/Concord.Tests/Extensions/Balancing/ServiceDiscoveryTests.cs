@@ -39,7 +39,7 @@ public sealed class ServiceDiscoveryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Those_that_may_be_called_are_given_and_changes_are_told_at_once()
+    public async Task Callable_instances_are_returned_and_changes_are_reported_at_once()
     {
         _registry.Set(
             Fleet.Instance("a"),
@@ -69,7 +69,7 @@ public sealed class ServiceDiscoveryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Without_servers_the_last_known_ones_stay_and_a_refusal_is_no_exception()
+    public async Task Without_servers_the_last_known_instances_stay_and_a_refusal_does_not_throw()
     {
         _registry.Set(Fleet.Instance("a"));
         Assert.Single((await Resolver.GetEndpointsAsync("http://orders", Patience)).Endpoints);

@@ -148,7 +148,7 @@ public sealed class WebGateTests
     }
 
     [Fact]
-    public async Task Origins_that_are_listed_may_do_everything_and_are_told_so()
+    public async Task Listed_origins_are_allowed_and_get_the_cors_headers()
     {
         await using var server = await StartAsync(o =>
             o with

@@ -20,7 +20,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void The_end_of_leases_is_nobodys_call()
+    public void Expiring_leases_needs_no_caller()
     {
         var store = Enabled();
         Assert.Equal(StoreError.None, store.As("alice", new LeaseGrantCommand(new(7), 10)));

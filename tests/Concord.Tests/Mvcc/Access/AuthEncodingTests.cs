@@ -131,7 +131,7 @@ public sealed class AuthEncodingTests
             );
 
     [Fact]
-    public void Where_there_never_was_a_user_the_snapshot_is_of_the_format_without()
+    public void A_snapshot_without_users_has_the_older_format()
     {
         var space = new KeySpace();
         space.Apply(new WriteCommand(AuthStore.Put("a")));

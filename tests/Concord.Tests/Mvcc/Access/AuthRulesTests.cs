@@ -21,7 +21,7 @@ public sealed class AuthRulesTests
     }
 
     [Fact]
-    public void What_there_is_twice_or_not_at_all_is_said()
+    public void Duplicate_and_missing_users_and_roles_are_errors()
     {
         var store = new AuthStore();
         store.Ok(new AddUser("u", "h", HasNoPassword: false));
