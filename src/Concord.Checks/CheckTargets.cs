@@ -7,9 +7,10 @@ namespace Concord.Checks;
 public sealed class ForbiddenTargetException(string message) : Exception(message);
 
 /// <summary>
-/// Decides which addresses health checks may connect to. Whoever can register an instance chooses its target. Without
-/// this rule, checks would give access to all networks that the servers and agents can reach. The rule looks at the
-/// address of the connection, after the name was resolved. So it does not help to change the address of the name later.
+/// Decides which addresses health checks may connect to. The caller that registers an instance chooses its target.
+/// Without this rule, checks would give access to all networks that the servers and agents can reach. The rule checks
+/// the address of the connection, after the name was resolved. So it does not help to change the address of the name
+/// later.
 /// </summary>
 /// <param name="privateNetworks">Networks that are allowed although they are not public.</param>
 /// <param name="redirectHosts">Hosts that an HTTP check may be redirected to.</param>

@@ -12,7 +12,7 @@ internal abstract class CliCommand : Command
     /// <summary>Complete command lines. They work when pasted, against the server of README's five minutes.</summary>
     public abstract IReadOnlyList<string> Examples { get; }
 
-    /// <summary>How long the command may go on after Ctrl-C or SIGTERM before the process is ended.</summary>
+    /// <summary>How long the command may keep running after Ctrl-C or SIGTERM before the process is ended.</summary>
     public virtual TimeSpan StopTimeOf(ParseResult parsed) => TimeSpan.FromSeconds(2);
 
     /// <summary>The exit code after Ctrl-C. It is success for a command that runs until it is stopped.</summary>

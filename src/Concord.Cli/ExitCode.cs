@@ -14,7 +14,7 @@ internal enum ExitCode
     Usage = 2,
 
     /// <summary>
-    /// Somebody else has changed the same thing. The user has to look at it, decide, and repeat the call.
+    /// Somebody else has changed the same thing. The user has to review that change before repeating the call.
     /// </summary>
     Conflict = 3,
 

@@ -59,7 +59,7 @@ internal sealed class Invocation : IAsyncDisposable
             {
                 Endpoints = endpoints,
                 Credentials = _global.CredentialsOf(Parsed, Host),
-                // Whoever lists endpoints expects that the first one is used first.
+                // Users expect that the first endpoint in their list is tried first.
                 SpreadOverEndpoints = false,
                 CallTimeout = Timeout,
                 ConnectTimeout = Timeout < TimeSpan.FromSeconds(2) ? Timeout : TimeSpan.FromSeconds(2),

@@ -20,7 +20,8 @@ internal static partial class Question
         && call.Host.IsTyped();
 
     /// <summary>
-    /// The commands of a script share its terminal. Only a command that was typed leads the job in the foreground.
+    /// The commands of a script share its terminal. Only a command that was typed is the leader of the foreground
+    /// process group.
     /// </summary>
     public static bool IsProcessTyped() =>
         !Console.IsInputRedirected && (OperatingSystem.IsWindows() || ForegroundGroup(0) == Environment.ProcessId);

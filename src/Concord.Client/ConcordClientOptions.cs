@@ -8,7 +8,8 @@ public sealed record ConcordClientOptions
 {
     /// <summary>
     /// The client addresses of the cluster's members, <c>http://host:port</c> (HTTP/2 without TLS) or
-    /// <c>https://host:port</c>; names are resolved anew for each connection. See <see cref="ConcordEndpoints.Parse"/>.
+    /// <c>https://host:port</c>; names are resolved again for each connection. See
+    /// <see cref="ConcordEndpoints.Parse"/>.
     /// </summary>
     public IReadOnlyList<Uri> Endpoints { get; init; } = [ConcordEndpoints.Default];
 

@@ -33,7 +33,7 @@ public sealed class ConcordServerException : ConcordException
 
     /// <inheritdoc/>
     /// <remarks>
-    /// The status of "too many requests" also stands for a full database and for messages that are too large. These
+    /// The status of "too many requests" is also used for a full database and for messages that are too large. These
     /// errors are permanent.
     /// </remarks>
     public override bool IsTransient =>

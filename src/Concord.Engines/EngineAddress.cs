@@ -28,7 +28,8 @@ public sealed record EngineAddress(string Url)
     }
 
     /// <param name="cluster">Tells the data of several clusters in one store apart.</param>
-    /// <param name="report">Is told why a request has failed, on any thread; null when the store answers again.</param>
+    /// <param name="report">Gets the reason why a request has failed, on any thread; null when the store answers
+    /// again.</param>
     public EngineStore Open(string cluster, Action<VoterStoreException?> report) =>
         Kind switch
         {

@@ -1,6 +1,6 @@
 namespace Concord.Engines;
 
-/// <summary>Something that a store cannot promise as it is set up.</summary>
+/// <summary>A risk that follows from the settings of a store.</summary>
 /// <param name="Text">What can happen, and the remedy if there is one.</param>
 /// <param name="IsFailover">
 /// Another server of the store can take over without the last writes. No setting helps against that, so an operator has

@@ -103,7 +103,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>What the store cannot promise as it is set up, each with the remedy.</summary>
+    /// <summary>The risks of the store's settings, each with the remedy.</summary>
     /// <exception cref="VoterStoreException">There was no answer, or the store refuses.</exception>
     public Task<IReadOnlyList<EngineRisk>> RisksAsync(CancellationToken cancellation) =>
         RunAsync(FindRisksAsync, cancellation);
@@ -132,7 +132,8 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     }
 
     /// <summary>
-    /// Whether this store has a key that was written at this revision. Then it is the cluster that asks.
+    /// Whether this store has a key that was written at this revision. If so, the address leads to the asking cluster
+    /// itself.
     /// </summary>
     /// <exception cref="VoterStoreException">There was no answer, or the store refuses.</exception>
     public virtual Task<bool> HasAsync(ReadOnlyMemory<byte> key, long revision, CancellationToken cancellation) =>

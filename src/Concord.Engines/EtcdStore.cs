@@ -33,7 +33,8 @@ internal sealed class EtcdStore : EngineStore
     }
 
     /// <summary>
-    /// A request to etcd may have 1.5 MiB (<c>--max-request-bytes</c>). The record comes on top of the block.
+    /// A request to etcd may have 1.5 MiB (<c>--max-request-bytes</c>). The request contains the record as well as the
+    /// block.
     /// </summary>
     public override int BlockBytesMax => 1 << 20;
 

@@ -16,7 +16,7 @@ public static class ConcordRegistrationExtensions
     /// Registers this application in Concord's registry for as long as it runs. The registration begins when the server
     /// listens. It has the addresses that the server is bound to, and the state follows from the health checks. When
     /// the host stops, the instance is draining first, then it is deregistered, and only then the server stops. If a
-    /// connection to the registry breaks, the registration goes on over a new one.
+    /// connection to the registry breaks, the registration continues over a new one.
     /// </summary>
     /// <remarks>
     /// Uses the client that <c>builder.AddConcord()</c> or <c>AddConcordClient</c> has added. Without one, it creates a

@@ -18,8 +18,10 @@ public sealed class ConcordRegistrationOptions
     /// </summary>
     public string? Service { get; set; }
 
-    /// <summary>Unique within the service. Default: the machine's name and the first port, so that a process which
-    /// takes the place of another takes its entry as well.</summary>
+    /// <summary>
+    /// Unique within the service. Default: the machine's name and the first port, so that a restarted process replaces
+    /// its former registration.
+    /// </summary>
     public string? Id { get; set; }
 
     public string? Zone { get; set; }
@@ -39,18 +41,19 @@ public sealed class ConcordRegistrationOptions
     /// <summary>
     /// The host name or address where others reach the ports of the server. Default: the address that the server is
     /// bound to. If the server listens on every address of the machine, the default is the address from which the
-    /// machine reaches the registry. Behind an agent it is the address towards the outside.
+    /// machine reaches the registry. Behind an agent it is the address of the default route.
     /// </summary>
     public string? AdvertisedHost { get; set; }
 
     /// <summary>
-    /// What is registered instead of the addresses that the server is bound to, as behind a port mapping.
+    /// The endpoints to register instead of the addresses that the server is bound to, for example behind a port
+    /// mapping.
     /// </summary>
     public IList<ServiceEndpoint> Endpoints { get; } = [];
 
     /// <summary>
-    /// Makes the final choice of what is registered. It gets the addresses in the order in which they are bound. The
-    /// first one is the default.
+    /// Changes the endpoints before they are registered. It gets the addresses in the order in which they are bound.
+    /// The first one is the default.
     /// </summary>
     public Func<IReadOnlyList<ServiceEndpoint>, IReadOnlyList<ServiceEndpoint>>? MapEndpoints { get; set; }
 

@@ -8,11 +8,11 @@ namespace Concord.Extensions.AspNetCore;
 /// <summary>
 /// Finds the address where others reach this machine, for a server that listens on all of its addresses. It is the
 /// address from which the machine reaches the registry. With an agent of this machine in between, that would be the
-/// loopback address, which others cannot use. Then it is the address towards the outside.
+/// loopback address, which others cannot use. Then it is the address of the default route.
 /// </summary>
 /// <param name="towards">Returns the address from which this machine reaches a server. Null if the name is unknown or
 /// if there is no route.</param>
-/// <param name="outside">Returns the address towards the outside. Null if there is none.</param>
+/// <param name="outside">Returns the address of the default route. Null if there is none.</param>
 internal sealed class LocalAddress(ConcordClient client, Func<Uri, Task<string?>> towards, Func<string?> outside)
 {
     /// <summary>An agent returns this for calls that only servers answer.</summary>
@@ -22,8 +22,8 @@ internal sealed class LocalAddress(ConcordClient client, Func<Uri, Task<string?>
         : this(client, TowardsAsync, Outside) { }
 
     /// <exception cref="ConcordException">No registry can be reached, so the address is not known yet. This happens to
-    /// machines that start together with their network or with the registry. They can register nothing before that is
-    /// over anyway.</exception>
+    /// machines that start together with their network or with the registry. They cannot register before the registry
+    /// is reachable anyway.</exception>
     public async Task<string> FindAsync(CancellationToken cancellation)
     {
         var address = await towards(client.CurrentEndpoint).ConfigureAwait(false);

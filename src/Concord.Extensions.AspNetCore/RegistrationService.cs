@@ -11,7 +11,7 @@ namespace Concord.Extensions.AspNetCore;
 
 /// <summary>
 /// Registers the application when its server listens, reports its health, and deregisters it before the server stops.
-/// It never blocks the application: without a reachable registry, that starts, works and stops as usual.
+/// It never blocks the application: without a reachable registry, the application starts, works and stops as usual.
 /// </summary>
 internal sealed class RegistrationService(
     ConcordClient client,
@@ -29,7 +29,7 @@ internal sealed class RegistrationService(
     private static readonly TimeSpan HealthPatience = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long a registration may still take if the application stops meanwhile. If it were broken off, the server
+    /// How long a registration may still take if the application stops meanwhile. If it were cancelled, the server
     /// would see a lost connection and mark the instance as critical.
     /// </summary>
     private static readonly TimeSpan RegisteringPatience = TimeSpan.FromSeconds(1);

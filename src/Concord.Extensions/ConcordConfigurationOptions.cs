@@ -21,9 +21,9 @@ public sealed class ConcordConfigurationOptions
     public bool? Enabled { get; set; }
 
     /// <summary>
-    /// Which values win if the service's own sources have the same keys. Default: Concord:Precedence, then <see
-    /// cref="ConcordPrecedence.OverAll"/>. It counts for <c>builder.AddConcord()</c>. A source that is added to a
-    /// configuration builder has the place where it is added.
+    /// Which values win if the service's own sources have the same keys. Default: Concord:Precedence, then
+    /// <see cref="ConcordPrecedence.OverAll"/>. It applies to <c>builder.AddConcord()</c>. A source that is added to a
+    /// configuration builder overrides the sources before it.
     /// </summary>
     public ConcordPrecedence? Precedence { get; set; }
 
@@ -71,7 +71,7 @@ public sealed class ConcordConfigurationOptions
 
     /// <summary>
     /// Changes each value before the service sees it, for instance to decrypt it. It gets the key as it is on the
-    /// server, and the value. If it throws, the release is rejected, and the server is told the key and the exception's
+    /// server, and the value. If it throws, the release is rejected, and the server gets the key and the exception's
     /// message.
     /// </summary>
     public Func<string, string?, string?>? MapValue { get; set; }

@@ -142,7 +142,7 @@ public sealed class GossipCore
     /// Exchanges states with the seeds; ends with <see cref="GossipEvent.JoinFinished"/>. One join at a time.
     /// </summary>
     /// <exception cref="ArgumentException">No seeds, or too many.</exception>
-    /// <exception cref="InvalidOperationException">A join is under way, or the member has left.</exception>
+    /// <exception cref="InvalidOperationException">A join is in progress, or the member has left.</exception>
     public void Join(long now, ReadOnlySpan<GossipAddress> seeds)
     {
         if (seeds.Length is 0 or > SeedsMax)

@@ -19,7 +19,7 @@ public abstract record GossipMessage
 
     /// <summary>
     /// Ping <paramref name="Target"/> for me (SWIM section 3.1, ping-req). The helper pings the address that it knows,
-    /// so nobody can be made to send to an address of a stranger's choice.
+    /// so nobody can be made to send to an address that an attacker has chosen.
     /// </summary>
     /// <param name="WantsNack">Answer also when the target does not (Lifeguard, local health aware probe).</param>
     public sealed record PingRequest(uint Sequence, string Target, bool WantsNack) : GossipMessage;
@@ -48,7 +48,7 @@ public abstract record GossipMessage
         /// <summary>In UTF-8.</summary>
         public const int NameBytesMax = 64;
 
-        /// <summary>An event is a hint to look, not the data.</summary>
+        /// <summary>An event only says that something has changed. It does not carry the data.</summary>
         public const int PayloadBytesMax = 512;
 
         /// <summary>

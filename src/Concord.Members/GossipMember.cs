@@ -144,7 +144,7 @@ public sealed class GossipMember : IAsyncDisposable
     public MemberState? Find(string name) => _members.TryGetValue(name, out var state) ? state : null;
 
     /// <summary>Exchanges the state with other members. Returns how many answered; one is enough.</summary>
-    /// <exception cref="GossipBusyException">A join is under way, or the member has left.</exception>
+    /// <exception cref="GossipBusyException">A join is in progress, or the member has left.</exception>
     public async Task<int> JoinAsync(IReadOnlyCollection<GossipAddress> seeds, CancellationToken cancellation = default)
     {
         var finished = new TaskCompletionSource<GossipEvent.JoinFinished>(
@@ -177,7 +177,7 @@ public sealed class GossipMember : IAsyncDisposable
     }
 
     /// <summary>
-    /// Leaves the group. False if too few members could be told in time, so that some may see a dead member.
+    /// Leaves the group. False if too few members could be notified in time, so that some may see a dead member.
     /// </summary>
     public async Task<bool> LeaveAsync(CancellationToken cancellation = default)
     {

@@ -13,7 +13,7 @@ public sealed record EngineWish(string Url, bool AcceptsFailover = false);
 /// <param name="Store">The store as a member; 0 for the servers.</param>
 /// <param name="Cluster">Tells the data of several clusters in one store apart.</param>
 /// <param name="IsDone">The changes are ordered there now.</param>
-/// <param name="Error">Why the move does not go on; null if it does, or if there is none.</param>
+/// <param name="Error">Why the move is stuck; null if it makes progress, or if there is none.</param>
 /// <param name="Risks">What the store cannot promise, one sentence or more on each line. Null if nothing.</param>
 /// <param name="Owner">The id of the cluster. A restored backup has the records of another one.</param>
 public sealed record EngineState(

@@ -153,8 +153,8 @@ public sealed class EtcdKeys : IMirrorStore
             RequestPut = new() { Key = key, Value = value },
         };
 
-    /// <param name="isRead">The step may be repeated, so it goes to the next member if one is away. After a write that
-    /// was not answered, the keeper reads again.</param>
+    /// <param name="isRead">The step may be repeated, so it goes to the next member if one is unreachable. After a
+    /// write that was not answered, the keeper reads again.</param>
     private async Task<T> RunAsync<T>(
         Func<KV.KVClient, CallOptions, Task<T>> step,
         bool isRead,

@@ -4,7 +4,7 @@ using System.Security.Authentication;
 namespace Concord.Mirrors;
 
 /// <summary>
-/// A connection that is made when it is needed, and made anew after a failure. Steps run one after the other, because
+/// A connection that is made when it is needed, and made again after a failure. Steps run one after the other, because
 /// the answers of some stores only come in order.
 /// </summary>
 /// <param name="scheme">Of the addresses of such stores, without the "s" for TLS.</param>
@@ -38,7 +38,8 @@ internal sealed class StoreConnection<TClient>(
             }
             catch (MirrorException lost) when (lost.InnerException is IOException or SocketException)
             {
-                // The connection has ended since the last step. If the store is away, the next attempt says so.
+                // The connection has ended since the last step. If the store is unreachable, the next attempt reports
+                // it.
             }
         }
 

@@ -23,7 +23,7 @@ internal sealed class ZooKeeperLogin(ZooKeeperAddress address, string root, Time
         var digest = address.Digest.Length > 0 ? address.Digest : null;
         for (var failures = 0; ; failures++)
         {
-            // The next attempt goes on from here, also if the caller gives this one up.
+            // The next attempt continues from here, also if the caller gives this one up.
             var (host, port) = address.Servers[_next];
             _next = (_next + 1) % address.Servers.Count;
             using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

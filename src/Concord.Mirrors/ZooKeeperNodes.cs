@@ -43,7 +43,7 @@ public sealed class ZooKeeperNodes : IMirrorStore
         _connection.ReadAsync(
             async (client, stop) =>
             {
-                // Each server answers with what it has, which may be older than what this mirror has written by way of
+                // Each server answers with what it has, which may be older than what this mirror has written through
                 // another one.
                 await client.SyncAsync(_root, stop).ConfigureAwait(false);
 

@@ -98,7 +98,7 @@ public sealed class KeySpace
     }
 
     /// <summary>
-    /// Drops compacted versions. One call looks at most at <paramref name="versionsMax"/> changes, so that a compaction
+    /// Drops compacted versions. One call examines at most <paramref name="versionsMax"/> changes, so that a compaction
     /// does not block the loop. Do not call it while a snapshot is written from a view that is older than the
     /// compaction: the snapshot writer would throw.
     /// </summary>

@@ -6,11 +6,11 @@ namespace Concord.Node;
 /// Knows for how long the leader has not heard the other members of a cluster in which a store has the only vote.
 /// </summary>
 /// <remarks>
-/// Servers need no disk there, so they come and go. A container that is started anew is a new member, often with
-/// another address, and nobody removes the old one. So a member that is not heard for long leaves the list by itself,
-/// or earlier if a new one needs its place or has its address. It loses nothing by that: the store has all data, and a
-/// server that is back joins again, with the data that it has. Voters never leave by themselves, because a majority
-/// must not become smaller while nobody looks.
+/// Servers need no disk there, so they come and go. A restarted container is a new member, often with another address,
+/// and nobody removes the old one. So a member that is not heard for long leaves the list by itself, or earlier if a
+/// new one needs its place or has its address. It loses nothing by that: the store has all data, and a server that is
+/// back joins again, with the data that it has. Voters never leave by themselves, because a majority must not become
+/// smaller while nobody looks.
 /// </remarks>
 internal sealed class AbsentMembers(NodeOptions options, RaftCore raft)
 {

@@ -10,8 +10,7 @@ internal enum BrokenNode
     None = 0,
 
     /// <summary>
-    /// A caller is told that its command is superseded as soon as a later leader has appended an entry at the same
-    /// index.
+    /// A caller gets the outcome "superseded" as soon as a later leader has appended an entry at the same index.
     /// </summary>
     SettlesByAppend = 1,
 

@@ -94,8 +94,8 @@ public sealed class MemberDirectory
 
     /// <summary>
     /// How many removed members are remembered. Every entry that changes a member carries this list, which takes at
-    /// most 2 KiB. A process that was removed longer ago and still runs is not told so, but it does not count as a
-    /// member either.
+    /// most 2 KiB. A process that was removed longer ago and still runs gets no notice of it, but it does not count as
+    /// a member either.
     /// </summary>
     public const int RemovedMax = 256;
 

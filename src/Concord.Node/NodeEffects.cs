@@ -102,7 +102,7 @@ public sealed class NodeEffects : StateEffects
     /// <summary>The last change of role, term or leader.</summary>
     public RoleChange? RoleChange { get; internal set; }
 
-    /// <summary>How many entries were applied in this step, whoever proposed them.</summary>
+    /// <summary>How many entries were applied in this step, including those that other members proposed.</summary>
     public long AppliedEntries { get; internal set; }
 
     public bool IsEmpty =>

@@ -4,7 +4,7 @@ namespace Concord.Node;
 
 internal static class ProposalRefusals
 {
-    /// <summary>The outcome that a caller is told when its proposal was refused.</summary>
+    /// <summary>The outcome that a caller gets when its proposal was refused.</summary>
     public static RequestOutcome Outcome(this ProposalRefusal refusal) =>
         refusal switch
         {

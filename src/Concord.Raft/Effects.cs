@@ -8,7 +8,7 @@ namespace Concord.Raft;
 /// leader's own log counts for the commit only after <see cref="RaftCore.Persisted"/>, also in a group of one.</item>
 /// <item><see cref="Write"/> must be made durable, writes in the order of their sequence numbers. Only then its
 /// <see cref="LogWrite.SendAfter"/> may leave, and <see cref="RaftCore.Persisted"/> is called. The host need not wait
-/// before the next step: several writes may be under way.</item>
+/// before the next step: several writes may be in flight.</item>
 /// <item><see cref="Install"/>, if any, replaces the state machine; then <see cref="Apply"/> is applied in order; then
 /// <see cref="RaftCore.Applied"/> is called. Both are committed and durable on this member already.</item>
 /// <item><see cref="Reads"/> are answered when the state machine has applied their index.</item>
@@ -31,7 +31,7 @@ public sealed class Effects
     /// <summary>A snapshot received from the leader, durable by now: load it, then report its index applied.</summary>
     public SnapshotMetadata? Install { get; internal set; }
 
-    /// <summary>Committed entries, in order, each handed out once.</summary>
+    /// <summary>Committed entries, in order, each returned once.</summary>
     public ReadOnlyMemory<LogEntry> Apply { get; internal set; }
 
     public IReadOnlyList<ReadResult> Reads => ReadsList;

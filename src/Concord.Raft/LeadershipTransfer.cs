@@ -49,8 +49,8 @@ internal sealed class LeadershipTransfer(MemberState state, Replication replicat
     }
 
     /// <summary>
-    /// The target has answered. If its log is complete, it is told to start an election. This is repeated with each
-    /// answer, in case an earlier message was lost.
+    /// The target has answered. If its log is complete, the leader asks it to start an election. This is repeated with
+    /// each answer, in case an earlier message was lost.
     /// </summary>
     public void Acknowledged(MemberId from)
     {

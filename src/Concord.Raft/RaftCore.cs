@@ -40,7 +40,7 @@ public sealed class RaftCore
 
     public Term Term => _state.Term;
 
-    /// <summary>Who got this member's vote in <see cref="Term"/>.</summary>
+    /// <summary>The member that got this member's vote in <see cref="Term"/>.</summary>
     public MemberId Vote => _state.Vote;
 
     /// <summary><see cref="MemberId.None"/> when unknown.</summary>

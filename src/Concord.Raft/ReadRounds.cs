@@ -47,7 +47,7 @@ internal sealed class ReadRounds
     }
 
     /// <summary>
-    /// Leadership has ended. The readers of this member are told to ask the next leader. Other members notice it by
+    /// Leadership has ended. The readers of this member have to ask the next leader. Other members notice it by
     /// themselves.
     /// </summary>
     public void End()

@@ -45,7 +45,8 @@ internal sealed class LogWriter
 
     /// <param name="send">Sends the messages that waited for their write. It is called on the writer's thread, to save
     /// the way through a turn.</param>
-    /// <param name="inbox">Is told on the writer's thread when a flush begins, and what is durable after it.</param>
+    /// <param name="inbox">Is notified on the writer's thread when a flush begins, and what is durable after
+    /// it.</param>
     /// <param name="failed">Called once, when nothing more can be written.</param>
     public LogWriter(
         ReplicaStorage storage,
@@ -104,7 +105,7 @@ internal sealed class LogWriter
 
     /// <summary>
     /// Adopts a snapshot whose file is durable, and drops the entries that it covers. This comes before waiting writes,
-    /// because it makes room. <paramref name="done"/> runs on the writer's thread and is told whether the snapshot was
+    /// because it makes room. <paramref name="done"/> runs on the writer's thread and learns whether the snapshot was
     /// adopted.
     /// </summary>
     public void Adopt(LogPosition snapshot, Action<bool> done)

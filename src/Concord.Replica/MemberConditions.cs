@@ -28,7 +28,9 @@ internal sealed class MemberConditions(IPeerNetwork network, TimeProvider time, 
 {
     private const int MessageBytes = 16;
 
-    /// <summary>How often a condition is repeated, for members that were away. A change is sent at once.</summary>
+    /// <summary>
+    /// How often a condition is repeated, for members that were disconnected. A change is sent at once.
+    /// </summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<MemberId, (MemberCondition Condition, long Heard)> _heard = [];

@@ -62,7 +62,7 @@ internal static class ReplicaRecovery
     /// before it become committed, because this log may hold the last copy of an acknowledged write.
     /// </summary>
     /// <exception cref="StorageMismatchException">The last start had the flag too, and there are other members now. So
-    /// the flag was probably forgotten. The others would go on without this member, and both sides would take
+    /// the flag was probably forgotten. The others would continue without this member, and both sides would take
     /// writes.</exception>
     private static RecoveredState ContinueAlone(
         MemberId self,

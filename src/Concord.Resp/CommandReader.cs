@@ -122,7 +122,7 @@ public sealed class CommandReader : IDisposable
                 return false;
             }
 
-            // Redis takes a negative count for an empty command.
+            // Redis treats a negative count as an empty command.
             _announced =
                 announced > Limits.Arguments
                     ? throw new RespProtocolException(

@@ -32,7 +32,7 @@ public sealed record RouteRules
     public IReadOnlyList<FailoverStep> Failover { get; init; } = [];
 
     /// <summary>
-    /// In percent, 1 to 100: if less of a step's capacity serves, some of its callers go on to the next step.
+    /// In percent, 1 to 100: if less of a step's capacity serves, some of its callers use the next step.
     /// </summary>
     public int FailoverBelow { get; init; } = DefaultFailoverBelow;
 

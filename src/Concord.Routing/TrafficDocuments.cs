@@ -17,7 +17,7 @@ public static class TrafficDocuments
     public const string AllServices = "application";
 
     /// <summary>
-    /// The application that holds <see cref="Gateway.GatewayRoutes"/> unless a gateway is told otherwise.
+    /// The application that holds <see cref="Gateway.GatewayRoutes"/> unless a gateway is configured with another one.
     /// </summary>
     public const string GatewayApplication = "gateway";
 

@@ -36,8 +36,8 @@ public interface IStore
     /// still be applied.
     /// </summary>
     /// <remarks>
-    /// The continuation runs on a thread that completes many calls one after the other. It must not block, least of all
-    /// for another call of this store.
+    /// The continuation runs on a thread that completes many calls one after the other. It must not block, and
+    /// especially must not wait for another call of this store.
     /// </remarks>
     /// <exception cref="StoreException">The command was refused, or its outcome is unknown because the call timed
     /// out.</exception>

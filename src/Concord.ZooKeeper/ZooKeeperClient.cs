@@ -78,7 +78,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
             cancellation
         );
 
-    /// <summary>Who may use a node. To those who may not change it, passwords come as "x".</summary>
+    /// <summary>The ACL of a node. A user who may not change it gets "x" for each password.</summary>
     public Task<IReadOnlyList<AccessRule>?> GetRulesAsync(string path, CancellationToken cancellation) =>
         ReadAsync<IReadOnlyList<AccessRule>?>(
             RequestType.GetAcl,

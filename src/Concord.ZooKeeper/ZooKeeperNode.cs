@@ -8,7 +8,7 @@ public readonly record struct NodeStat(long ModifiedId, int Version, int Childre
 /// <param name="Data">Null is not the same as empty: nodes that only hold others often have none.</param>
 public sealed record ZooKeeperNode(byte[]? Data, NodeStat Stat);
 
-/// <summary>Who may do what with a node.</summary>
+/// <summary>A permission on a node.</summary>
 /// <param name="Permissions">Read 1, write 2, create 4, delete 8, admin 16.</param>
 public sealed record AccessRule(int Permissions, string Scheme, string Id)
 {

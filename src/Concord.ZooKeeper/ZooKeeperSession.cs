@@ -150,7 +150,7 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
                 (int Id, TaskCompletionSource<ZooKeeperAnswer> Waiting) next;
                 lock (_asked)
                 {
-                    // The caller stays in the queue, so that it is told of the end with the others.
+                    // The caller stays in the queue, so that it fails with the others when the session ends.
                     if (!_asked.TryPeek(out next) || next.Id != id)
                     {
                         throw new ZooKeeperProtocolException($"an answer to {id}, which is not the next open request");
@@ -195,7 +195,7 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
         }
     }
 
-    /// <summary>False if the session has ended; the caller has been told.</summary>
+    /// <summary>False if the session has ended; the caller has got the error.</summary>
     private bool Expect(int id, TaskCompletionSource<ZooKeeperAnswer> waiting)
     {
         lock (_asked)

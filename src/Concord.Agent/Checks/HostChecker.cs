@@ -7,7 +7,7 @@ using Entry = Concord.Agent.Checks.CheckTable.Entry;
 namespace Concord.Agent.Checks;
 
 /// <summary>
-/// Checks the instances of this host and reports changes of their states to the servers. The checks go on while the
+/// Checks the instances of this host and reports changes of their states to the servers. The checks continue while the
 /// servers are unreachable. The newest report of each instance waits until they are back.
 /// </summary>
 /// <param name="look">Runs one check.</param>
@@ -115,7 +115,7 @@ internal sealed class HostChecker(
         return Task.CompletedTask;
     }
 
-    /// <summary>False if the servers are away.</summary>
+    /// <summary>False if the servers are unreachable.</summary>
     private async Task<bool> SendAsync(IReadOnlyList<CheckReport> due, CancellationToken stop)
     {
         using var away = CancellationTokenSource.CreateLinkedTokenSource(stop);

@@ -17,11 +17,12 @@ internal sealed class HostChecks : BackgroundService
 {
     private const string Kind = "WatchChecks";
 
-    /// <summary>How many sign-ins in a row may fail to help.</summary>
+    /// <summary>How often in a row the agent signs in again after a refusal.</summary>
     private const int SignInsMax = 3;
 
     /// <summary>
-    /// The pause after a refusal, which will last: the servers have an older version, or a permission is missing.
+    /// The pause after a refusal. It is long, because the cause stays: the servers have an older version, or a
+    /// permission is missing.
     /// </summary>
     private static readonly TimeSpan RetryRefused = TimeSpan.FromSeconds(30);
 
@@ -109,8 +110,7 @@ internal sealed class HostChecks : BackgroundService
         {
             await _gossip.Joined.WaitAsync(stoppingToken);
 
-            // None of them ends by itself. A fault in one ends the agent, so that it does not go on with a part
-            // missing.
+            // None of them ends by itself. A fault in one ends the agent, so that it does not run with a part missing.
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
             Task[] parts = [FollowAsync(ending.Token), KeepAsync(ending.Token), _checker.ReportAsync(ending.Token)];
             await Task.WhenAny(parts);

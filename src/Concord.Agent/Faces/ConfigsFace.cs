@@ -21,8 +21,8 @@ internal sealed class ConfigsFace(
     private const string View = "ConfigView";
 
     /// <summary>
-    /// A version that no view has. An empty version would mean that the process has no view; but only a process that
-    /// has one is told when the view is withdrawn.
+    /// A version that no view has. An empty version would mean that the process has no view; but the servers report a
+    /// withdrawn view only to a process that has one.
     /// </summary>
     private const string SomethingElse = "-";
 
@@ -300,8 +300,8 @@ internal sealed class ConfigsFace(
     }
 
     /// <summary>
-    /// The answer to a subscription while the servers are unreachable. If the view is unknown, the process is told so
-    /// and does not wait in vain.
+    /// The answer to a subscription while the servers are unreachable. If the view is unknown, the process gets an
+    /// error and does not wait for it.
     /// </summary>
     private WatchConfigResponse Known(
         WatchConfigRequest.Types.Subscribe asked,

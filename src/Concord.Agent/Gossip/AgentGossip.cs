@@ -30,7 +30,9 @@ internal sealed class AgentGossip(
     /// <summary>Leaving takes a few hundred milliseconds; a stop does not wait longer.</summary>
     private static readonly TimeSpan GoodbyeMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often the servers are asked for their gossip addresses, while none is heard.</summary>
+    /// <summary>
+    /// How often the servers are asked for their gossip addresses, while no server is reachable by gossip.
+    /// </summary>
     private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(5);
 
     private readonly GroupFile _file = new(Path.Combine(options.DataDir, "group.json"), log);

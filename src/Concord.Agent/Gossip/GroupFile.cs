@@ -10,7 +10,7 @@ namespace Concord.Agent.Gossip;
 /// <summary>Which group the agent belongs to, and where its servers were found last.</summary>
 internal sealed record KnownGroup(ulong ClusterId, IReadOnlyList<GossipAddress> Addresses);
 
-/// <summary>A <see cref="KnownGroup"/> on disk, for a start while the servers are away.</summary>
+/// <summary>A <see cref="KnownGroup"/> on disk, for a start while the servers are unreachable.</summary>
 internal sealed class GroupFile(string path, AgentLog log)
 {
     private KnownGroup? _written;

@@ -6,7 +6,7 @@ using Concord.Protocol.V1;
 namespace Concord.Cli.Access;
 
 /// <summary>
-/// The permissions on keys that stand for rights on configurations (<see cref="ConfigurationRight"/>).
+/// The permissions on keys that represent rights on configurations (<see cref="ConfigurationRight"/>).
 /// </summary>
 internal static class ConfigPermissions
 {
@@ -59,7 +59,7 @@ internal static class ConfigPermissions
         return needed;
     }
 
-    /// <summary>Everything that a target stands for.</summary>
+    /// <summary>All key ranges of a target.</summary>
     public static IReadOnlyList<KeyRange> All(string target) =>
         [
             .. ConfigurationRight

@@ -27,7 +27,7 @@ internal static class MemberArguments
             CustomParser = result => [.. result.Tokens.Select(token => ParseNewcomer(token.Value, result))],
         };
 
-    /// <summary>A member that is there, by name or number.</summary>
+    /// <summary>An existing member, by name or id.</summary>
     public static Member Find(IReadOnlyList<Member> members, string word)
     {
         Member[] named = [.. members.Where(member => member.Name == word)];

@@ -47,7 +47,7 @@ internal sealed class CompletionCommand : CliCommand
     }
 
     /// <summary>
-    /// The scripts ask the command itself: <c>concord "[suggest:N]" LINE</c> prints what can stand at position N of
+    /// The scripts ask the command itself: <c>concord "[suggest:N]" LINE</c> prints what can be typed at position N of
     /// LINE.
     /// </summary>
     private const string Bash = """

@@ -4,10 +4,10 @@ using Concord.Client.Configs;
 namespace Concord.Cli.Config;
 
 /// <summary>
-/// The configuration that a file becomes. NAME.EXT becomes the configuration NAME. But services read 'application'
-/// unless they are told otherwise. So the files in which frameworks keep the settings of a service, such as
-/// appsettings.json and .env, become that one. If they have an environment in their name (appsettings.Production.json,
-/// application-prod.yml), they go to that environment.
+/// The configuration that a file becomes. NAME.EXT becomes the configuration NAME. But services read 'application' by
+/// default. So the files in which frameworks keep the settings of a service, such as appsettings.json and .env, become
+/// that one. If they have an environment in their name (appsettings.Production.json, application-prod.yml), they go to
+/// that environment.
 /// </summary>
 /// <param name="Literal">The configuration by the name of the file alone. It is used if such a configuration exists
 /// already.</param>

@@ -32,7 +32,8 @@ internal static class RenderedDocument
         {
             Find(document.RootElement, settings).WriteTo(json);
         }
-        // The server escapes ${ like this. Other programs read the text ${, and Concord knows that it is no reference.
+        // The server escapes ${ like this. Other programs read the text ${, and Concord knows that it is not a
+        // reference.
         writer.Write(
             Encoding
                 .UTF8.GetString(buffer.GetBuffer().AsSpan(0, (int)buffer.Length))

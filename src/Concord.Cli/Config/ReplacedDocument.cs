@@ -5,7 +5,7 @@ using Concord.Client.Configs;
 
 namespace Concord.Cli.Config;
 
-/// <summary>Looks at the configuration that a whole document is about to replace.</summary>
+/// <summary>Reads the configuration that a whole document is about to replace.</summary>
 internal static class ReplacedDocument
 {
     public static Option<bool> YesOption() =>

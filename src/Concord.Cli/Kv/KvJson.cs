@@ -49,7 +49,7 @@ internal sealed record KvDeleted(long Revision, long Deleted, IReadOnlyList<KvPa
 internal sealed record KvEvent
 {
     /// <summary>
-    /// put, delete, disconnected, or relisted. With relisted, <see cref="Pairs"/> contains everything there is now.
+    /// put, delete, disconnected, or relisted. With relisted, <see cref="Pairs"/> contains all current keys.
     /// </summary>
     public required string Event { get; init; }
 

@@ -46,7 +46,7 @@ public static class BalancingPolicies
     public static IBalancingPolicy Maglev(ulong? seed = null) => new MaglevPolicy(Random(seed));
 
     /// <summary>
-    /// Calls stay in the caller's zone as far as this zone can carry them. The others go to zones with free capacity.
+    /// Calls stay in the caller's zone as far as this zone can handle them. The others go to zones with free capacity.
     /// </summary>
     /// <param name="zone">The caller's zone, as the instances write it.</param>
     /// <param name="inner">The policy that chooses within a zone. Null: <see cref="Default"/>.</param>

@@ -51,7 +51,7 @@ public sealed record EndpointPoolOptions
 
     /// <summary>
     /// How long the last instances stay in use if all disappear at once without draining. After a new registry was set
-    /// up, it is empty for some seconds until all instances have registered again, and calls should go on meanwhile.
+    /// up, it is empty for some seconds until all instances have registered again, and calls should continue meanwhile.
     /// </summary>
     public TimeSpan EmptyGrace { get; init; } = TimeSpan.FromSeconds(30);
 

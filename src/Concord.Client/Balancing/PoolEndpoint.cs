@@ -54,9 +54,9 @@ public sealed class PoolEndpoint
     public bool IsEjected => Health.IsEjected;
 
     /// <summary>
-    /// Fires when the registry has shown the instance as critical for some seconds while others are well. Callers that
-    /// wait for its answer to a repeatable request should then ask another instance: a frozen or vanished host keeps
-    /// its connections and never answers.
+    /// Fires when the registry has shown the instance as critical for some seconds while others are healthy. Callers
+    /// that wait for its answer to a repeatable request should then ask another instance: a frozen or vanished host
+    /// keeps its connections and never answers.
     /// </summary>
     public CancellationToken GivenUp => Volatile.Read(ref _givenUp).Token;
 

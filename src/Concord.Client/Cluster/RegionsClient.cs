@@ -3,14 +3,14 @@ using V1 = Concord.Protocol.V1;
 
 namespace Concord.Client.Cluster;
 
-/// <summary>Another cluster that decides about shared values together with this one.</summary>
+/// <summary>Another cluster that shares values with this one.</summary>
 /// <param name="Name">The name of the region.</param>
 /// <param name="Urls">Addresses of its servers, for clients.</param>
 /// <param name="IsHere">True for the cluster that has answered.</param>
 /// <param name="Heard">When the answering server last heard from this region. Null: never.</param>
 public sealed record Region(string Name, IReadOnlyList<string> Urls, bool IsHere, DateTimeOffset? Heard)
 {
-    /// <summary>Why it does not take part now. Empty if it does.</summary>
+    /// <summary>Why the region does not vote at present. Empty if it does.</summary>
     public string Problem { get; init; } = "";
 }
 
@@ -81,7 +81,7 @@ public sealed class RegionsClient
         );
 
     /// <summary>
-    /// Lets the answering region go on alone, without asking the others. It keeps the values, also if it becomes the
+    /// Lets the answering region continue alone, without asking the others. It keeps the values, also if it becomes the
     /// first one of new regions. The others must remove it.
     /// </summary>
     public async Task LeaveAsync(CancellationToken cancellationToken = default) =>
@@ -131,8 +131,7 @@ public sealed class RegionsClient
         );
 
     /// <summary>
-    /// Takes what is published for an application and environment in this region, and makes it the release of all
-    /// regions.
+    /// Makes this region's published documents of an application and environment the release of all regions.
     /// </summary>
     public async Task SpreadReleaseAsync(
         string application,

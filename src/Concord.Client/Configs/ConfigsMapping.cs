@@ -241,7 +241,7 @@ internal static class ConfigsMapping
             Author = source.Author.Length > 0 ? source.Author : null,
         };
 
-    /// <summary>A newer server may know more formats. They become "unspecified" and are no error.</summary>
+    /// <summary>A newer server may know more formats. They become "unspecified" without an error.</summary>
     private static DocumentFormat ToRecord(this V1.Format format) =>
         format is >= V1.Format.Unspecified and <= V1.Format.Env ? (DocumentFormat)format : DocumentFormat.Unspecified;
 

@@ -76,7 +76,7 @@ public sealed record ConfigurationView(string Application, string Environment)
                 inner: null
             );
 
-    /// <summary>Whether the server takes this as the name of an application, environment or configuration.</summary>
+    /// <summary>Whether the server accepts this as the name of an application, environment or configuration.</summary>
     public static bool IsName(string? name)
     {
         if (string.IsNullOrEmpty(name) || !(char.IsAsciiLetterLower(name[0]) || char.IsAsciiDigit(name[0])))

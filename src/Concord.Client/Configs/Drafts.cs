@@ -52,7 +52,7 @@ public sealed record ConfigurationState(PublishedConfiguration? Published, Confi
 /// <summary>The author of a draft, and the state of the configuration that the author has read.</summary>
 public sealed record DraftCondition
 {
-    /// <summary>Overwrites the draft, whoever has changed it.</summary>
+    /// <summary>Overwrites the draft, even if others have changed it.</summary>
     public const string Anything = "*";
 
     public required string Author { get; init; }

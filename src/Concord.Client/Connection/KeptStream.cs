@@ -186,7 +186,7 @@ internal abstract class KeptStream<TRequest, TResponse> : ReconnectingStream<TRe
     }
 
     /// <summary>
-    /// This runs before the answer is processed: whoever acts on the answer must find that the wait has ended.
+    /// This runs before the answer is processed: code that acts on the answer must find that the wait has ended.
     /// </summary>
     protected sealed override void Hear(EndpointVisit visit)
     {

@@ -68,7 +68,7 @@ internal sealed class TokenSource(ConcordCredentials credentials, CallInvoker an
 
         return WaitAsync();
 
-        // If one caller gives up, the sign-in goes on for the others.
+        // If one caller gives up, the sign-in continues for the others.
         async ValueTask<string?> WaitAsync() =>
             (await signingIn.WaitAsync(cancellationToken).ConfigureAwait(false)).Token;
     }

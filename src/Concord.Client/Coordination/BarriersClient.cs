@@ -48,7 +48,9 @@ public sealed class BarriersClient
             ).Deleted > 0;
     }
 
-    /// <summary>Returns when the barrier is not raised, or is lowered. The servers may be away meanwhile.</summary>
+    /// <summary>
+    /// Returns when the barrier is not raised, or is lowered. The servers may be unreachable meanwhile.
+    /// </summary>
     public async Task WaitAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -124,8 +126,8 @@ public sealed class BarriersClient
     /// <summary>Returns the revision that opened the round of this place.</summary>
     /// <remarks>
     /// The key <c>name</c> is a marker. It exists while a round is open, and holds the revision that created the
-    /// youngest place of the round. All older places belong to the round too. A waiter looks at the marker and not at
-    /// the number of places, because a fast participant may have left before a slow one has looked. Later participants
+    /// youngest place of the round. All older places belong to the round too. A waiter checks the marker and not the
+    /// number of places, because a fast participant may have left before a slow one has checked. Later participants
     /// wait until all places of the open round are gone. A marker without places is left over from a round whose last
     /// participant died or did not wait. It is removed.
     /// </remarks>

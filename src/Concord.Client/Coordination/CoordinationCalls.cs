@@ -33,8 +33,8 @@ internal sealed class CoordinationCalls(
         await _calls.RangeAsync(request, cancellationToken: cancellationToken).ResponseAsync.ConfigureAwait(false);
 
     /// <summary>
-    /// Repeats a call until it succeeds. The call must be repeatable. Whoever waits for a lock also waits for a server.
-    /// The lease or the caller's token limits the time.
+    /// Repeats a call until it succeeds. The call must be repeatable. A caller that waits for a lock is also willing to
+    /// wait for a server. The lease or the caller's token limits the time.
     /// </summary>
     public async Task<T> PatientAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)
     {

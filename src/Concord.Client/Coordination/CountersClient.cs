@@ -16,7 +16,7 @@ public sealed record CounterValue(long Value, long Revision);
 /// even if its answer is lost: a second key, <c>name/by</c>, has a mark of the last addition, and its history shows
 /// whether this addition happened.
 /// <para>A majority agrees on each addition. If one name needs thousands of numbers per second, take them in blocks:
-/// add 100 and hand them out.</para>
+/// add 100 and use them locally.</para>
 /// </remarks>
 public sealed class CountersClient
 {

@@ -21,6 +21,6 @@ internal enum KvWatchState
     /// </summary>
     Compacted,
 
-    /// <summary>It has ended for good.</summary>
+    /// <summary>It has ended permanently.</summary>
     Refused,
 }

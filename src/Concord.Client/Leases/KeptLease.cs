@@ -61,14 +61,14 @@ public sealed class KeptLease : IAsyncDisposable
     internal bool IsOver => Volatile.Read(ref _over) != 0;
 
     /// <summary>
-    /// When the unanswered renewal was sent; null if there is none. Belongs to the stream, under its gate.
+    /// When the unanswered renewal was sent; null if there is none. Guarded by the lock of the stream.
     /// </summary>
     internal long? SentAt { get; set; }
 
-    /// <summary>The time to live when that renewal was sent. Belongs to the stream, under its gate.</summary>
+    /// <summary>The time to live when that renewal was sent. Guarded by the lock of the stream.</summary>
     internal TimeSpan AwaitedTtl { get; set; }
 
-    /// <summary>When to send the next renewal. Belongs to the stream, under its gate.</summary>
+    /// <summary>When to send the next renewal. Guarded by the lock of the stream.</summary>
     internal long NextDue { get; set; }
 
     /// <summary>

@@ -43,8 +43,8 @@ public sealed class MembersClient
     }
 
     /// <summary>
-    /// Sends an event to every server and agent, once. Use it as a hint to look, not for data, because events are
-    /// neither stored nor ordered.
+    /// Sends an event to every server and agent, once. Use it to announce that something has changed, not for data,
+    /// because events are neither stored nor ordered.
     /// </summary>
     /// <param name="name">1 to 64 bytes.</param>
     /// <param name="payload">At most 512 bytes.</param>

@@ -37,7 +37,7 @@ internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.Reg
     /// <summary>
     /// All generations that the instance was given, the newest last, and those that were not tried on this stream. If
     /// an empty store was started by mistake and the former one is back, that one knows the instance by its former
-    /// generation. It must not take the instance for another process.
+    /// generation. It must not mistake the instance for another process.
     /// </summary>
     private readonly List<long> _given = [];
     private readonly Stack<long> _untried = [];
@@ -344,7 +344,7 @@ internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.Reg
             or "leader_changed"
             or "disk_full"
             or "no_space":
-                // The servers cannot take it at the moment. It is sent again with the next heartbeat.
+                // The servers cannot accept it at the moment. It is sent again with the next heartbeat.
                 (_saying, _pauses) = (0, true);
                 break;
             default:
@@ -414,7 +414,7 @@ internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.Reg
         told.SetResult();
     }
 
-    /// <summary>The registration has ended for good, by request or because it was refused.</summary>
+    /// <summary>The registration has ended permanently, by request or because it was refused.</summary>
     private void End_NeedsGate(ConcordServerException? refusal)
     {
         _isKnown = false;

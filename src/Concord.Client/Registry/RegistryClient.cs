@@ -110,7 +110,7 @@ public sealed class RegistryClient
         return TimeSpan.FromSeconds(answer.TtlSeconds);
     }
 
-    /// <summary>Reports the state of an instance for it, for example from a health check.</summary>
+    /// <summary>Reports the state on behalf of an instance, for example from a health check.</summary>
     /// <param name="generation">The registration that is meant; 0: the present one.</param>
     public async Task SetStateAsync(
         string service,

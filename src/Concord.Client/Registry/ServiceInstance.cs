@@ -1,6 +1,6 @@
 namespace Concord.Client.Registry;
 
-/// <summary>An instance, with the state that is meant for callers.</summary>
+/// <summary>An instance, with its state as callers see it.</summary>
 public sealed record ServiceInstance
 {
     public required string Service { get; init; }

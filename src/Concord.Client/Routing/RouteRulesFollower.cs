@@ -64,7 +64,7 @@ public sealed class RouteRulesFollower : IAsyncDisposable
     }
 
     /// <summary>
-    /// Raised after <see cref="Current"/> was replaced. Add the handler first, then look at <see cref="Current"/>.
+    /// Raised after <see cref="Current"/> was replaced. Add the handler first, then read <see cref="Current"/>.
     /// </summary>
     public event Action<RouteRules>? Changed;
 

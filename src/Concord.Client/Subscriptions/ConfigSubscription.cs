@@ -125,7 +125,8 @@ public sealed class ConfigSubscription : IAsyncDisposable
     }
 
     /// <summary>
-    /// Rejects a snapshot that was accepted before. An earlier one becomes current again, and the server is told.
+    /// Rejects a snapshot that was accepted before. An earlier one becomes current again, and the rejection is reported
+    /// to the server.
     /// </summary>
     /// <returns>False if other settings have become current. Then nothing changes.</returns>
     public bool FallBack(SettingsSnapshot rejected, SettingsSnapshot earlier, string reason)
@@ -343,7 +344,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
         Raise(Changed, snapshot);
     }
 
-    /// <summary>Takes settings that are already decided but have another release.</summary>
+    /// <summary>Handles a new release whose settings were already accepted or rejected.</summary>
     private void Renew(SettingsSnapshot snapshot)
     {
         SettingsSnapshot? before = null;

@@ -10,7 +10,7 @@ public sealed record ConfigSubscriptionOptions
     public SettingsSnapshot? Known { get; init; }
 
     /// <summary>
-    /// Decides about new settings before they become current. The server is told of a rejection with its reason. It
+    /// Decides about new settings before they become current. A rejection is reported to the server with its reason. It
     /// runs on the thread that reads the stream. An exception counts as a rejection.
     /// </summary>
     public Func<SettingsSnapshot, ConfigVerdict>? Judge { get; init; }

@@ -35,7 +35,7 @@ public sealed class PageRoutes
     /// </summary>
     public void Post(string place, Func<Visit, Task> answer) => Map(HttpMethods.Post, place, answer);
 
-    /// <summary>Pages are no part of the API's description.</summary>
+    /// <summary>Pages are not part of the API's description.</summary>
     private void Map(string method, string place, Func<Visit, Task> answer) =>
         _endpoints
             .MapMethods($"{Places.Root}/{place}", [method], http => AnswerAsync(http, answer))

@@ -92,8 +92,8 @@ public sealed class Visit
     internal Visit As(string user, string session) => new(_host, Http, Visitor with { User = user }, session);
 
     /// <summary>
-    /// The first key for forms must be written to the store, which may be impossible now. The page is readable all the
-    /// same; a form that is sent from it is shown once more, with a token, before it is carried out.
+    /// The first key for forms must be written to the store, which may be impossible now. The page is still readable; a
+    /// form that is sent from it is shown once more, with a token, before it is carried out.
     /// </summary>
     private string MakeToken()
     {

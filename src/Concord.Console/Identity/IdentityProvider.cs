@@ -44,7 +44,7 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
     }
 
     /// <summary>Sends the browser to the provider.</summary>
-    /// <param name="back">The page to go on with, relative to the console's root.</param>
+    /// <param name="back">The next page, relative to the console's root.</param>
     /// <exception cref="ProviderException">The provider does not answer correctly.</exception>
     public async Task AskAsync(HttpContext http, string back)
     {

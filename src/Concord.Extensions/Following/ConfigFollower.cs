@@ -30,7 +30,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
     private volatile FollowedData? _lastGood;
     private volatile bool _confirmed;
 
-    // What the judges saw last. MapValue may fail or give other values if it is asked again.
+    // The settings that were validated last. MapValue may fail or give other values if it is asked again.
     private volatile FollowedData? _judged;
 
     public ConfigFollower(FollowerSettings settings, ConcordClient client)
@@ -185,8 +185,8 @@ internal sealed class ConfigFollower : IAsyncDisposable
     }
 
     /// <summary>
-    /// Is used during the start. Returns to the settings from the file if an options object can be made from them, but
-    /// not from those of the server.
+    /// Used during the start. Returns to the settings from the file if an options object can be made from them, but not
+    /// from those of the server.
     /// </summary>
     public bool TryFallBack(Func<bool> worksWithCandidate, string reason)
     {
@@ -280,7 +280,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
         HashSet<string> changed;
         lock (_gate)
         {
-            // Newer settings are current now. Whoever made them current also brings them here.
+            // Newer settings are current now. The thread that made them current applies them here too.
             if (_subscription.Current?.Version != data.Snapshot?.Version)
             {
                 return;
@@ -312,7 +312,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
         }
         catch (Exception error)
         {
-            // A listener has failed. The new values are in use all the same.
+            // A listener has failed. The new values are still in use.
             ExtensionsLog.ListenerFailed(_log, error, Settings.View);
         }
     }

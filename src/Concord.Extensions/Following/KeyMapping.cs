@@ -20,7 +20,8 @@ internal sealed record KeyMapping(string? TrimKeyPrefix, string? KeyPrefix)
         var mapped = new Dictionary<string, string?>(snapshot.Settings.Count, StringComparer.OrdinalIgnoreCase);
         foreach (var (key, value) in snapshot.Settings.OrderBy(setting => setting.Key, StringComparer.Ordinal))
         {
-            // What is only the trimmed prefix is left out. A key without a name stays, as in .NET's own providers.
+            // A key that consists only of the trimmed prefix is left out. A key without a name stays, as in .NET's own
+            // providers.
             if (IsTaken(key) && Map(key) is var name && (name.Length > 0 || key.Length == 0))
             {
                 mapped[name] = ValueOf(key, snapshot.Nulls.Contains(key) ? null : value);

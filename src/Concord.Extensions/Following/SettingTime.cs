@@ -4,7 +4,7 @@ namespace Concord.Extensions.Following;
 
 /// <summary>
 /// A time in settings: <c>00:00:10</c> as .NET writes it, or <c>10s</c>, <c>500ms</c>, <c>2m</c>, <c>1h</c>. A number
-/// alone is seconds, as on the command line; .NET would take it for days.
+/// alone is seconds, as on the command line; .NET would read it as days.
 /// </summary>
 internal static class SettingTime
 {

@@ -19,10 +19,10 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class ConcordBalancingExtensions
 {
     /// <summary>
-    /// Adds what calls to other services need: a <see cref="ServiceDirectory"/> that follows the called services, and
-    /// the rules that operators publish for them (<see cref="ConcordBalancingOptions.FollowRouting"/>). It needs a
-    /// client: <c>builder.AddConcord()</c> or <c>services.AddConcordClient(…)</c>. You can call it several times, and
-    /// every configuration applies.
+    /// Adds the services for load balancing: a <see cref="ServiceDirectory"/> that follows the called services, and the
+    /// rules that operators publish for them (<see cref="ConcordBalancingOptions.FollowRouting"/>). It needs a client:
+    /// <c>builder.AddConcord()</c> or <c>services.AddConcordClient(…)</c>. You can call it several times, and every
+    /// configuration applies.
     /// </summary>
     public static IServiceCollection AddConcordBalancing(
         this IServiceCollection services,
@@ -82,9 +82,9 @@ public static class ConcordBalancingExtensions
     }
 
     /// <summary>
-    /// Provides Concord's instances to Microsoft's service discovery (<c>AddServiceDiscovery</c>), for what is built on
-    /// it. It uses round robin and does not report how calls ended: weights, latencies, ejections and retry budgets
-    /// need <see cref="AddConcordBalancing(IHttpClientBuilder, Action{ConcordHttpBalancingOptions}?)"/>.
+    /// Provides Concord's instances to Microsoft's service discovery (<c>AddServiceDiscovery</c>), for libraries that
+    /// are built on it. It uses round robin and does not report how calls ended: weights, latencies, ejections and
+    /// retry budgets need <see cref="AddConcordBalancing(IHttpClientBuilder, Action{ConcordHttpBalancingOptions}?)"/>.
     /// </summary>
     public static IServiceCollection AddConcordServiceEndpointProvider(this IServiceCollection services)
     {

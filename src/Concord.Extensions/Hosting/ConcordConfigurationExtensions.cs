@@ -10,10 +10,10 @@ public static class ConcordConfigurationExtensions
     /// Adds the configuration that Concord holds for this application. Sources that are added later win over it.
     /// </summary>
     /// <param name="endpoints">The servers' client addresses, separated by commas.</param>
-    /// <exception cref="ArgumentException">An option cannot work.</exception>
-    /// <exception cref="Concord.Client.ConcordUnavailableException">Required, and neither a server nor a last known
-    /// good file is there. With a <see cref="ConfigurationManager"/> at once, otherwise when the configuration is
-    /// built.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    /// <exception cref="Concord.Client.ConcordUnavailableException">The source is required, and there is neither a
+    /// server nor a last known good file. With a <see cref="ConfigurationManager"/> at once, otherwise when the
+    /// configuration is built.</exception>
     public static IConfigurationBuilder AddConcord(
         this IConfigurationBuilder builder,
         string endpoints,

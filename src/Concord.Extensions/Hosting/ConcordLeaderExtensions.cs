@@ -23,8 +23,8 @@ public static class ConcordLeaderExtensions
         return services.AddConcordClient(new ConcordClientOptions { Endpoints = ConcordEndpoints.Parse(endpoints) });
     }
 
-    /// <summary>Adds a <see cref="ConcordClient"/>, unless there is one. It logs where the host does.</summary>
-    /// <exception cref="ArgumentException">An option cannot work.</exception>
+    /// <summary>Adds a <see cref="ConcordClient"/>, unless there is one. It uses the host's logging.</summary>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     public static IServiceCollection AddConcordClient(this IServiceCollection services, ConcordClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(services);

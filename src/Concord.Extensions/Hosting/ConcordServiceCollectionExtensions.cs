@@ -11,7 +11,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class ConcordServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds what a service needs beside the configuration source: options that keep their last good value and announce
+    /// Adds the services that accompany the configuration source: options that keep their last good value and announce
     /// only changes that concern them, reports about releases, and <see cref="ConcordStatus"/>.
     /// <c>builder.AddConcord()</c> calls this.
     /// </summary>
@@ -34,7 +34,7 @@ public static class ConcordServiceCollectionExtensions
 
     /// <summary>
     /// Says whether the service is connected and runs the newest release. By default a service that is cut off or has
-    /// rejected a release is Degraded, not Unhealthy: it works with what it has.
+    /// rejected a release is Degraded, not Unhealthy: it keeps working with its current settings.
     /// </summary>
     public static IHealthChecksBuilder AddConcord(
         this IHealthChecksBuilder builder,

@@ -10,6 +10,6 @@ public sealed record LeaderElectedOptions
     /// </summary>
     public TimeSpan Ttl { get; init; } = new LockOptions().Ttl;
 
-    /// <summary>What others see of the leader. Default: the machine and the process.</summary>
+    /// <summary>The value that others see for the leader. Default: the machine and the process.</summary>
     public string Value { get; init; } = $"{Environment.MachineName}/{Environment.ProcessId}";
 }

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Concord.Extensions.Leading;
 
-/// <summary>Is a candidate as long as the host runs, and runs a new instance of the service for each term.</summary>
+/// <summary>Campaigns as long as the host runs, and runs a new instance of the service for each term.</summary>
 /// <param name="client">Null if Concord is switched off. This process then never leads.</param>
 internal sealed class LeaderElectedService<
     [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService

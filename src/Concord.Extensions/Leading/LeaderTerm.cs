@@ -12,7 +12,7 @@ public sealed class LeaderTerm
     public long FencingToken => Leadership.FencingToken;
 
     /// <summary>
-    /// Is cancelled before another instance can lead, see <see cref="Grant.Lost"/>. The service is then stopped, too.
+    /// Fires before another instance can lead, see <see cref="Grant.Lost"/>. The service is then stopped, too.
     /// </summary>
     public CancellationToken Lost => Leadership.Lost;
 
@@ -20,7 +20,7 @@ public sealed class LeaderTerm
     public KvCondition StillHeld => Leadership.StillHeld;
 
     /// <summary>The leadership itself, for example to proclaim a value.</summary>
-    /// <exception cref="InvalidOperationException">Asked for outside of a leader-elected service.</exception>
+    /// <exception cref="InvalidOperationException">It was requested outside of a leader-elected service.</exception>
     public Leadership Leadership
     {
         get =>

@@ -97,7 +97,7 @@ internal sealed class LiveOptionsMonitor<
         }
         catch (Exception error)
         {
-            // The listener may be waiting for the change that makes the options valid, so this is no error.
+            // The listener may be waiting for the change that makes the options valid, so this is not an error.
             ExtensionsLog.OptionsNotMade(_judge.Log, error, OptionsFault.NameOf(typeof(T), name));
         }
     }

@@ -96,7 +96,8 @@ internal sealed class OptionsJudge(IConfiguration configuration, IServiceScopeFa
             {
                 continue;
             }
-            // If an object cannot be made from the present settings either, it is no reason against the new ones.
+            // If an object cannot be made from the present settings either, that is not a reason to reject the new
+            // ones.
             Exception? before = null;
             ReadScope.WithCandidate(follower, follower.Data, () => before = Try(watched.Make));
             if (before is not null)
@@ -111,8 +112,8 @@ internal sealed class OptionsJudge(IConfiguration configuration, IServiceScopeFa
     }
 
     /// <summary>
-    /// Is used during the start. True if this object can be made after a return to the last known good file. See <see
-    /// cref="ConfigFollower.TryFallBack"/>.
+    /// Used during the start. True if this object can be made after a return to the last known good file. See
+    /// <see cref="ConfigFollower.TryFallBack"/>.
     /// </summary>
     public bool TryFallBack<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T

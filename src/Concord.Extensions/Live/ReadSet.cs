@@ -49,7 +49,7 @@ internal sealed class ReadSet
             {
                 return true;
             }
-            // The key was seen by whoever listed the children of one of its sections, or of the key itself.
+            // Listing the children of the key, or of one of its sections, counts as reading the key.
             for (var end = key.Length; end > 0; end = key.LastIndexOf(':', end - 1))
             {
                 if (_sections.Contains((follower, key[..end])))

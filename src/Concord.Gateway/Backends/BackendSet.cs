@@ -65,7 +65,7 @@ internal sealed class BackendSet(
         }
     }
 
-    /// <summary>Removes all other backends. Requests that are under way with them end normally.</summary>
+    /// <summary>Removes all other backends. Requests in flight to them end normally.</summary>
     public async Task KeepAsync(IReadOnlySet<BackendKey> used)
     {
         // The backends end before the rules that they use.

@@ -95,7 +95,7 @@ internal static class GatewayHost
             text.SingleLine = true;
             text.TimestampFormat ??= "yyyy-MM-ddTHH:mm:ss.fffzzz ";
         });
-        // If nobody reads the output, requests go on.
+        // Requests are served even if nobody reads the output.
         logging.Services.Configure<ConsoleLoggerOptions>(static console =>
             console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite
         );

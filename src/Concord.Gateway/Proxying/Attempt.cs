@@ -17,7 +17,7 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
                 or StatusCodes.Status504GatewayTimeout;
 
     /// <summary>
-    /// Guards the end of the wait. An answer that has begun goes on, whatever happens to the instance.
+    /// Guards the end of the wait. An answer that has begun continues, whatever happens to the instance.
     /// </summary>
     private readonly Lock _gate = new();
     private CancellationTokenSource? _waiting;

@@ -6,7 +6,7 @@ namespace Concord.Members.Wire;
 
 /// <summary>
 /// The port of a member, for datagrams and streams. It is bound before anything else is started. So a wrong address is
-/// noticed early. And if the system chooses the port (0), the number is known before other members are told.
+/// noticed early. And if the system chooses the port (0), the number is known before it is announced to other members.
 /// </summary>
 public sealed class GossipPort : IDisposable
 {

@@ -2,7 +2,8 @@ namespace Concord.Mvcc.Auth;
 
 /// <summary>
 /// Limits for users and roles. All of them are in the memory of every member and in every snapshot. The limits keep
-/// them at a few hundred megabytes, even if a script runs wild. They are far above what people manage by hand.
+/// them at a few hundred megabytes, even if a script adds them in an endless loop. They are far above what people
+/// manage by hand.
 /// </summary>
 public static class AuthLimits
 {

@@ -72,15 +72,15 @@ internal sealed class StoreLoan(StoreVoterOptions options)
     private bool IsLifeDue => _ticks - _lifeShown >= options.LifeTicks;
 
     /// <summary>
-    /// A term that no leader has had. A store that has lost its last writes does not know all of them, so the next one
-    /// is not taken, but one of those after it.
+    /// A term that no leader has had. A store that has lost its last writes does not know all earlier terms, so this
+    /// skips some terms.
     /// </summary>
     /// <param name="floor">The lowest term that the server will accept.</param>
     public Term NewTerm(StoreRecord record, Term floor) =>
         new(Math.Max(record.Term.Next.Value, floor.Value) + _random.Below(RaftOptions.TermStepMax));
 
     /// <summary>
-    /// The record with which the store elects itself. If the server is no member yet, this adds it.
+    /// The record with which the store elects itself. If the server is not a member yet, this adds it.
     /// </summary>
     /// <inheritdoc cref="NewTerm"/>
     public (StoreRecord Record, StoreBlock? Block) Elect(StoreRecord record, Term floor)

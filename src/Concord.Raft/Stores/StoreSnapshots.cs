@@ -35,7 +35,7 @@ public sealed class StoreSnapshots
 
     /// <summary>
     /// Whether the snapshot was delivered that the leader has sent to the store. The host must tell its member. Null if
-    /// there is no news.
+    /// there is no new result.
     /// </summary>
     public bool? Delivered { get; private set; }
 
@@ -118,7 +118,7 @@ public sealed class StoreSnapshots
         }
     }
 
-    /// <summary>Returns the news once.</summary>
+    /// <summary>Returns the result once.</summary>
     public bool? TakeDelivered()
     {
         var delivered = Delivered;

@@ -18,8 +18,8 @@ namespace Concord.Raft.Stores;
 /// because the answer proves that nobody else leads. And a vote is answered when it is written.
 /// </para>
 /// <para>
-/// A request whose answer was lost is not repeated. The record is read again, and the messages are handled anew. If the
-/// request was done, there is nothing left to write.
+/// A request whose answer was lost is not repeated. The record is read again, and the messages are handled again. If
+/// the request was done, there is nothing left to write.
 /// </para>
 /// </remarks>
 public sealed class StoreVoter
@@ -44,7 +44,7 @@ public sealed class StoreVoter
     /// <summary>What the store holds, as far as this server knows. Null if it has to be read again.</summary>
     private (long Version, StoreRecord Record)? _known;
 
-    /// <summary>Handles the answer to the request that is under way.</summary>
+    /// <summary>Handles the answer to the request in flight.</summary>
     private Action<StoreAnswer>? _then;
 
     /// <summary>
@@ -190,10 +190,11 @@ public sealed class StoreVoter
         _messages.Clear();
     }
 
-    /// <summary>The next request to the store. Null if there is none, or if one is under way.</summary>
+    /// <summary>The next request to the store. Null if there is none, or if one is in flight.</summary>
     public StoreRequest? Next()
     {
-        // After a failure, the next try waits for a tick. A store that is away would be asked without a pause.
+        // After a failure, the next try waits for a tick. An unreachable store would otherwise be asked without a
+        // pause.
         if (_then is not null || _failed == _ticks || !HasWork)
         {
             return null;
@@ -313,7 +314,8 @@ public sealed class StoreVoter
             return Write(version, next, null, [], done: static () => { }, failed: static () => { });
         }
 
-        // The membership in this record may be from before this server has joined. Its own log knows better.
+        // The membership in this record may be from before this server has joined. Its own log has the newer
+        // membership.
         var elected = record with { Term = term, Vote = _options.Store };
         return Write(
             version,
@@ -381,11 +383,12 @@ public sealed class StoreVoter
             _newest = NewestOf(record);
             if (record.Vote != before.Vote)
             {
-                // Whoever leads after this is alive.
+                // The leader after this step is alive.
                 _gone.Clear();
             }
 
-            // The condition of the write was the old state. So that was no old copy, and the newer state is lost.
+            // The condition of the write was the old state. So the answer did not come from an old copy, and the newer
+            // state is lost.
             Rollbacks += replacesOld ? 1 : 0;
             _messages.AddRange(answers);
             if (heartbeat is not null)
@@ -621,7 +624,7 @@ public sealed class StoreVoter
         );
     }
 
-    /// <summary>This server lacks entries, or it is no member yet.</summary>
+    /// <summary>This server lacks entries, or it is not a member yet.</summary>
     private StoreRequest? Lend(long version, StoreRecord record, LogIndex last)
     {
         var floor = _vote?.Term.Next ?? _preVote!.Term;

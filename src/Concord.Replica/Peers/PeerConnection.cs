@@ -144,7 +144,7 @@ internal sealed class PeerConnection : IDisposable
             try
             {
                 // This must be the blocking call: after one asynchronous call, .NET switches a socket to non-blocking
-                // mode for good.
+                // mode permanently.
                 using (deadline.Token.UnsafeRegister(static socket => ((Socket)socket!).Dispose(), socket))
                 {
                     socket.Connect(candidate, url.Port);

@@ -110,7 +110,7 @@ internal sealed class PeerListener : IDisposable
     }
 
     /// <summary>
-    /// Closes the connections of these members. They may connect again, and are then accepted or refused anew.
+    /// Closes the connections of these members. They may connect again, and are then accepted or refused again.
     /// </summary>
     public void Close(IReadOnlySet<MemberId> members)
     {

@@ -103,8 +103,8 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
 
     /// <summary>
     /// Sets the answer for servers that ask for the cluster's members. From now on, members that the committed
-    /// configuration has removed are refused and told so. A removal that is not committed has no effect yet: it may be
-    /// undone, and the cluster may need that member's vote for it.
+    /// configuration has removed are refused with this reason. A removal that is not committed has no effect yet: it
+    /// may be undone, and the cluster may need that member's vote for it.
     /// </summary>
     public void Publish(ClusterFacts facts)
     {

@@ -81,7 +81,7 @@ internal sealed class PeerSender : IDisposable
     public bool Understands(PeerMessage message) =>
         _connection is { } connection && PeerCodec.Since(message) <= connection.Version;
 
-    /// <summary>Connects anew if the member's addresses have changed.</summary>
+    /// <summary>Reconnects if the member's addresses have changed.</summary>
     public void MoveTo(IReadOnlyList<string> urls)
     {
         lock (_lock)

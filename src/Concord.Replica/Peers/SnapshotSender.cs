@@ -11,7 +11,7 @@ namespace Concord.Replica.Peers;
 /// </summary>
 /// <remarks>
 /// A member takes one transfer at a time, and a new one ends the one before. A leader that has lost its leadership and
-/// won it again may send a second snapshot while the first is under way. The two would interrupt each other again and
+/// won it again may send a second snapshot while the first is in flight. The two would interrupt each other again and
 /// again, and a large snapshot would never arrive. So the second one replaces the first here too.
 /// </remarks>
 internal sealed class SnapshotSender : IDisposable

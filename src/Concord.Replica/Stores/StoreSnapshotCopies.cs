@@ -89,7 +89,7 @@ internal sealed class StoreSnapshotCopies
             work();
             return true;
         }
-        // The store may hold anything, or be closed because the cluster has moved. The server goes on.
+        // The store may hold anything, or be closed because the cluster has moved. The server keeps running.
 #pragma warning disable CA1031
         catch (Exception error)
 #pragma warning restore CA1031

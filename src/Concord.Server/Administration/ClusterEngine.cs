@@ -37,13 +37,13 @@ internal sealed class ClusterEngine : IDisposable
     public string? Problem =>
         _lastFailure is { } last && Stopwatch.GetElapsedTime(last.Time) < ProblemTime ? last.Text : null;
 
-    /// <summary>What the store cannot promise as it is set up.</summary>
+    /// <summary>The risks of the store's settings.</summary>
     public IReadOnlyList<EngineRisk> Risks { get; private set; } = [];
 
     /// <summary>The store as a member, as soon as this is known.</summary>
     public MemberId Id { get; set; }
 
-    /// <summary>What the store had committed when this server started on it. Older states are history.</summary>
+    /// <summary>What the store had committed when this server started on it. Older states are ignored.</summary>
     public LogIndex CommittedAtStart { get; set; }
 
     /// <summary>
@@ -54,8 +54,8 @@ internal sealed class ClusterEngine : IDisposable
             MemberDirectory.Of(membership).Removed.Contains(server) ? null : Add(membership, server, info)
         );
 
-    /// <summary>Makes sure that a cluster may use the store as it is set up, and logs what it cannot promise.</summary>
-    /// <param name="acceptsFailover">An operator knows that a failover can take back acknowledged writes.</param>
+    /// <summary>Makes sure that a cluster may use the store as it is set up, and logs its risks.</summary>
+    /// <param name="acceptsFailover">An operator knows that a failover can lose acknowledged writes.</param>
     /// <exception cref="VoterStoreException">There was no answer, or the store must not be used.</exception>
     public async Task ChooseAsync(bool acceptsFailover, CancellationToken cancellation)
     {
@@ -75,7 +75,7 @@ internal sealed class ClusterEngine : IDisposable
         Note(risks);
     }
 
-    /// <summary>Asks the store again how it is set up, and logs what it cannot promise since.</summary>
+    /// <summary>Asks the store again how it is set up, and logs new risks.</summary>
     /// <param name="missing">What the store lacks of the data.</param>
     /// <exception cref="VoterStoreException">There was no answer.</exception>
     public async Task FindRisksAsync(EngineRisk? missing, CancellationToken cancellation)
@@ -163,8 +163,8 @@ internal sealed class ClusterEngine : IDisposable
 
     /// <summary>Makes the store a voter without any data, for a cluster that is about to move here.</summary>
     /// <returns>The store as a new member.</returns>
-    /// <param name="members">Those who decide now. The record names them, so that no new server takes it for that of a
-    /// cluster without data.</param>
+    /// <param name="members">The current voters. The record names them, so that a new server does not mistake it for
+    /// the record of an empty cluster.</param>
     /// <exception cref="VoterStoreException">It has data that must stay, or cannot be used.</exception>
     public async Task<MemberId> PrepareAsync(ulong cluster, Membership members, CancellationToken cancellation)
     {
@@ -193,8 +193,8 @@ internal sealed class ClusterEngine : IDisposable
 
     /// <summary>
     /// Adds a server while no server leads. A member with the same address was this server before it has lost its disk.
-    /// If the list is full, others make room, whichever they are: nobody knows which ones run. One that does joins
-    /// again.
+    /// If the list is full, arbitrary other members are removed, because it is unknown which ones run. A removed member
+    /// that still runs joins again.
     /// </summary>
     public static Membership Add(Membership membership, MemberId id, MemberInfo info)
     {

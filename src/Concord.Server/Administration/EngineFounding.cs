@@ -10,8 +10,8 @@ using Concord.Storage;
 namespace Concord.Server.Administration;
 
 /// <summary>
-/// Decides who this server is if a store orders the changes of the cluster (<c>--engine</c>). The servers have no
-/// votes then, so a server may lose its disk, and comes back as a new member.
+/// Determines the identity of this server if a store orders the changes of the cluster (<c>--engine</c>). The servers
+/// have no votes then, so a server may lose its disk, and comes back as a new member.
 /// </summary>
 internal static class EngineFounding
 {
@@ -115,7 +115,8 @@ internal static class EngineFounding
                 );
             }
 
-            // Nobody has changed the command line since the move. That must not keep a server from its cluster.
+            // Nobody has changed the command line since the move. That must not prevent a server from joining its
+            // cluster.
             engine.ReportNotUsed();
             return (new(known with { Name = options.Name }, Membership.Empty, Left), null);
         }

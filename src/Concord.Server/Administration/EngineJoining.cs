@@ -6,8 +6,8 @@ using Concord.Server.Settings;
 namespace Concord.Server.Administration;
 
 /// <summary>
-/// Lets servers join by themselves while a store orders the changes. A server that hears no leader says through the
-/// store who and where it is, because the leader may not know it, or may look for it at an old address.
+/// Lets servers join by themselves while a store orders the changes. A server without contact to a leader writes its
+/// name and address into the store, because the leader may not know it, or may look for it at an old address.
 /// </summary>
 internal sealed class EngineJoining(LocalReplica replica, ServerOptions options, EngineLog log)
 {
@@ -16,7 +16,9 @@ internal sealed class EngineJoining(LocalReplica replica, ServerOptions options,
     /// </summary>
     private const string Place = "joining";
 
-    /// <summary>Steps without a leader after which the reason is looked for. An election takes less.</summary>
+    /// <summary>
+    /// The number of steps without a leader after which the server checks for the reason. An election takes less.
+    /// </summary>
     private const int StepsAlone = 20;
 
     private IReadOnlyList<ClusterMember> _members = [];
@@ -97,7 +99,7 @@ internal sealed class EngineJoining(LocalReplica replica, ServerOptions options,
         log.Joined(info.Name, string.Join(',', info.PeerUrls));
     }
 
-    /// <summary>Members leave by themselves if nobody hears them (<see cref="NodeOptions.AbsenceTicks"/>).</summary>
+    /// <summary>Silent members are removed automatically (<see cref="NodeOptions.AbsenceTicks"/>).</summary>
     private void ReportLeft()
     {
         var removed = MemberDirectory.Of(replica.Membership).Removed;

@@ -16,8 +16,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Concord.Server.Administration;
 
 /// <summary>
-/// Looks after the store that orders the changes of the cluster. It connects this server with the store, lets new
-/// servers join, and moves the cluster to another store or to its servers when an operator wants it.
+/// Manages the store that orders the changes of the cluster. It connects this server with the store, lets new servers
+/// join, and moves the cluster to another store or to its servers when an operator wants it.
 /// </summary>
 internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, ILoggerFactory logging)
     : BackgroundService
@@ -38,7 +38,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     /// <summary>The store that this server is connected to. Null while the servers order the changes.</summary>
     public ClusterEngine? Engine { get; set; }
 
-    /// <summary>What the store cannot promise, and what is wrong with its data.</summary>
+    /// <summary>The risks of the store's settings, and the problems of its data.</summary>
     public IEnumerable<string> Warnings =>
         (Engine?.Risks ?? []).Select(static risk => risk.Text).Concat(replica.StoreProblem is { } one ? [one] : []);
 
@@ -129,8 +129,8 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         )
         {
             // The servers decide, so the state is from before. Either the cluster has just moved to them, or a server
-            // was forced to go on without the store. Then it must not go back by itself, because the store may be back
-            // too, with another history.
+            // was forced to continue without the store. Then it must not go back by itself, because the store may be
+            // back too, with another history.
             await (
                 Wish?.Url == state.Url ? ForgetAsync(cancellation)
                 : replica.Status.Leads ? TellAsync(new("", 0, "", IsDone: true, null), state, cancellation)
@@ -228,7 +228,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     }
 
     /// <summary>
-    /// Makes the next step towards the wish. A cluster moves from one store to another by way of its servers, because
+    /// Makes the next step of the requested move. Between two stores, the cluster first moves to its servers, because
     /// two stores cannot decide together.
     /// </summary>
     private async Task MoveAsync(EngineWish wish, EngineState? state, CancellationToken cancellation)
@@ -242,7 +242,8 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         var isInStore = membership.IsDecidedByStores;
         var coming = membership.Learners.FirstOrDefault(static member => member.IsStore);
 
-        // The command line may name the same store with another host name or a new password. That is no reason to move.
+        // The command line may name the same store with another host name or a new password. That does not start a
+        // move.
         var isThere = isInStore ? wish.Url == state?.Url || wish.Url == Engine?.Address.Url : wish.Url.Length == 0;
         if (isThere && coming.IsNone)
         {
@@ -258,7 +259,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             {
                 if (wish.Url.Length > 0)
                 {
-                    // The servers may have no disks that last. So a wrong address must not leave the data with them.
+                    // The servers may have no durable disks. So a wrong address must not leave the data with them.
                     using var next = Open(wish);
                     await RequireUsableAsync(next, wish, cancellation).ConfigureAwait(false);
                     var found = await next.ReadAsync(cancellation).ConfigureAwait(false);
@@ -457,7 +458,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         }
     }
 
-    /// <summary>Deletes the wish too. The data stays where it is, until an operator moves it.</summary>
+    /// <summary>Deletes the request for a move too. The data stays where it is, until an operator moves it.</summary>
     private async Task ForgetAsync(CancellationToken cancellation)
     {
         if (replica.Status.Leads)
@@ -475,7 +476,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
 
     private async Task ChangeStateAsync(Operation[] changes, CancellationToken cancellation)
     {
-        // Another leader may have gone on with the move. This one must not undo that.
+        // Another leader may have continued the move. This one must not undo that.
         var unchanged = new Comparison(
             KeyRange.Single(Bytes(EngineRecords.StateKey)),
             ComparisonTarget.ModRevision,
@@ -498,7 +499,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         _stateRevision = answer.Revision;
     }
 
-    /// <summary>Where an operator wants the data to be. Null if nobody has said it.</summary>
+    /// <summary>Where an operator wants the data to be. Null if no move was requested.</summary>
     private EngineWish? Wish =>
         Get(EngineRecords.WishKey) is { } asked ? EngineRecords.DecodeWish(asked.ValueSpan) : null;
 

@@ -200,8 +200,8 @@ internal static class MemberFounding
 
     /// <summary>
     /// Finds out who this member is. A member of the cluster may not have applied everything yet: it may list an
-    /// earlier member with this address, or may not know that this one has run. So the one that has come furthest says
-    /// who the members are, and each of them can say that this one has run.
+    /// earlier member with this address, or may not know that this one has run. So the list of members comes from the
+    /// one that has applied most, and any of them can report that this one has run.
     /// </summary>
     /// <returns>Null if this member cannot join. <paramref name="problem"/> has the reason.</returns>
     internal static Founding? Join(ServerOptions options, IReadOnlyList<ClusterFacts> known, out string? problem)

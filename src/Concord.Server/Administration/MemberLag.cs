@@ -4,7 +4,7 @@ namespace Concord.Server.Administration;
 
 /// <summary>
 /// How far each member is behind. A member puts its applied index before the list of instances that it gives to the
-/// others, so the lag needs no question of its own.
+/// others, so the lag needs no extra request.
 /// </summary>
 /// <param name="applied">The applied index of this member.</param>
 internal sealed class MemberLag(Func<long> applied)

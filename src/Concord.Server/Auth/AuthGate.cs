@@ -13,7 +13,7 @@ internal sealed class AuthGate(IStore store, CallerAuthenticator callers, OpenCa
 {
     /// <summary>
     /// How long an administrative call waits for the newest state, because access control may have just been switched
-    /// on. Without a majority the call goes on after that, and its writes fail by themselves.
+    /// on. Without a majority the call continues after that, and its writes fail by themselves.
     /// </summary>
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(1);
 

@@ -31,7 +31,7 @@ internal sealed class PasswordVerifier(int cost, TimeProvider time) : IDisposabl
     /// <summary>Long enough for a fleet to come back after a restart of its servers.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
 
-    /// <summary>Half of the processors. The others go on to serve keys and send heartbeats.</summary>
+    /// <summary>Half of the processors. The others stay free to serve keys and send heartbeats.</summary>
     private static readonly int Slots = Math.Max(1, Environment.ProcessorCount / 2);
 
     private readonly byte[] _key = RandomNumberGenerator.GetBytes(32);

@@ -4,9 +4,9 @@ using Concord.Server.Calls;
 namespace Concord.Server.Auth;
 
 /// <summary>
-/// Decides when a caller is told that a password is wrong. For a name that does not exist there is no hash to check, so
-/// the answer would come sooner and show that there is no such user. So the time of the answer depends only on the
-/// address, the name and the number of wrong attempts.
+/// Decides when a wrong password is answered. For a name that does not exist there is no hash to check, so the answer
+/// would come sooner and show that there is no such user. So the time of the answer depends only on the address, the
+/// name and the number of wrong attempts.
 /// </summary>
 /// <remarks>
 /// Measured by the real clock: what is hidden is how long a processor takes.

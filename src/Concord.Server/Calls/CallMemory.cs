@@ -5,7 +5,7 @@ namespace Concord.Server.Calls;
 /// ends it. Without a limit, one client with one connection could use up all memory, even without signing in.
 /// </summary>
 /// <remarks>
-/// An address gets no more than there is left for the others, so the greediest one leaves half of it free.
+/// An address gets no more than the memory that stays free, so one address can use at most half of it.
 /// </remarks>
 /// <param name="most">Bytes that all calls may take together.</param>
 internal sealed class CallMemory(long most)

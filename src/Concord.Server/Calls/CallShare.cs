@@ -102,7 +102,7 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
 
     /// <summary>
     /// Reserves memory for the whole answer, so that the call can still be refused with an error. False if there is no
-    /// room for three times as much, because the calls that go on need some too.
+    /// room for three times as much, because the other open calls need some too.
     /// </summary>
     public bool TryReserveAnswer(long bytes)
     {

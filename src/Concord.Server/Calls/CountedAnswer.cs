@@ -8,8 +8,8 @@ namespace Concord.Server.Calls;
 /// Counts the bytes of an answer while they wait for the client. A client that reads slowly, or not at all, may have
 /// thousands of calls on one connection. Without a limit, each of them could keep a whole answer in memory.
 /// </summary>
-/// <param name="refused">Told when there is no room; the call is ended then, for a part of its answer may be on its
-/// way.</param>
+/// <param name="refused">Called when there is no room. The call is then ended, because a part of its answer may have
+/// been sent.</param>
 internal sealed class CountedAnswer(HttpContext http, IHttpResponseBodyFeature inner, CallShare share, Action refused)
     : PipeWriter,
         IHttpResponseBodyFeature

@@ -4,7 +4,7 @@ namespace Concord.Server.Calls;
 /// Limits how many expensive operations run at the same time. Waiting addresses take turns, and so do the names of an
 /// address. So a client that asks for a lot waits longer, and delays the others by one operation at most.
 /// </summary>
-/// <param name="full">What a caller is told if too many wait and most of them come from its address.</param>
+/// <param name="full">The error for a caller if too many wait and most of them come from its address.</param>
 internal sealed class TurnQueue(int places, int waitingMax, Func<Exception> full)
 {
     /// <summary>

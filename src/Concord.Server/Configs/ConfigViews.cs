@@ -19,7 +19,7 @@ internal sealed record ApplicationEntry(string Name, IReadOnlyList<EnvironmentEn
 
 /// <summary>The value that one layer has for a key.</summary>
 /// <param name="Release">The release that gave the key this value in the layer.</param>
-/// <param name="Author">Who made that release.</param>
+/// <param name="Author">The author of that release.</param>
 internal sealed record ValueOrigin(Layer Layer, string Value, long Release, string Author);
 
 /// <param name="Hidden">The same key in lower layers, highest first.</param>

@@ -32,7 +32,7 @@ internal sealed class EtcdLimits(ServerOptions options)
     public long AnswerBytesMax { get; init; } = Math.Clamp(ProcessLimits.MemoryBytes / 16, 16 << 20, 1 << 30);
 
     /// <summary>
-    /// Keys that a transaction may look at. Members do nothing else while they apply it, and for so many keys it takes
+    /// Keys that a transaction may examine. Members do nothing else while they apply it, and for so many keys it takes
     /// about a tenth of a second.
     /// </summary>
     public long KeysReadMax { get; init; } = 4_000_000;

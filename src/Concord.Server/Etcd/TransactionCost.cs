@@ -17,7 +17,7 @@ internal sealed class TransactionCost
     private const int SortFactor = 8;
 
     /// <summary>
-    /// A read of an earlier revision also looks at deleted keys, whose number is not known. So a transaction may have
+    /// A read of an earlier revision also examines deleted keys, whose number is not known. So a transaction may have
     /// about as many of these reads as it may have operations without nesting.
     /// </summary>
     private const int HistoricMax = 128;

@@ -105,7 +105,7 @@ internal static partial class ProcessEnd
     {
         if (Interlocked.Exchange(ref _isEnding, 1) != 0)
         {
-            // Another thread is ending the process. This one must not go on.
+            // Another thread is ending the process. This one must not continue.
             Thread.Sleep(Timeout.Infinite);
         }
 

@@ -27,13 +27,14 @@ internal enum TrackingFlags
 internal sealed record TrackingRequest(TrackingFlags Flags, long Redirection, IReadOnlyList<byte[]> Prefixes);
 
 /// <summary>
-/// The keys of which one client keeps copies, so that it can be told which copies are old (client-side caching). A key
-/// is invalidated once, until it is read again. Guarded by its own lock, because releases come from another thread.
+/// The keys of which one client keeps copies, so that the server can tell it which copies are old (client-side
+/// caching). A key is invalidated once, until it is read again. Guarded by its own lock, because releases come from
+/// another thread.
 /// </summary>
 internal sealed class KeyTracking
 {
     /// <summary>
-    /// How many keys are remembered for a client. If there are more, the client is told to forget all its copies.
+    /// How many keys are remembered for a client. If there are more, the server invalidates all its copies.
     /// </summary>
     private const int KeysMax = 16_384;
 
@@ -60,7 +61,7 @@ internal sealed class KeyTracking
     /// <summary>The choice of CLIENT CACHING for the next command.</summary>
     public bool? Caching { get; set; }
 
-    /// <summary>The connection that should have been told has ended.</summary>
+    /// <summary>The connection for the invalidations has ended.</summary>
     public bool HasLostListener
     {
         get => _hasLostListener;

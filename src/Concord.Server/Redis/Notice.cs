@@ -64,7 +64,7 @@ internal abstract record Notice
     }
 
     /// <summary>
-    /// Nobody is told any more which copies are outdated, because the connection for these messages has ended.
+    /// Invalidations are not sent any more, because the connection for these messages has ended.
     /// </summary>
     public sealed record ListenerLost(long Id) : Notice
     {

@@ -82,7 +82,7 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
 
         if (!reply.IsVersion3 && !isSubscribed)
         {
-            // In version 2 a client without channels would take a notice for the answer to its next command.
+            // In version 2 a client without channels would mistake a notice for the answer to its next command.
             return;
         }
 

@@ -20,7 +20,7 @@ internal sealed class RedisDoor(
 )
 {
     /// <summary>
-    /// How long a new client waits for this member to catch up, before it is told to try again. Clients wait longer
+    /// How long a new client waits for this member to catch up, before it gets the error LOADING. Clients wait longer
     /// than that for a connection.
     /// </summary>
     private static readonly TimeSpan PatienceMax = TimeSpan.FromSeconds(2);

@@ -55,8 +55,8 @@ internal sealed class RedisListeners
     }
 
     /// <summary>
-    /// Clients may have missed releases. They are told that all copies are old. Clients that have subscribed to
-    /// channels are disconnected, because they read again after every lost connection.
+    /// Clients may have missed releases. All their copies are invalidated. Clients that have subscribed to channels are
+    /// disconnected, because they read again after every lost connection.
     /// </summary>
     public void TellAll()
     {

@@ -16,7 +16,7 @@ internal sealed class RedisNotifier(ConfigStore store, RedisDoor door) : Backgro
 
     /// <remarks>
     /// The order matters. Clients are answered when the member has caught up, and by then it follows the releases. So
-    /// nobody reads settings without being told when they become old.
+    /// nobody reads settings without a later invalidation.
     /// </remarks>
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -37,8 +37,8 @@ internal sealed class RedisNotifier(ConfigStore store, RedisDoor door) : Backgro
                 door.Listeners.TellAll();
                 break;
             case WatchNotice.Events events when !door.Listeners.IsEmpty:
-                // A watch that is behind gets several releases at once. Each is told by itself, because a client may
-                // have read a value that the next release takes back.
+                // A watch that is behind gets several releases at once. Each is announced separately, because a client
+                // may have read a value that the next release takes back.
                 foreach (var heads in events.Changes.GroupBy(static head => head.ModRevision))
                 {
                     door.Listeners.Tell(new(store.State(), [.. heads], door.Names), store.View().Auth);

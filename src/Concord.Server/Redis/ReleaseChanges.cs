@@ -9,7 +9,7 @@ namespace Concord.Server.Redis;
 /// <summary>The change of a key.</summary>
 /// <param name="Exists">It has settings now.</param>
 /// <param name="Sources">The configurations that it was made of before, and those that it is made of now. Clients that
-/// may not read all of them are not told.</param>
+/// may not read all of them are not notified.</param>
 internal sealed record KeyChange(bool Exists, IReadOnlySet<ConfigPath> Sources);
 
 /// <summary>

@@ -104,7 +104,7 @@ internal sealed class Subscriptions
     {
         lock (_lock)
         {
-            // A key has many names. A client that names one of them is told by that name.
+            // A key has many names. A client that names one of them is notified under that name.
             foreach (var channel in _channels.Where(static channel => channel.AsSpan().StartsWith(KeySpace)))
             {
                 if (changes.Of(channel.AsSpan(KeySpace.Length)) is { } change && mayKnow(change))

@@ -14,8 +14,8 @@ internal sealed class GlobalValues(RegionDirectory regions, IStore store)
     public const int KeyBytesMax = 256;
 
     /// <summary>
-    /// A value is never deleted, and each region looks after all of them. A region also has to copy them when the list
-    /// of regions changes, and nothing can be changed meanwhile.
+    /// A value is never deleted, and each region keeps all of them up to date. A region also has to copy them when the
+    /// list of regions changes, and nothing can be changed meanwhile.
     /// </summary>
     private const int CountMax = 1_000;
 

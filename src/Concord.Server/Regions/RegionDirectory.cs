@@ -148,8 +148,8 @@ internal sealed class RegionDirectory : IDisposable
         _mover.MoveAsync(list, next, cancellation);
 
     /// <summary>
-    /// Lets this cluster go on alone, without asking the others. It keeps everything that it has accepted. That may be
-    /// more than it has learned.
+    /// Lets this cluster continue alone, without asking the others. It keeps everything that it has accepted. That may
+    /// be more than it has learned.
     /// </summary>
     /// <returns>False if it belonged to no others.</returns>
     public async Task<bool> LeaveAsync(CancellationToken cancellation)
@@ -234,7 +234,7 @@ internal sealed class RegionDirectory : IDisposable
         CancellationToken cancellation
     )
     {
-        // If the password of a region has changed, only the new one opens it.
+        // If the password of a region has changed, only the new one works.
         var reachable = list with
         {
             Regions = [.. list.Regions.Select(one => wanted.FirstOrDefault(other => other.Id == one.Id) ?? one)],

@@ -7,8 +7,8 @@ namespace Concord.Server.Regions;
 
 /// <param name="Urls">Addresses of its servers, for clients.</param>
 /// <param name="User">A user with the root role there; empty if that cluster does not check access.</param>
-/// <param name="Id">Made when the region is added, and stored there. It tells the cluster from a new one at the same
-/// address, and from a copy. Empty until then.</param>
+/// <param name="Id">Made when the region is added, and stored there. It distinguishes the cluster from a new one at the
+/// same address, and from a copy. Empty until then.</param>
 internal sealed record Region(
     string Name,
     IReadOnlyList<string> Urls,

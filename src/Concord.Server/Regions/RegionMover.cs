@@ -21,7 +21,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     private const int BytesPerStep = 1 << 20;
 
     /// <summary>Makes this region the first one of a list.</summary>
-    /// <param name="values">The shared values that it knows from earlier. The versions go on.</param>
+    /// <param name="values">The shared values that it knows from earlier. Their versions continue.</param>
     /// <exception cref="RegionsChangedException">Somebody else does so at the same time.</exception>
     public static async Task FoundAsync(
         IRegionStore local,
@@ -263,7 +263,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     }
 
     /// <summary>
-    /// The region belongs to no others any more. It keeps the last values, and goes on from them if it becomes the
+    /// The region belongs to no others any more. It keeps the last values, and continues with them if it becomes the
     /// first region of a list.
     /// </summary>
     public static Task LeaveAsync(IRegionStore store, Region region, long number, CancellationToken cancellation) =>
@@ -307,7 +307,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
 
     private static string NewId() => RandomNumberGenerator.GetHexString(16, lowercase: true);
 
-    /// <summary>Gives a cluster the id of a new region. From then on, it can be told from others.</summary>
+    /// <summary>Gives a cluster the id of a new region. From then on, it can be distinguished from others.</summary>
     /// <returns>The region, and the number of the last list that it belonged to.</returns>
     private async Task<(Region Region, long Number)> InviteAsync(
         Region region,
@@ -339,7 +339,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
                     throw new RegionsChangedException();
                 }
 
-                // It was removed while it was away, and does not know it yet.
+                // It was removed while it was disconnected, and does not know it yet.
             }
             else if (epoch.Region.StartsWith(list.Group, StringComparison.Ordinal))
             {
@@ -468,7 +468,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
                     }
                 }
 
-                // Moves from the present list may still be under way, and read what was accepted for it. Older lists
+                // Moves from the present list may still be in progress, and read what was accepted for it. Older lists
                 // are of no use any more. Neither is the present one if the region has missed others since.
                 long[] old = [present.Before, present.Number == list.Before ? 0 : present.Number];
                 return await store
@@ -544,7 +544,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
 
     private static RegionException Restless() => new("Its list of regions keeps changing.");
 
-    /// <summary>Does something in all regions. So many must succeed.</summary>
+    /// <summary>Runs a step in all regions. It must succeed in the given number of them.</summary>
     /// <returns>Those that have succeeded.</returns>
     private static async Task<List<(Region Region, IRegionStore Store)>> RequireAsync(
         List<(Region Region, IRegionStore Store)> regions,

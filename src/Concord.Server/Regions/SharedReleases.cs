@@ -12,7 +12,7 @@ namespace Concord.Server.Regions;
 
 /// <summary>
 /// Releases for all regions. One region publishes, and the others publish the same documents as soon as they can be
-/// reached. A region that is cut off goes on serving what it has.
+/// reached. A region that is cut off keeps serving its current release.
 /// </summary>
 internal sealed class SharedReleases(
     RegionDirectory regions,

@@ -55,7 +55,8 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     }
 
     /// <summary>
-    /// Checks whether the instance can be registered, before a lease is granted in vain. True if it exists already.
+    /// Checks whether the instance can be registered, so that no lease is granted for a refused registration. True if
+    /// it exists already.
     /// </summary>
     public async Task<bool> CheckAsync(Registration registration, long generation, CancellationToken cancellation) =>
         RegistryPlanner

@@ -7,7 +7,7 @@ namespace Concord.Server.Tls;
 
 /// <summary>
 /// A list of revoked certificates (RFC 5280, section 5). .NET can create such lists and download them, but not read
-/// them from a file. The signature is not checked: whoever can write the file can also replace the server's key.
+/// them from a file. The signature is not checked: anybody who can write the file can also replace the server's key.
 /// </summary>
 internal sealed class RevocationList
 {

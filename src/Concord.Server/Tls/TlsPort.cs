@@ -51,7 +51,7 @@ internal sealed class TlsPort
     }
 
     /// <summary>For the side that is connected to.</summary>
-    /// <param name="address">Who connects, for the log.</param>
+    /// <param name="address">The address of the client, for the log.</param>
     public SslServerAuthenticationOptions ForAccept(string address)
     {
         var material = _files.Current;

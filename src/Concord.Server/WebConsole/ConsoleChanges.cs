@@ -7,7 +7,7 @@ using Concord.Store;
 namespace Concord.Server.WebConsole;
 
 /// <summary>
-/// Tells when an open page may be out of date: a configuration or a service has changed, an instance has reported to
+/// Signals when an open page may be out of date: a configuration or a service has changed, an instance has reported to
 /// some member, or a member has come or gone.
 /// </summary>
 internal sealed class ConsoleChanges(IStore store, ConfigHub hub, FleetInstances fleet, OtherServers others)

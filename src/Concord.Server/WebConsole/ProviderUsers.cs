@@ -18,7 +18,7 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Oidc
 {
     private const string Accounts = "/concord/console/accounts/";
 
-    /// <summary>A session that is good for somebody who signs in now.</summary>
+    /// <summary>Returns a session for a person who signs in now.</summary>
     /// <exception cref="RpcException">They may not sign in, or that could not be checked.</exception>
     public async ValueTask<string> SignInAsync(ProvenPerson person, CancellationToken cancellation)
     {

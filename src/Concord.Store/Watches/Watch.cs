@@ -3,7 +3,7 @@ namespace Concord.Store;
 /// <summary>Tells which side moves a watch forward.</summary>
 internal enum WatchPhase : byte
 {
-    /// <summary>The hub gives it every revision when it comes.</summary>
+    /// <summary>The hub delivers each new revision to it at once.</summary>
     Synced,
 
     /// <summary>The reader of the stream takes its changes from the history.</summary>

@@ -2,9 +2,9 @@ namespace Concord.Client.Balancing.Policies;
 
 /// <summary>
 /// Maglev's table (Eisenbud et al., NSDI 2016, section 3.4). Every instance has its own order of all slots. The
-/// instances take turns, by weight, and each takes the first free slot in its order. So a choice is one look into the
-/// table. The shares differ by less than a hundredth. If one of n instances leaves, its 1/n of the keys move, and a few
-/// others too.
+/// instances take turns, by weight, and each takes the first free slot in its order. So a choice is one table lookup.
+/// The shares differ by less than a hundredth. If one of n instances leaves, its 1/n of the keys move, and a few others
+/// too.
 /// </summary>
 internal sealed class MaglevPolicy(BalancingRandom random) : IBalancingPolicy
 {

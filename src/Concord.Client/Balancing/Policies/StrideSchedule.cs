@@ -4,7 +4,7 @@ namespace Concord.Client.Balancing.Policies;
 /// Gives turns in proportion to weights, without a lock. This is the "static stride scheduler" of gRFC A58. One counter
 /// goes through the list again and again. Let M be the largest weight. In round g, entry i with weight w has its turn
 /// if (w·g + i·M/2) mod M ≥ M − w. This is true in w of M rounds, and these rounds are evenly spaced. The entry with
-/// the largest weight has a turn in every round, so a choice looks at no more than two rounds.
+/// the largest weight has a turn in every round, so a choice needs at most two rounds.
 /// </summary>
 /// <example>Weights 2 and 1 give a, b, a, a, b, a, …: b never comes twice in a row, and a never three times.</example>
 internal sealed class StrideSchedule

@@ -41,7 +41,7 @@ internal sealed class ZoneSelector : IEndpointSelector
         var drawn = _table!.Draw(StableHash.Mix(coin));
         var remote = _remote[drawn].Selector.Select(context);
 
-        // A key draws the same zone for each attempt, also when the call has tried all instances there.
+        // A key selects the same zone for each attempt, also when the call has tried all instances there.
         for (var step = 1; step < _remote.Length && context.Avoids(remote); step++)
         {
             remote = _remote[(drawn + step) % _remote.Length].Selector.Select(context);

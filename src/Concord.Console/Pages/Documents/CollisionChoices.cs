@@ -12,10 +12,10 @@ namespace Concord.WebConsole.Pages.Documents;
 /// </summary>
 internal static class CollisionChoices
 {
-    /// <summary>Before the key in the name of a field: whose value stands, <c>mine</c> or <c>theirs</c>.</summary>
+    /// <summary>The prefix of the field that says which value is kept: <c>mine</c> or <c>theirs</c>.</summary>
     public const string Side = "side:";
 
-    /// <summary>Before the key in the name of a field: stands for the other person's value that was shown.</summary>
+    /// <summary>The prefix of the field that identifies the other person's value that was shown.</summary>
     public const string Shown = "shown:";
 
     public static string Mark(ErrorDetail.Types.Collision one) =>

@@ -88,8 +88,8 @@ internal static class KeyPage
             problem = PageProblem.Of(e);
         }
 
-        // After a conflict the page shows what is there now, so whoever saves again knows what they replace. After any
-        // other problem the writer has seen nothing new.
+        // After a conflict the page shows what is there now, so a writer who saves again knows what is replaced. After
+        // any other problem the writer has seen nothing new.
         var model = await ReadAsync(visit, request.Id, key);
         await visit.ShowAsync<KeyView>(
             model with
@@ -115,6 +115,6 @@ internal static class KeyPage
     }
 }
 
-/// <param name="Next">The page to go on with.</param>
+/// <param name="Next">The next page.</param>
 /// <param name="Notes">What the writer should know.</param>
 public sealed record SavedModel(string Next, IReadOnlyList<string> Notes);

@@ -21,9 +21,8 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
 
     public static async Task<PresentKey> ReadAsync(Visit visit, ConfigurationId id, string key)
     {
-        // The version comes first. If somebody writes between these calls, the page shows a newer value than the
-        // version stands for, and saving finds the conflict. The other way round it would overwrite a value that nobody
-        // saw.
+        // The version comes first. If somebody writes between these calls, the page shows a value that is newer than
+        // the version, and saving finds the conflict. The other way round it would overwrite a value that nobody saw.
         var (etag, hasDraft) = await DocumentAsync(visit, id);
         if (key.Length == 0)
         {

@@ -7,7 +7,7 @@ using Grpc.Core;
 
 namespace Concord.WebConsole.Pages.Home;
 
-/// <summary>Something that a person should look at.</summary>
+/// <summary>Something that needs attention.</summary>
 /// <param name="Place">The page where it is dealt with.</param>
 /// <param name="Environment">Empty if it is not about an environment.</param>
 /// <param name="Text">Details.</param>

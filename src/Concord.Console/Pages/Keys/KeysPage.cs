@@ -35,7 +35,7 @@ internal static class KeysPage
         catch (RpcException e)
             when (e.StatusCode == StatusCode.PermissionDenied && prefix.IsEmpty && visit.Visitor.User is { } user)
         {
-            // Whoever may read a part of the keys gets links to it instead of an error.
+            // A user who may read only some keys gets links to it instead of an error.
             await visit.ShowAsync<Keys>(model with { Readable = await ReadableAsync(visit, user) });
         }
         catch (RpcException e) when (e.StatusCode is StatusCode.PermissionDenied or StatusCode.OutOfRange)

@@ -32,7 +32,7 @@ internal sealed class AttemptHandler(ServiceDirectory directory, ConcordHttpBala
         if (!isAllowed)
         {
             BalancingRefusals.Add(target.Service);
-            // If a hedged attempt is refused, the running attempt must go on, so this one fails like any other. If a
+            // If a hedged attempt is refused, the running attempt must continue, so this one fails like any other. If a
             // retry is refused, the call ends.
             var refused = new RetryRefusedException(target.Service);
             throw isHedge ? new HttpRequestException(refused.Message, refused) : refused;

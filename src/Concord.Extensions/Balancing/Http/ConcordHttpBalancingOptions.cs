@@ -25,8 +25,8 @@ public sealed class ConcordHttpBalancingOptions
     public Func<HttpRequestMessage, string?>? Split { get; set; }
 
     /// <summary>
-    /// Sends the service's name as host, instead of the instance's address. With https that is the name that the
-    /// certificate has to be for: instances that are registered by IP address mostly have one for their service.
+    /// Sends the service's name as host, instead of the instance's address. With https, the certificate must be valid
+    /// for that name. Instances that are registered by IP address usually have a certificate for their service.
     /// </summary>
     public bool UseServiceNameAsHost { get; set; }
 }

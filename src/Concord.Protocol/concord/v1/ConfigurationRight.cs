@@ -2,8 +2,8 @@ namespace Concord.Protocol.V1;
 
 /// <summary>
 /// A right on the configurations of an application, such as "publish". Users have permissions on keys, so a right is a
-/// name for permissions on the keys that stand for it. The server checks these keys, <c>concord role grant-config</c>
-/// grants them, and the web console explains them.
+/// name for permissions on certain keys. The server checks these keys, <c>concord role grant-config</c> grants them,
+/// and the web console explains them.
 /// </summary>
 /// <param name="Meaning">Describes the right in the help of the command.</param>
 /// <param name="Keys">Where the keys begin, and whether the right includes writing them. Reading is always

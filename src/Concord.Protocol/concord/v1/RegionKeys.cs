@@ -47,7 +47,7 @@ public static class RegionKeys
 
     /// <summary>
     /// What this region has promised for each value (CASPaxos). Each list begins with keys of its own, so that a region
-    /// that was away cannot bring back what was never decided.
+    /// that was disconnected cannot bring back what was never decided.
     /// </summary>
     public static string Promised(long list) => string.Create(CultureInfo.InvariantCulture, $"{AllPromised}{list}/");
 

@@ -20,7 +20,7 @@ internal enum ScalarKind : byte
 /// <param name="Text">
 /// The value as clients get it: <c>true</c> for a JSON true, numbers as written, empty for null.
 /// </param>
-/// <param name="Line">Where it stands in its document, from 1; 0 if unknown.</param>
+/// <param name="Line">Its line in the document, from 1; 0 if unknown.</param>
 /// <param name="Layer">Which layer of a view it comes from, counted from the lowest; 0 in a document by itself.</param>
 internal readonly record struct ConfigValue(string Text, ScalarKind Kind, int Line, int Column, int Layer = 0)
 {

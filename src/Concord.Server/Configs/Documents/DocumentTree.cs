@@ -204,7 +204,7 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
         }
     }
 
-    /// <summary>Where the first value at or below a node stands.</summary>
+    /// <summary>The position of the first value at or below a node.</summary>
     private static (int Line, int Column) Place(ConfigNode node)
     {
         while (node.Value is null && node.Children.FirstOrDefault() is { } first)

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Concord.Server.Configs.Documents;
 
-/// <summary>One setting of a .env file and where it stands in the text.</summary>
+/// <summary>One setting of a .env file and its position in the text.</summary>
 /// <param name="Start">Of the key, or of the word <c>export</c> before it.</param>
 /// <param name="ValueStart">Of the text after the equals sign. <paramref name="ValueEnd"/> is after the value with its
 /// quotes, before a comment.</param>

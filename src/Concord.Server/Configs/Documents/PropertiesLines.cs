@@ -3,7 +3,7 @@ using System.Text;
 namespace Concord.Server.Configs.Documents;
 
 /// <summary>
-/// One setting of a .properties document: its parts and where they stand in the text (UTF-16 offsets).
+/// One setting of a .properties document: its parts and their positions in the text (UTF-16 offsets).
 /// </summary>
 /// <param name="Start">Of its first line. <paramref name="End"/> is after the line break of its last one.</param>
 /// <param name="ValueEnd">After the last character of the value, before the line break.</param>

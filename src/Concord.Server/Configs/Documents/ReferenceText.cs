@@ -17,7 +17,7 @@ internal static partial class ReferenceText
     public static string Unescape(string text) => text.Replace("$${", "${", StringComparison.Ordinal);
 
     /// <summary>
-    /// Escapes each <c>${</c> in a document, so that Concord takes none for a reference. For other readers the document
+    /// Escapes each <c>${</c> in a document, so that Concord reads none as a reference. For other readers the document
     /// stays the same. For JSON, .properties, and YAML in double quotes.
     /// </summary>
     public static string EscapeRendered(string document) =>

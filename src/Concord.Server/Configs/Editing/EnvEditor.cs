@@ -4,7 +4,7 @@ using Concord.Server.Configs.Documents;
 namespace Concord.Server.Configs.Editing;
 
 /// <summary>
-/// Edits .env files. Two underscores stand between the parts of a new key, and values get quotes if a shell needs them.
+/// Edits .env files. Two underscores separate the parts of a new key, and values get quotes if a shell needs them.
 /// </summary>
 internal static partial class EnvEditor
 {

@@ -5,9 +5,9 @@ using Concord.Server.Configs.Documents;
 namespace Concord.Server.Configs.Editing;
 
 /// <summary>
-/// Edits .properties documents line by line. Java reads these files as ISO 8859-1 unless it is told otherwise, so other
-/// characters are written as escapes. If the document has such characters already, its readers know UTF-8, and they are
-/// written as they are.
+/// Edits .properties documents line by line. Java reads these files as ISO 8859-1 by default, so other characters are
+/// written as escapes. If the document has such characters already, its readers know UTF-8, and they are written as
+/// they are.
 /// </summary>
 internal static class PropertiesEditor
 {

@@ -157,7 +157,7 @@ internal static partial class TomlEditor
     private static partial Regex BareKey();
 
     /// <summary>
-    /// Where the values and tables of a document stand, by their keys as <see cref="TomlReader"/> gives them.
+    /// The positions of the values and tables of a document, by their keys as <see cref="TomlReader"/> gives them.
     /// </summary>
     private sealed class Places
     {

@@ -7,7 +7,7 @@ using ScalarEvent = YamlDotNet.Core.Events.Scalar;
 namespace Concord.Server.Configs.Editing;
 
 /// <summary>
-/// Where the parts of a YAML document stand. An alias has no members here, because what it refers to is at another
+/// The positions of the parts of a YAML document. An alias has no members here, because what it refers to is at another
 /// place.
 /// </summary>
 internal sealed class YamlSyntax

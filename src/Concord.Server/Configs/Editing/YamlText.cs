@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Concord.Server.Configs.Editing;
 
 /// <summary>
-/// Writes texts as YAML. They are plain if every reader takes them for a text, and otherwise quoted as in JSON (YAML
+/// Writes texts as YAML. They are plain if every reader reads them as a text, and otherwise quoted as in JSON (YAML
 /// 1.2.2, section 1.3).
 /// </summary>
 internal static partial class YamlText

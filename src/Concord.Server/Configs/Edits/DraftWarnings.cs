@@ -5,7 +5,7 @@ using Concord.Server.Configs.Views;
 namespace Concord.Server.Configs.Edits;
 
 /// <summary>
-/// Notes about what is allowed but often a mistake. Whoever writes a draft gets them at once, before it is published.
+/// Notes about what is allowed but often a mistake. The writer of a draft gets them at once, before it is published.
 /// </summary>
 internal static class DraftWarnings
 {

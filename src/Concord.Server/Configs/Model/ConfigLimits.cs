@@ -13,7 +13,7 @@ internal static class ConfigLimits
     public const int ReleaseBytes = 1024 * 1024;
 
     /// <summary>
-    /// Of a whole view in one message. gRPC clients take messages up to 4 MiB unless they are told otherwise.
+    /// Of a whole view in one message. gRPC clients take messages up to 4 MiB by default.
     /// </summary>
     public const int ViewBytes = 3 * 1024 * 1024;
 

@@ -411,7 +411,7 @@ internal sealed class ConfigHub : IDisposable
 
     /// <summary>
     /// Resolves the views that a change can affect. A view that cannot be resolved stays as it was, and is tried again
-    /// with the next change. The others go on.
+    /// with the next change. The other views are not affected.
     /// </summary>
     /// <param name="changed">Null when anything may have changed.</param>
     public void Refresh(IReadOnlySet<Scope>? changed, long revision)

@@ -67,12 +67,13 @@ internal sealed class ConfigSubscription(
     /// <summary>The version that the instance uses. After a rejection it is the one before.</summary>
     public ApplyReport? LastApplied => _lastApplied;
 
-    /// <summary>True if it was told that it may no longer see the view. Nothing else is sent then.</summary>
+    /// <summary>
+    /// True if the client got the refusal that it may no longer see the view. Nothing else is sent then.
+    /// </summary>
     public bool IsRefused => _isRefused;
 
     /// <summary>
-    /// Stops all sending, also by a write that is under way, because the client may use the number for another view
-    /// now.
+    /// Stops all sending, also by a write in progress, because the client may use the number for another view now.
     /// </summary>
     public void End() => _hasEnded = true;
 

@@ -22,7 +22,7 @@ internal sealed record DraftRecord(
     /// <summary>As <see cref="ConfigDocument.KeepsReferences"/>.</summary>
     public bool KeepsReferences { get; init; }
 
-    /// <summary>Who else has changes in it; null for nobody.</summary>
+    /// <summary>The other people with changes in it; null if there are none.</summary>
     public IReadOnlyList<string>? Others { get; init; }
 
     [JsonIgnore]
@@ -55,8 +55,8 @@ internal static class Records
         JsonSerializer.SerializeToUtf8Bytes(release, Json.ReleaseRecord);
 
     /// <summary>
-    /// Null if it is no valid record. Users who may publish can write anything there, and one bad record must not hide
-    /// the others.
+    /// Null if it is not a valid record. Users who may publish can write anything there, and one bad record must not
+    /// hide the others.
     /// </summary>
     public static ConfigHead? DecodeHead(ReadOnlySpan<byte> value) =>
         Read(value, Json.ConfigHead) is { } head && (head.Removed || Enum.IsDefined(head.Format)) ? head : null;

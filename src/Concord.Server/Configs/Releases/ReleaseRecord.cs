@@ -16,7 +16,7 @@ internal sealed record ReleaseRequest(
     string IfPlan = ""
 );
 
-/// <summary>Who releases, when and why.</summary>
+/// <summary>The author, the time and the reason of a release.</summary>
 internal sealed record ReleaseOrigin(string Author, long TimeUnixMs, string Message)
 {
     public static ReleaseOrigin From(ReleaseRequest request, long timeUnixMs)
@@ -64,7 +64,7 @@ internal sealed record ReleaseRecord(
 internal sealed record ReleaseItem(string Path, ConfigFormat Format, bool Removed, long PreviousRelease)
 {
     /// <summary>
-    /// Who had drafted it. Null if that was only the author of the release, and in releases of older servers.
+    /// The authors of its draft. Null if that was only the author of the release, and in releases of older servers.
     /// </summary>
     public IReadOnlyList<string>? DraftedBy { get; init; }
 

@@ -57,7 +57,7 @@ internal static class TrafficCheck
         );
     }
 
-    /// <summary>Checks one view after a release. Faults that it had before do not count.</summary>
+    /// <summary>Checks one view after a release. Problems that it had before do not count.</summary>
     /// <param name="seen">The view as the publisher may see it. It may be the same one.</param>
     /// <exception cref="ConfigException">Callers or gateways could not use the view any more.</exception>
     public static void View(

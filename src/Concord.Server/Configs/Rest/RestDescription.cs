@@ -10,8 +10,8 @@ namespace Concord.Server.Configs.Rest;
 internal static class RestDescription
 {
     /// <summary>
-    /// Lets an endpoint accept any content type, because curl sends a wrong one unless it is told. It is removed from
-    /// the document.
+    /// Lets an endpoint accept any content type, because curl sends a wrong one by default. It is removed from the
+    /// document.
     /// </summary>
     public const string AnyType = "*/*";
 

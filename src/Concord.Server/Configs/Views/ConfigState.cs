@@ -354,7 +354,8 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
             .FirstOrDefault();
 
     /// <summary>
-    /// Who made a release and why, as a part of a sentence. Empty if the caller may not see it in the history.
+    /// The author and the message of a release, as a part of a sentence. Empty if the caller may not see it in the
+    /// history.
     /// </summary>
     public string ByWhom(long number) =>
         Release(number)?.Record is { } record && record.Items.Any(item => rights.MayRead(item.ConfigPath))

@@ -10,7 +10,7 @@ namespace Concord.Server.Configs.Views;
 /// </summary>
 /// <remarks>
 /// A release is known by the revision that wrote it. When somebody deletes everything that the configuration centre
-/// stores, the numbers of the releases begin again, and revisions go on.
+/// stores, the numbers of the releases begin again, and revisions continue.
 /// </remarks>
 internal sealed class DocumentCache
 {

@@ -46,7 +46,7 @@ internal static class AlarmList
 
     private static AlarmMember? Read(ReadOnlySpan<byte> key)
     {
-        // Whoever may write all keys can have written anything here.
+        // A user who may write all keys can have written anything here.
         var parts = Encoding.UTF8.GetString(key[Prefix.Length..]).Split('/');
         return
             parts is [var kind, var member]

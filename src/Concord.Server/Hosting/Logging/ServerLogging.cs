@@ -49,7 +49,7 @@ internal static class ServerLogging
                 });
             }
 
-            // If nobody reads the output, the server goes on. Later it writes how many messages were dropped.
+            // The server keeps running even if nobody reads its output. Later it writes how many messages were dropped.
             logging.Services.Configure<ConsoleLoggerOptions>(console =>
                 console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite
             );

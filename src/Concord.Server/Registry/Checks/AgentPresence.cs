@@ -9,8 +9,8 @@ namespace Concord.Server.Registry.Checks;
 /// <summary>
 /// Tells all servers which agents run their checks, because this server sends them the list. Gossip says the same, but
 /// does not reach all servers at all times: some may not gossip yet, or have another key than the agent. They would run
-/// the checks too, perhaps from where the instance cannot be reached, and contradict the agent in turns. There is one
-/// key for each agent and user whose host has something to check, all on one lease.
+/// the checks too, perhaps from where the instance cannot be reached, and their results would alternate with the
+/// agent's. There is one key for each agent and user whose host has something to check, all on one lease.
 /// </summary>
 internal sealed class AgentPresence(
     RegistryStore store,
@@ -44,8 +44,8 @@ internal sealed class AgentPresence(
     }
 
     /// <summary>
-    /// Notes the stream of an agent. The agent counts as checking from when it is said to, until the result is
-    /// disposed.
+    /// Notes the stream of an agent. The agent counts as checking from the moment that this is reported until the
+    /// result is disposed.
     /// </summary>
     public Stream Begin(string node, string user) => new(this, new(node, user));
 

@@ -7,9 +7,9 @@ namespace Concord.Server.Registry.Checks;
 /// <summary>
 /// Decides whether the agent or the servers check an instance. The agent does if some server sends it the instance
 /// (<see cref="AgentPresence"/>), which depends on the rights of its user. If no server sends it anything, its gossip
-/// decides: it goes on while it reaches no server. If the agent is missing, the servers wait for a while, because it
-/// may be restarting, and this server may have started a moment ago. Without gossip, they wait only for agents that
-/// were there before. Not thread-safe, except <see cref="IsDead"/>.
+/// decides, because it keeps checking while it reaches no server. If the agent is missing, the servers wait for a
+/// while, because it may be restarting, and this server may have started a moment ago. Without gossip, they wait only
+/// for agents that were there before. Not thread-safe, except <see cref="IsDead"/>.
 /// </summary>
 /// <param name="agentsOf">The rights of the agents of a host that servers send their instances to.</param>
 internal sealed class CheckOwnership(
@@ -28,7 +28,7 @@ internal sealed class CheckOwnership(
     private readonly Dictionary<(string Service, string Id), (long Since, bool IsOver)> _missing = [];
     private readonly HashSet<(string Service, string Id)> _seen = [];
 
-    /// <summary>By host, since the last look.</summary>
+    /// <summary>By host, since the last check.</summary>
     private readonly Dictionary<string, IReadOnlyList<RegistryRights>> _agents = [];
     private HostView _view = HostView.Nothing;
 

@@ -8,7 +8,7 @@ internal sealed record HostView(long Version, IReadOnlySet<string> Dead, IReadOn
     public IReadOnlySet<string> Checking { get; init; } = new HashSet<string>();
 
     /// <summary>
-    /// A number for each run of a host's agent. It tells a restarted agent from one that was only cut off.
+    /// A number for each run of a host's agent. It distinguishes a restarted agent from one that was only cut off.
     /// </summary>
     public IReadOnlyDictionary<string, long> Runs { get; init; } = new Dictionary<string, long>();
 

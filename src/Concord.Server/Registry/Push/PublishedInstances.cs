@@ -51,7 +51,7 @@ internal sealed class PublishedInstances
     /// <summary>
     /// The message that brings a follower from a revision (0: none) to this version; null if its view looks the same.
     /// </summary>
-    /// <param name="history">Reads the state of the store at a revision, for a follower that was away.</param>
+    /// <param name="history">Reads the state of the store at a revision, for a follower that was disconnected.</param>
     public ReadOnlyMemory<byte>? From(long revision, Func<long, RegistryState?> history)
     {
         if (revision == 0)
