@@ -19,7 +19,7 @@ public sealed class AgentOutageTests : IDisposable
 
     /// <summary>Otherwise a process without an answer would wait until a server is back.</summary>
     [Fact]
-    public async Task They_are_given_what_is_known_and_told_of_what_is_not()
+    public async Task Processes_get_saved_views_and_an_error_for_unknown_ones()
     {
         using var patience = new CancellationTokenSource(Wait.Bound);
         var options = Options(TestClients.Dead());
@@ -54,7 +54,7 @@ public sealed class AgentOutageTests : IDisposable
     /// later may have none.
     /// </summary>
     [Fact]
-    public async Task What_a_process_knew_before_the_agent_is_known_to_the_agent_as_well()
+    public async Task The_agent_learns_a_view_that_a_process_had_before_the_agent_started()
     {
         using var patience = new CancellationTokenSource(Wait.Bound);
         await using var server = await FakeConfigServer.StartAsync(("a", "1"));

@@ -10,7 +10,7 @@ public sealed class CheckTableTests
     /// A check finds a new state while the servers receive the previous report. The new state must still be reported.
     /// </summary>
     [Fact]
-    public void What_is_found_while_something_is_told_stays_due()
+    public void A_result_that_arrives_during_a_report_stays_pending()
     {
         var check = new ServiceCheck
         {

@@ -90,7 +90,7 @@ public sealed class HostCheckerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Servers_that_are_heard_again_are_told_at_once()
+    public async Task Pending_reports_are_sent_at_once_when_the_servers_are_back()
     {
         _targets["a"] = CheckState.Critical;
         Assign(One("a", InstanceState.Passing));

@@ -82,7 +82,7 @@ public sealed class AuthServiceTests
     }
 
     [Fact]
-    public async Task What_is_written_is_read_back()
+    public async Task Users_and_roles_are_read_back_as_they_were_written()
     {
         await using var server = await AuthServer.StartAsync();
         var auth = server.Auth(server.Anonymous);

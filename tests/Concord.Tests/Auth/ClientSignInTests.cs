@@ -47,7 +47,7 @@ public sealed class ClientSignInTests
     }
 
     [Fact]
-    public async Task Credentials_wait_until_access_is_checked_and_nobody_is_told_so()
+    public async Task Credentials_are_used_when_access_control_is_switched_on_and_anonymous_calls_are_refused()
     {
         await using var server = await AuthServer.StartAsync();
         await using var root = server.Client("root", "root");

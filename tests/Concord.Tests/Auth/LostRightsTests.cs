@@ -181,7 +181,7 @@ public sealed class LostRightsTests : IAsyncLifetime
 
     /// <summary>The lease would last for an hour.</summary>
     [Fact]
-    public async Task What_a_deleted_user_holds_is_free_at_once()
+    public async Task The_locks_of_a_deleted_user_are_released_at_once()
     {
         await _server.GrantAsync(PermissionType.Readwrite, "q/", "q0");
         var (locks, elections) = (new Protocol.Etcd.Lock.LockClient(_root), new Election.ElectionClient(_root));
@@ -208,7 +208,7 @@ public sealed class LostRightsTests : IAsyncLifetime
 
     /// <summary>The number of a lease contains only a checksum of the user's name.</summary>
     [Fact]
-    public async Task What_might_be_of_somebody_else_stays()
+    public async Task A_lease_that_may_belong_to_another_user_stays()
     {
         var twin = Enumerable
             .Range(0, int.MaxValue)

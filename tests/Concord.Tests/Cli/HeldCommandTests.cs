@@ -43,7 +43,7 @@ public sealed class HeldCommandTests(EtcdServer server) : IClassFixture<EtcdServ
     }
 
     [Fact]
-    public async Task While_it_runs_others_wait_or_are_told()
+    public async Task While_the_command_runs_others_wait_or_get_an_error()
     {
         var running = RunAsync(
             "elect",
@@ -122,7 +122,7 @@ public sealed class HeldCommandTests(EtcdServer server) : IClassFixture<EtcdServ
     [InlineData("")]
     [InlineData("setsid ")]
     [InlineData("env -u CONCORD_LOCK_KEY ")]
-    public async Task What_the_command_has_started_ends_before_somebody_else_has_the_lock(string how)
+    public async Task Child_processes_of_the_command_end_before_the_lock_is_released(string how)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Others do not say what a process has started.");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Stop);
@@ -148,7 +148,7 @@ public sealed class HeldCommandTests(EtcdServer server) : IClassFixture<EtcdServ
 
     /// <summary>Ctrl-C ends a shell at once, and its background processes ignore it.</summary>
     [Fact]
-    public async Task What_the_command_has_started_ends_also_if_the_command_got_the_signal_first()
+    public async Task Child_processes_end_even_if_the_command_got_the_signal_first()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Others do not say what a process has started.");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Stop);

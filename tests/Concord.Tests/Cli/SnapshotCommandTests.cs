@@ -23,7 +23,7 @@ public sealed class SnapshotCommandTests : CliTests
     }
 
     [Fact]
-    public async Task What_is_saved_is_whole_and_tells_what_is_in_it()
+    public async Task A_saved_backup_is_complete_and_its_status_shows_the_content()
     {
         Fill();
 

@@ -13,7 +13,7 @@ public sealed class TableTests
     ];
 
     [Fact]
-    public void What_fits_is_not_touched() =>
+    public void A_table_that_fits_is_not_changed() =>
         Assert.Equal(
             """
              N  MESSAGE  CONFIGURATIONS

@@ -63,7 +63,11 @@ public sealed class UsageTests
     [InlineData("kv put a 1 --lease xyz", "--lease is 'xyz'", "concord kv put --help")]
     [InlineData("kv get zz --input hex", "'zz' is not hex: two digits per byte.", "--input says")]
     [InlineData("kv get a --endpoints ftp://h", "neither http nor https", "CONCORD_ENDPOINTS")]
-    public async Task What_cannot_be_meant_is_refused_with_a_remedy(string commandLine, string message, string remedy)
+    public async Task An_invalid_command_line_is_refused_with_a_remedy(
+        string commandLine,
+        string message,
+        string remedy
+    )
     {
         var run = await Nowhere.RunAsync(commandLine.Split(' '));
 

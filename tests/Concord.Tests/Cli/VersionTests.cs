@@ -43,6 +43,6 @@ public sealed class VersionTests : CliTests
     [Theory]
     [InlineData("1.2.0+1ea588c", "1.2.0", "1ea588c")]
     [InlineData("1.2.0-rc.1", "1.2.0-rc.1", null)]
-    public void The_commit_is_told_apart(string text, string version, string? commit) =>
+    public void The_commit_is_separated_from_the_version(string text, string version, string? commit) =>
         Assert.Equal(new ProgramVersion(version, commit), ProgramVersion.Parse(text));
 }

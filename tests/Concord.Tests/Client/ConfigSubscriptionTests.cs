@@ -341,7 +341,7 @@ public sealed class ConfigSubscriptionTests
     /// A release that is about to be rejected must not look applied to somebody who waits for a rollout.
     /// </summary>
     [Fact]
-    public async Task What_is_still_being_judged_is_not_reported()
+    public async Task A_snapshot_is_not_reported_during_its_validation()
     {
         await using var server = await FakeConfigServer.StartAsync(("discount", "0.1"));
         await using var client = new ConcordClient(TestClients.Options(server.Endpoint));

@@ -8,7 +8,7 @@ public sealed class ConfigurationPathTests
     private static readonly Gen<string> Word = Gen.String[Gen.Char["abz09._-"], 1, 5];
 
     [Fact]
-    public void What_a_path_writes_it_reads_back() =>
+    public void A_path_parses_its_own_text() =>
         Gen.Select(Word, Word, Word, Gen.Dictionary(Word, Gen.String[Gen.Char["abz09=@/ "], 0, 4])[0, 3])
             .Sample(
                 (application, environment, name, labels) =>

@@ -511,7 +511,7 @@ public sealed class DocumentEditorTests
     [InlineData("a:\n  - 1\n  - 2\n", "a:0")]
     [InlineData("a: &x\n  b: 1\nc: *x\n", "a")]
     [InlineData("? a\n: 1\nb: 2\n", "a")]
-    public void What_cannot_be_removed_safely_is_refused(string text, string key) =>
+    public void An_unsafe_removal_is_refused(string text, string key) =>
         ConfigErrors.Of(() => Remove(ConfigFormat.Yaml, text, key), ConfigErrorCode.CannotEdit, "remove");
 
     [Theory]
@@ -522,7 +522,7 @@ public sealed class DocumentEditorTests
     [InlineData(ConfigFormat.Toml, "a = 1\n", "a:b")]
     [InlineData(ConfigFormat.Toml, "a = {b = 1}\n", "a")]
     [InlineData(ConfigFormat.Xml, "<r/>", "a")]
-    public void What_cannot_be_edited_safely_is_refused(ConfigFormat format, string text, string key) =>
+    public void An_unsafe_edit_is_refused(ConfigFormat format, string text, string key) =>
         ConfigErrors.Of(() => Set(format, text, key, "x"), ConfigErrorCode.CannotEdit, "set");
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class InterpolationTests
     [InlineData("b=${nowhere}\n", "b: there is no key 'nowhere' to refer to.")]
     [InlineData("b=${open\n", "b: a reference '${' has no '}'; write '$${' for the text '${'.")]
     [InlineData("g.x=1\nb=${g}\n", "b: there is no key 'g' to refer to.")]
-    public void What_cannot_be_resolved_keeps_its_text(string properties, string problem)
+    public void An_unresolved_reference_keeps_its_text(string properties, string problem)
     {
         var (values, problems) = Resolve(properties);
         Assert.Equal(problem, Assert.Single(problems).Message);

@@ -67,7 +67,7 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
     }
 
     [Fact]
-    public async Task What_a_store_has_lost_is_written_back()
+    public async Task Writes_that_the_store_has_lost_are_written_back()
     {
         await using var redis = await RealStore.StartAsync("redis", "--appendonly", "yes", "--appendfsync", "always");
         var server = await StartAsync(redis.Url, peer: 1);

@@ -181,7 +181,7 @@ public sealed class GatewayTests(EtcdServer server) : IClassFixture<EtcdServer>
     [Theory]
     [InlineData(1_600_000)]
     [InlineData(4_000_000)]
-    public async Task What_is_too_large_is_refused_as_such(int bytes)
+    public async Task A_large_request_is_refused_as_too_large(int bytes)
     {
         using var body = new StringContent(
             $$"""{"key":"YQ==","value":"{{Convert.ToBase64String(new byte[bytes])}}"}"""

@@ -80,7 +80,7 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
     }
 
     [Fact]
-    public async Task Routes_that_cannot_be_used_are_refused_the_last_good_ones_stay_and_the_server_is_told_why()
+    public async Task Invalid_routes_are_rejected_and_reported_and_the_last_good_ones_stay()
     {
         await using var backend = await TestBackend.StartAsync("a");
         // The server checks the application 'gateway'. The gateway itself checks any other application.

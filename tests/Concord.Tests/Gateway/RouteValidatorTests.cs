@@ -16,7 +16,7 @@ public sealed class RouteValidatorTests(RestServer server) : IClassFixture<RestS
     [InlineData("shop.example.com:abc", "/x")]
     [InlineData("shop.example.com", "/{***rest}")]
     [InlineData("shop.example.com", "/a{")]
-    public async Task What_the_router_would_fail_at_is_found_before_it_gets_it(string host, string path)
+    public async Task Routes_that_the_router_cannot_use_are_found_before_it_gets_them(string host, string path)
     {
         await using var gateway = await TestGateway.StartAsync(server, "trial");
         var trial = gateway.Services.GetRequiredService<RouteValidator>();

@@ -39,7 +39,7 @@ public sealed class PacketKeyringTests
     }
 
     [Fact]
-    public void Whatever_was_changed_is_refused() =>
+    public void Any_changed_packet_is_refused() =>
         Gen.Select(Gen.Int[0, 9999], Gen.Byte[1, 255])
             .Sample(
                 (at, change) =>

@@ -30,7 +30,7 @@ public sealed class TimingTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Where_too_few_could_confirm_the_least_time_holds(int members)
+    public void A_group_too_small_for_confirmations_uses_the_minimum_timeout(int members)
     {
         var timing = SuspicionTiming.Of(Options, members);
         Assert.Equal((0, 4_000), (timing.Confirmations, timing.Timeout(0)));

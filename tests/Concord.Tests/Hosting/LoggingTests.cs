@@ -45,7 +45,7 @@ public sealed class LoggingTests
     }
 
     [Fact]
-    public void What_was_counted_is_written_at_the_end_and_critical_messages_always()
+    public void Counts_of_suppressed_messages_are_written_at_the_end_and_critical_messages_always()
     {
         var written = new WrittenLines();
         using (var provider = new RateLimitedLoggerProvider(written, new FakeTimeProvider()))

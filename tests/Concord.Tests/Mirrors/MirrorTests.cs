@@ -87,7 +87,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     [InlineData("redis")]
     [InlineData("etcd")]
     [InlineData("zookeeper")]
-    public async Task What_others_change_is_mended_and_what_others_own_is_left_alone(string kind)
+    public async Task Changes_by_others_are_corrected_and_their_own_keys_are_left_alone(string kind)
     {
         await using var own = kind == "zookeeper" ? null : await RealStore.StartAsync(kind);
         var other = own ?? await zooKeeper.Store;

@@ -21,7 +21,7 @@ public sealed class RestoredKeySpaceTests
     }
 
     [Fact]
-    public void What_is_written_from_a_bumped_key_space_reads_back_and_goes_on()
+    public void A_key_space_with_a_bumped_revision_can_be_saved_loaded_and_changed()
     {
         var again = Read(Read(Sample()).Complete(1000, markCompacted: true)).Complete();
 

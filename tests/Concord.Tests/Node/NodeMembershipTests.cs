@@ -103,7 +103,7 @@ public sealed class NodeMembershipTests
     }
 
     [Fact]
-    public void What_is_known_of_the_others_survives_a_removal_and_a_promotion()
+    public void Names_and_addresses_of_other_members_survive_a_removal_and_a_promotion()
     {
         var group = new NodeGroup(1, 2, 3);
         group.Elect(1);
@@ -220,7 +220,7 @@ public sealed class NodeMembershipTests
     }
 
     [Fact]
-    public void What_an_export_needs_is_not_dropped_before_it_ends()
+    public void History_is_not_dropped_while_an_export_needs_it()
     {
         var group = new NodeGroup(1);
         group.Elect(1);
@@ -437,7 +437,7 @@ public sealed class NodeMembershipTests
     }
 
     [Fact]
-    public void What_a_newer_member_asks_for_and_this_one_does_not_know_is_refused_and_removes_nobody()
+    public void An_unknown_change_from_a_newer_member_is_refused_and_removes_nobody()
     {
         var group = new NodeGroup(1, 2, 3);
         group.Elect(1);

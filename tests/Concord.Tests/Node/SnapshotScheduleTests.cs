@@ -45,7 +45,7 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
-    public void What_is_applied_while_a_snapshot_is_written_counts_for_the_next_one()
+    public void Entries_applied_during_a_snapshot_count_for_the_next_one()
     {
         Count(100, 10);
         _schedule.Begin(new(_index));

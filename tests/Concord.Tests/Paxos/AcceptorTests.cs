@@ -25,7 +25,7 @@ public sealed class AcceptorTests
     }
 
     [Fact]
-    public void What_was_accepted_refuses_older_attempts_too()
+    public void An_accepted_ballot_refuses_lower_ballots_too()
     {
         // This acceptor has accepted a value without a promise, because another majority had promised.
         var state = new AcceptorState(default, new(7, 1), Value);

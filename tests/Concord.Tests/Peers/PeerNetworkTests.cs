@@ -97,7 +97,7 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
-    public async Task A_removed_member_is_told_so()
+    public async Task A_removed_member_learns_of_its_removal()
     {
         using PeerEnd a = new(1),
             b = new(2);
@@ -168,7 +168,7 @@ public sealed class PeerNetworkTests
     ) => Assert.Equal(spoken, new PeerVersions(oldest, newest).CommonWith(new(otherOldest, otherNewest)));
 
     [Fact]
-    public async Task What_a_slow_member_has_no_room_for_is_dropped_and_reported_and_the_rest_arrives()
+    public async Task Messages_beyond_the_queue_of_a_slow_member_are_dropped_and_reported_and_the_rest_arrives()
     {
         using PeerEnd a = new(1, queueBytesMax: 1 << 20),
             b = new(2);

@@ -63,7 +63,7 @@ public sealed class GroupOfOneTests
     }
 
     [Fact]
-    public void A_restart_hands_out_the_whole_log_again()
+    public void A_restart_applies_the_whole_log_again()
     {
         Lead();
         _core.Propose("a"u8.ToArray());

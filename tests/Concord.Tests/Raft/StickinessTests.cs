@@ -27,7 +27,7 @@ public sealed class StickinessTests
     }
 
     [Fact]
-    public void A_vote_for_a_hand_over_is_given_at_once()
+    public void A_vote_for_a_transfer_of_leadership_is_given_at_once()
     {
         var core = Of(3, Sticky).BecomeFollower(1, 2);
 

@@ -154,7 +154,7 @@ public sealed class BoundTests
     }
 
     [Fact]
-    public async Task What_waits_for_exec_is_counted_with_what_it_takes_in_memory()
+    public async Task Commands_that_wait_for_exec_count_with_their_size_in_memory()
     {
         await using var server = await RedisDoorServer.StartAsync();
         using var client = await server.ConnectAsync();
@@ -222,7 +222,7 @@ public sealed class BoundTests
 
     /// <summary>A thousand patterns that all match, and a release of what many environments share.</summary>
     [Fact]
-    public async Task What_a_release_has_to_say_to_one_client_is_bounded_before_it_is_made()
+    public async Task Notifications_of_a_release_for_one_client_are_limited_before_they_are_made()
     {
         await using var server = await RedisDoorServer.StartAsync();
         foreach (var environment in Enumerable.Range(0, 40))

@@ -114,7 +114,7 @@ public sealed class RedisAccessTests
     /// A client that learns which keys were released also learns what the owner of the keys has read.
     /// </summary>
     [Fact]
-    public async Task Only_connections_of_the_same_user_are_told_what_a_client_has_read()
+    public async Task Only_connections_of_the_same_user_get_the_invalidations_of_a_client()
     {
         await using var server = await StartAsync();
         using var root = await RawRedisClient.ConnectAsync(server.Server.RedisUrls[0]);
@@ -130,7 +130,7 @@ public sealed class RedisAccessTests
 
     /// <summary>A connection that lives for months has read many releases, and keeps none of them in memory.</summary>
     [Fact]
-    public async Task What_a_client_may_read_is_remembered_without_what_it_has_read()
+    public async Task A_cached_permission_does_not_keep_the_hash_in_memory()
     {
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");

@@ -10,7 +10,7 @@ namespace Concord.Tests.Redis;
 public sealed class SeveralMembersTests
 {
     [Fact]
-    public async Task What_is_published_by_way_of_a_member_is_read_there_at_once()
+    public async Task A_release_through_a_member_can_be_read_there_at_once()
     {
         await using var cluster = await TestCluster.StartAsync(3, WithDoor);
         var follower = (await cluster.LeaderAsync() + 1) % 3;

@@ -139,7 +139,7 @@ public sealed class RegionFaultTests
     /// lock, but that never becomes final. The third one sees the first.
     /// </summary>
     [Fact]
-    public async Task Who_has_the_lock_is_told_so()
+    public async Task The_region_that_has_won_the_lock_learns_of_its_success()
     {
         await _world.FoundAsync("a", "b", "c");
         await _world.SetAsync("a", Key, "free");

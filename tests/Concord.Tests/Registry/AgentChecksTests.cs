@@ -267,7 +267,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_the_servers_see_of_a_dead_host_does_not_bring_its_instances_back()
+    public async Task Checks_by_the_servers_do_not_bring_back_the_instances_of_a_dead_host()
     {
         await StartAsync();
         Say(dead: "host-a");
@@ -353,7 +353,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_agent_reports_on_its_own_instances_of_the_generation_that_it_was_told()
+    public async Task An_agent_reports_only_on_its_own_instances_and_their_current_generation()
     {
         var old = await RegisterAsync("a", "host-a");
         var now = await RegisterAsync("a", "host-a");

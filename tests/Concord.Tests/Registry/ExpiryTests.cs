@@ -47,7 +47,7 @@ public sealed class ExpiryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Those_that_drain_go_without_limit()
+    public async Task Draining_instances_are_removed_without_a_limit()
     {
         await RegisterAsync(5);
         foreach (var id in (string[])["i0", "i1", "i2"])
@@ -184,7 +184,7 @@ public sealed class ExpiryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_cannot_be_written_is_named_as_that_and_charged_to_nobody_and_other_services_go_on()
+    public async Task A_failed_write_is_logged_uses_no_expiry_share_and_does_not_block_other_services()
     {
         await RegisterAsync(5);
         await _centre.RegisterAsync("billing", "x");

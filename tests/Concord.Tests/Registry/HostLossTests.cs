@@ -31,7 +31,7 @@ public sealed class HostLossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task They_stay_as_long_as_their_leases_and_go_with_them()
+    public async Task Instances_of_a_dead_host_are_removed_when_their_leases_end()
     {
         await RegisterAsync("orders", "a1", "host-a");
         _centre.SayOfHosts(dead: "host-a");
@@ -165,7 +165,7 @@ public sealed class HostLossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_host_that_was_only_cut_off_gives_back_what_looks_have_found_meanwhile()
+    public async Task When_a_host_returns_its_instances_get_the_latest_check_results()
     {
         var (well, failing) = (await RegisterCheckedAsync("a"), await RegisterCheckedAsync("b"));
         SayRun(1, dead: true);

@@ -178,7 +178,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_does_not_concern_a_view_does_not_reach_it()
+    public async Task A_view_gets_no_changes_of_other_services()
     {
         await _centre.RegisterAsync("orders", "a");
         await _centre.StartHubAsync();
@@ -251,7 +251,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Those_who_ask_for_healthy_ones_learn_of_a_panic_and_of_its_end()
+    public async Task Watchers_of_healthy_instances_see_the_start_and_the_end_of_a_panic()
     {
         foreach (var id in (string[])["a", "b", "c", "d"])
         {

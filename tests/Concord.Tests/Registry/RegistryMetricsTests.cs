@@ -46,7 +46,7 @@ public sealed class RegistryMetricsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_others_made_void_is_not_counted()
+    public async Task An_expiry_that_another_write_has_prevented_is_not_counted()
     {
         for (var n = 0; n < 5; n++)
         {

@@ -21,7 +21,7 @@ public sealed class HugePagesTests
     [InlineData(0x7f10005fffffUL, 0x7f1000000000ul, 0x7f1000600000ul)]
     [InlineData(0x7f0000000010UL, 0x7f0000000000ul, 0x7f0000200000ul)]
     [InlineData(0x7f1000700001UL, 0x7f1000700000ul, 0x7f1000800000ul)]
-    public void The_heap_is_what_lies_side_by_side_without_a_file(ulong address, ulong start, ulong end) =>
+    public void The_heap_is_the_adjacent_mappings_without_a_file(ulong address, ulong start, ulong end) =>
         Assert.Equal((start, end), HugePages.Around(address, Maps));
 
     [Theory]

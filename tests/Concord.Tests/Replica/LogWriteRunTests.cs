@@ -26,7 +26,7 @@ public sealed class LogWriteRunTests
     [InlineData(7, "replaces the last entry")]
     [InlineData(3, "replaces all")]
     [InlineData(9, "leaves a gap, which the log refuses")]
-    public void What_does_not_continue_it_begins_another(int first, string what)
+    public void A_write_that_does_not_continue_the_run_begins_a_new_one(int first, string what)
     {
         Assert.True(_run.TryAdd(Write(null, 5, 6, 7)));
         Assert.False(_run.TryAdd(Write(null, first)), what);

@@ -38,7 +38,7 @@ public sealed class RemovalMonitorTests
     }
 
     [Fact]
-    public void So_many_that_the_rest_is_no_majority_are_believed_after_an_election_timeout_without_a_leader()
+    public void A_removal_is_believed_after_a_timeout_without_a_leader_if_the_rest_is_not_a_majority()
     {
         _watch.RemovedBy(new(1));
         _watch.RemovedBy(new(2));

@@ -230,7 +230,7 @@ public sealed class ReplicaGroupTests
     }
 
     [Fact]
-    public async Task A_leader_that_stops_hands_over_first_and_no_call_at_the_others_fails()
+    public async Task A_stopping_leader_transfers_its_leadership_first_and_no_call_at_the_others_fails()
     {
         await using var group = await ReplicaGroup.StartAsync(3);
         var leader = await group.LeaderAsync();

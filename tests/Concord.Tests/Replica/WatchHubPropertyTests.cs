@@ -14,7 +14,7 @@ public sealed class WatchHubPropertyTests
     private const int Keys = 12;
 
     [Fact]
-    public async Task What_is_delivered_is_what_happened()
+    public async Task Watches_deliver_exactly_the_changes_that_happened()
     {
         var seeds = new List<int>();
         Gen.Int[1, int.MaxValue]

@@ -56,7 +56,7 @@ public sealed class CommandReaderTests
     [InlineData("*x\r\n", "invalid multibulk length")]
     [InlineData("*1\r\n:3\r\n", "expected '$', got ':'")]
     [InlineData("*00000000000000000000000000000000000000001\r\n", "too big mbulk count string")]
-    public void What_asks_for_too_much_is_refused_before_anything_is_allocated(string text, string expected)
+    public void An_oversized_command_is_refused_before_anything_is_allocated(string text, string expected)
     {
         using var reader = new CommandReader();
         reader.Append(new(Encoding.UTF8.GetBytes(text)));

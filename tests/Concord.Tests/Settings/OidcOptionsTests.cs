@@ -23,7 +23,7 @@ public sealed class OidcOptionsTests : IDisposable
     }
 
     [Fact]
-    public void What_is_missing_is_named()
+    public void Missing_flags_are_named()
     {
         Assert.Equal(
             ["--oidc-client-id", "--oidc-client-secret-file", "--oidc-roles"],

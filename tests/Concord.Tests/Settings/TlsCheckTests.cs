@@ -88,7 +88,7 @@ public sealed class TlsCheckTests
         "--cipher-suites",
         "which --tls-min-version excludes"
     )]
-    public void What_does_not_fit_together_is_refused_with_the_remedy(string settings, string where, string what)
+    public void Conflicting_options_are_refused_with_the_remedy(string settings, string where, string what)
     {
         var problem = Assert.Single(Read(settings).Problems);
 

@@ -15,7 +15,7 @@ public sealed class CrashTests
     private const int OperationsMax = 80;
 
     [Fact]
-    public void Whatever_a_crash_takes_the_flushed_batches_are_there_and_the_others_whole_or_absent() =>
+    public void After_any_crash_flushed_batches_are_there_and_the_others_whole_or_absent() =>
         Seeds.Run(400, seed => new Run(seed).Play());
 
     [Fact]

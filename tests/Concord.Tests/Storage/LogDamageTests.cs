@@ -43,7 +43,7 @@ public sealed class LogDamageTests
     /// A disk reports most damage itself. The operator needs the same remedies as for a wrong checksum.
     /// </summary>
     [Fact]
-    public void What_the_disk_cannot_read_is_damaged()
+    public void An_unreadable_file_counts_as_damaged()
     {
         SimulatedDisk disk = TwoSegments(out LogEntry[] entries);
         foreach (string file in (string[])[.. Sample.Segments(disk), MemberFile.Path])

@@ -107,7 +107,7 @@ public sealed class MetricsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_done_is_counted()
+    public async Task Operations_are_counted()
     {
         var patience = Patience;
         while (_server.Replica.Members[0].ClientUrls.Count == 0)

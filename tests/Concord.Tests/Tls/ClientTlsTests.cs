@@ -108,7 +108,7 @@ public sealed class ClientTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task What_the_handler_is_given_counts_where_the_options_say_nothing()
+    public async Task The_certificates_of_the_handler_apply_if_the_options_have_none()
     {
         await using var server = await TlsServer.StartAsync(Options());
         await using var client = new ConcordClient(
@@ -123,7 +123,7 @@ public sealed class ClientTlsTests : IDisposable
     }
 
     [Fact]
-    public void What_does_not_fit_together_is_refused_with_the_remedy()
+    public void Conflicting_options_are_refused_with_the_remedy()
     {
         var tls = new ConcordTlsOptions
         {

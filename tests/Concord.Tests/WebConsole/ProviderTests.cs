@@ -99,7 +99,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_was_written_outlives_the_session_and_is_sent_by_its_writer()
+    public async Task A_form_survives_the_end_of_the_session_and_can_be_sent_again()
     {
         using var ann = new Visitor(_server.Server);
         var page = await ann.OpenAsync("signin/provider?back=apps%2Fshop%2Fprod%2Fkey");

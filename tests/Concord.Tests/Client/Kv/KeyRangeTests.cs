@@ -19,7 +19,7 @@ public sealed class KeyRangeTests
             );
 
     [Fact]
-    public void What_follows_a_key_is_the_rest_of_the_range_without_it() =>
+    public void The_range_after_a_key_excludes_that_key() =>
         Gen.Select(Bytes.Where(key => key.Length > 0), Bytes.Where(key => key.Length > 0))
             .Sample(
                 (at, key) => Assert.Equal(key.AsSpan().SequenceCompareTo(at) > 0, Holds(KeyRange.All.After(at), key))

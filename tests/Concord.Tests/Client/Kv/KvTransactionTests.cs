@@ -48,7 +48,7 @@ public sealed class KvTransactionTests(EtcdServer server) : IClassFixture<EtcdSe
     }
 
     [Fact]
-    public async Task What_does_not_hold_and_what_does_not_exist_are_results()
+    public async Task False_conditions_and_missing_keys_are_normal_results()
     {
         var result = await _client
             .Kv.Transaction()
@@ -121,7 +121,7 @@ public sealed class KvTransactionTests(EtcdServer server) : IClassFixture<EtcdSe
     }
 
     [Fact]
-    public async Task What_can_never_run_is_refused()
+    public async Task An_invalid_transaction_is_refused()
     {
         var refused = await Assert.ThrowsAsync<ConcordServerException>(() =>
             _client.Kv.Transaction().Then(KvOperation.Put("t5/a", "1"), KvOperation.Put("t5/a", "2")).CommitAsync(Stop)

@@ -281,7 +281,7 @@ public sealed class RestTests(RestServer server) : IClassFixture<RestServer>
     }
 
     [Fact]
-    public async Task What_was_read_is_the_condition_of_what_is_written()
+    public async Task The_etag_of_a_read_is_the_condition_of_a_write()
     {
         await server.ReleaseAsync("match/prod", "properties", "a=1\nb=1\n");
         const string Configuration = "/v1/apps/match/prod/configurations/application";

@@ -70,7 +70,7 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
     }
 
     [Fact]
-    public async Task When_it_stops_callers_are_told_first_and_it_answers_until_it_is_gone()
+    public async Task At_a_stop_the_instance_drains_first_and_answers_until_it_is_deregistered()
     {
         await using var app = Build("stopping", new Probe(), options =>
             options.DrainTime = TimeSpan.FromMilliseconds(300)

@@ -230,7 +230,7 @@ public sealed class WebGateTests
     [InlineData("cross-site", "navigate", "document", true)]
     [InlineData("none", "navigate", "document", true)]
     [InlineData("same-origin", "cors", "empty", true)]
-    public async Task What_a_page_embeds_is_refused_and_links_are_followed(
+    public async Task Embedded_requests_of_other_pages_are_refused_and_links_are_allowed(
         string site,
         string mode,
         string destination,

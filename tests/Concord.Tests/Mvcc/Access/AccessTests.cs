@@ -164,7 +164,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void What_changed_between_the_proposal_and_applying_counts()
+    public void Permissions_are_checked_again_when_a_command_is_applied()
     {
         var store = Enabled(Writes("a"));
         var put = store.By("alice", new WriteCommand(Put("a")));
