@@ -591,6 +591,34 @@ public sealed class ReleaseTests
         await centre.ReleaseAsync("shared/default", "db=x\nplace=${zone}\n");
     }
 
+    [Theory]
+    [InlineData("shared/default", "shop/default")]
+    [InlineData("shared/default", "shop/prod/worker")]
+    [InlineData("shared/prod", "shop/prod/application@zone=eu")]
+    [InlineData("shop/default", "shop/prod")]
+    public async Task A_configuration_that_a_service_does_not_read_does_not_hide_a_lost_key(string owner, string user)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/default", "a=1\n");
+        await centre.PutAsync("shop/default/imports", ConfigFormat.Text, "shared\n");
+        await centre.PutAsync("shop/default/migrations", ConfigFormat.Properties, "db=admin\n");
+        await centre.ReleaseAsync("shop/default", "b=1\n");
+        await centre.ReleaseAsync(owner, "db=x\n");
+        await centre.ReleaseAsync(user, "url=${db}\n");
+
+        var error = await ConfigErrors.Of(
+            () => centre.ReleaseAsync(owner, "other=1\n"),
+            ConfigErrorCode.UnresolvedReference,
+            "targets"
+        );
+
+        Assert.Equal(ConfigCentre.Path(user), error.Path);
+
+        // The remedy of the error: a default in the same configuration.
+        await centre.ReleaseAsync(user, "url=${db}\ndb=own\n");
+        await centre.ReleaseAsync(owner, "other=1\n");
+    }
+
     [Fact]
     public async Task Importers_are_known_after_everything_was_deleted()
     {

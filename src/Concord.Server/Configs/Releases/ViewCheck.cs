@@ -1,4 +1,5 @@
 using Concord.Routing;
+using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Views;
 
@@ -7,7 +8,8 @@ namespace Concord.Server.Configs.Releases;
 /// <summary>
 /// Checks whether a release brings new problems to the views of one application in one environment. All configurations
 /// of the application are read together, with the default one as the lowest: a reference must lead to a key of any of
-/// them. Configurations that steer traffic are checked one by one, as they are used.
+/// them. But most services read only some of them, so a reference that works there must go on working.
+/// Configurations that steer traffic are checked one by one, as they are used.
 /// </summary>
 internal sealed class ViewCheck(
     ConfigState before,
@@ -28,16 +30,10 @@ internal sealed class ViewCheck(
         )
         {
             var plain = new ViewKey(scope.Application, scope.Environment, names, Labels.Empty);
-            var selectors = Check(plain).Layers.Selectors;
-            foreach (
-                var selector in selectors
-                    .DistinctBy(static selector => selector.Text)
-                    .OrderBy(static selector => selector.Text, StringComparer.Ordinal)
-            )
-            {
-                Check(plain.With(selector));
-            }
+            CheckWithOverlays(plain, Check);
         }
+
+        CheckApart(scope);
     }
 
     /// <summary>
@@ -61,6 +57,8 @@ internal sealed class ViewCheck(
                 ]
             );
         }
+
+        CheckApart(new(importer, ConfigNames.DefaultEnvironment));
     }
 
     /// <summary>
@@ -80,6 +78,72 @@ internal sealed class ViewCheck(
                     + "Or keep the existing keys."
             )
         );
+    }
+
+    private static void CheckWithOverlays(ViewKey plain, Func<ViewKey, ResolvedView> check)
+    {
+        foreach (
+            var selector in check(plain)
+                .Layers.Selectors.DistinctBy(static selector => selector.Text)
+                .OrderBy(static selector => selector.Text, StringComparer.Ordinal)
+        )
+        {
+            check(plain.With(selector));
+        }
+    }
+
+    /// <summary>
+    /// Checks the views of services that read the default configuration alone, or with one other. If a further
+    /// configuration has the same key, the view of all together does not show that these services lose it.
+    /// </summary>
+    private void CheckApart(Scope scope)
+    {
+        var all = ViewKey.OfAll(after, scope.Application, scope.Environment);
+        if (all.Names.Count < 2 || TrafficDocuments.IsJudged(scope.Application))
+        {
+            return;
+        }
+
+        var referring = after
+            .Heads(scope.Application, ConfigNames.DefaultEnvironment)
+            .Concat(after.Heads(scope.Application, after.Spelled(scope.Application, scope.Environment)))
+            .Where(head =>
+                after.Document(head) is { KeepsReferences: not true } document
+                && document.Content.Contains("${", StringComparison.Ordinal)
+            )
+            .Select(static head => head.Path.Name)
+            .ToHashSet();
+        foreach (var name in all.Names.Where(name => name == ConfigNames.DefaultName || referring.Contains(name)))
+        {
+            var names = all.Names.Where(one => one == ConfigNames.DefaultName || one == name).ToList();
+            if (names.Count < all.Names.Count)
+            {
+                CheckWithOverlays(new(scope.Application, scope.Environment, names, Labels.Empty), CheckLost);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Refuses the release if a setting was filled in before it and is not afterwards. Documents of the release itself
+    /// may refer to other configurations: their writer was told so at the upload.
+    /// </summary>
+    private ResolvedView CheckLost(ViewKey key)
+    {
+        var view = ResolvedView.Of(after, key);
+        var broken = view
+            .Problems.Where(problem =>
+                problem.Layer >= 0 && !steps.Any(step => step.Path.Equals(view.Layers.Layers[problem.Layer].Head.Path))
+            )
+            .ToList();
+        if (broken.Count > 0)
+        {
+            var old = ResolvedView.Of(before, key);
+            var worked = old.Settings.Select(static setting => setting.Key).ToHashSet(KeyText.Identity);
+            worked.ExceptWith(old.Problems.Select(static problem => problem.Key));
+            RefuseAny(view, Seen(view), broken.FindAll(problem => worked.Contains(problem.Key)));
+        }
+
+        return view;
     }
 
     private IEnumerable<IReadOnlyList<string>> Together(Scope scope)
