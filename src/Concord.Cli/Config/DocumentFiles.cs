@@ -7,7 +7,10 @@ namespace Concord.Cli.Config;
 /// <summary>How to read the documents of a command, if their files do not say it.</summary>
 /// <param name="Encoding">The name of an encoding. Null if the file shows it.</param>
 /// <param name="References">keep, fill or null (<see cref="ConfigurationDocument.KeepsReferences"/>).</param>
-internal sealed record DocumentReading(DocumentFormat Format, string? Encoding, string? References);
+internal sealed record DocumentReading(DocumentFormat Format, string? Encoding, string? References)
+{
+    public bool? KeepsReferences => References is null ? null : References == "keep";
+}
 
 /// <summary>Reads documents from files, and finds their formats.</summary>
 internal static class DocumentFiles
@@ -84,7 +87,7 @@ internal static class DocumentFiles
         {
             return new(format, DocumentBytes.Decode(bytes.Span, DocumentFormats.NameOf(format), reading.Encoding))
             {
-                KeepsReferences = reading.References is { } word ? word == "keep" : null,
+                KeepsReferences = reading.KeepsReferences,
             };
         }
         catch (DocumentEncodingException e)

@@ -83,7 +83,13 @@ internal sealed class ImportCommand : CliCommand
         var scope = call.Get(_scope);
         if (StoreImport.IsStore(call.Get(_source)))
         {
-            return await _store.RunAsync(call, call.Get(_source), scope, call.Get(_format), stop);
+            return await _store.RunAsync(
+                call,
+                call.Get(_source),
+                scope,
+                new(call.Get(_format), null, call.Get(_references)),
+                stop
+            );
         }
 
         if (call.Get(_store.DryRun) || call.Get(_store.Key) is not null || call.Get(_store.Separator) is not null)

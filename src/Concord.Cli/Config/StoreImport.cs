@@ -28,12 +28,12 @@ internal sealed class StoreImport
     /// <summary>True if a source is the address of a store, not a file.</summary>
     public static bool IsStore(string source) => source.Contains("://", StringComparison.Ordinal);
 
-    /// <param name="format">The format of the document, if a node holds a whole one.</param>
+    /// <param name="reading">How to read the document, if a node holds a whole one.</param>
     public async Task<ExitCode> RunAsync(
         Invocation call,
         string url,
         Scope scope,
-        DocumentFormat format,
+        DocumentReading reading,
         CancellationToken stop
     )
     {
@@ -51,10 +51,15 @@ internal sealed class StoreImport
         var settings = await ReadAsync(url, key, stop);
         if (settings.TryGetValue("", out var document) && settings.Count == 1)
         {
-            return await PutAsync(call, path, new(FormatOf(key, document, format), document), stop);
+            return await PutAsync(
+                call,
+                path,
+                new(FormatOf(key, document, reading.Format), document) { KeepsReferences = reading.KeepsReferences },
+                stop
+            );
         }
 
-        if (format != DocumentFormat.Unspecified)
+        if (reading.Format != DocumentFormat.Unspecified)
         {
             throw new CommandException(
                 ExitCode.Usage,

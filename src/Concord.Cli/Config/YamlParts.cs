@@ -16,7 +16,13 @@ internal readonly record struct ImportPart(string File, ImportTarget Target, Con
 /// </summary>
 internal static partial class YamlParts
 {
-    private static readonly string[] ProfileKeys = ["spring.config.activate.on-profile", "spring.profiles"];
+    private static readonly string[] ProfileKeys =
+    [
+        "spring.config.activate.on-profile",
+        "spring.config.activate.onProfile",
+        "spring.config.activate.on_profile",
+        "spring.profiles",
+    ];
 
     /// <exception cref="CommandException">Two parts would become the same configuration, or it is not clear where a
     /// part belongs.</exception>
@@ -35,14 +41,10 @@ internal static partial class YamlParts
                     kind == "ConfigMap" ? OfConfigMap(label, top, scope, document) : throw NotSettings(label, kind)
                 );
             }
-            else if (top is null)
-            {
-                parts.Add(new(label, file.Target, document with { Content = texts[i] }));
-            }
             else
             {
                 parts.AddRange(
-                    TargetsOf(file, Profiles(label, top), scope)
+                    TargetsOf(file, Profiles(label, top is null ? ProfileOf(document) : ProfileOf(top)), scope)
                         .Select(target => new ImportPart(label, target, document with { Content = texts[i] }))
                 );
             }
@@ -104,11 +106,11 @@ internal static partial class YamlParts
             parts.Add(text[start..]);
         }
 
-        return parts.Count == 1 ? [text] : parts;
+        return parts;
     }
 
-    /// <summary>True if there are only comments, which are no document.</summary>
-    private static bool IsBlank(string text) => text.Split('\n').All(line => line.Trim() is "" or "---" or ['#', ..]);
+    /// <summary>True if there are only comments, marks and directives, which are no document.</summary>
+    private static bool IsBlank(string text) => text.Split('\n').All(BlankLine().IsMatch);
 
     private static YamlMappingNode? Top(string text)
     {
@@ -125,9 +127,17 @@ internal static partial class YamlParts
         }
     }
 
-    private static string[] Profiles(string label, YamlMappingNode top)
+    private static YamlNode? ProfileOf(YamlMappingNode top) =>
+        ProfileKeys.Select(key => Find(top, key)).FirstOrDefault(found => found is not null);
+
+    private static YamlScalarNode? ProfileOf(ConfigurationDocument document) =>
+        document.Format == DocumentFormat.Properties
+        && PropertiesOnProfile().Match(document.Content) is { Success: true } line
+            ? new(line.Groups[1].Value)
+            : null;
+
+    private static string[] Profiles(string label, YamlNode? node)
     {
-        var node = ProfileKeys.Select(key => Find(top, key)).FirstOrDefault(found => found is not null);
         string[] profiles = node switch
         {
             // A group such as spring.profiles.active chooses profiles. It does not limit the document to them.
@@ -232,7 +242,7 @@ internal static partial class YamlParts
             }
 
             var format = DocumentFormats.FromExtension(Path.GetExtension(name));
-            if (format == DocumentFormat.Unspecified)
+            if (format == DocumentFormat.Unspecified || (format != DocumentFormat.Text && OneWord().IsMatch(content)))
             {
                 variables.Append(name).Append('=').Append(Quote(content)).Append('\n');
                 continue;
@@ -324,6 +334,19 @@ internal static partial class YamlParts
 
     [GeneratedRegex(@"^[ \t]*spring\.config\.activate\.", RegexOptions.Multiline | RegexOptions.CultureInvariant)]
     private static partial Regex PropertiesProfile();
+
+    [GeneratedRegex(
+        @"^[ \t]*spring\.config\.activate\.on[-_]?[pP]rofile[ \t=:]+([^\r\n]*)",
+        RegexOptions.Multiline | RegexOptions.CultureInvariant
+    )]
+    private static partial Regex PropertiesOnProfile();
+
+    [GeneratedRegex(@"\A(?:%|(?:---|\.\.\.)?\s*(?:#|\z))", RegexOptions.CultureInvariant)]
+    private static partial Regex BlankLine();
+
+    /// <summary>The value of a setting such as <c>app.env</c> or <c>logging.config</c>. It is no document.</summary>
+    [GeneratedRegex(@"\A[^\s={\[<]+\z", RegexOptions.CultureInvariant)]
+    private static partial Regex OneWord();
 
     [GeneratedRegex(@"^---(?=\s|\z)", RegexOptions.Multiline | RegexOptions.CultureInvariant)]
     private static partial Regex DocumentMark();

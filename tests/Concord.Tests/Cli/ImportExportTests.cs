@@ -313,13 +313,20 @@ public sealed class ImportExportTests : CliTests
         "apiVersion: v1\nkind: ConfigMap\ndata:\n  application.yml: |\n    spring.config.activate.on-profile: prod\n",
         "orders/default"
     )]
-    public async Task The_profile_of_a_single_document_counts(string text, string scope)
+    [InlineData("spring:\n  config:\n    activate:\n      onProfile: prod\n", "orders/default")]
+    [InlineData("%YAML 1.2\n---\nspring.config.activate.on-profile: prod\n--- # the end\n", "orders/default")]
+    [InlineData("a=1\r\nspring.config.activate.on-profile = prod\r\n", "orders/default", "application.properties")]
+    public async Task The_profile_of_a_single_document_counts(
+        string text,
+        string scope,
+        string name = "application.yml"
+    )
     {
         Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
         Server.Configs.On<GetConfigurationRequest>(_ => new GetConfigurationResponse());
         using var directory = new TemporaryDirectory();
 
-        await RunAsync("config", "import", directory.Write("application.yml", text), scope);
+        await RunAsync("config", "import", directory.Write(name, text), scope);
 
         Assert.Equal(Id("orders/prod"), Assert.Single(Server.Configs.Requests.OfType<PutDraftRequest>()).Id);
     }
@@ -338,6 +345,28 @@ public sealed class ImportExportTests : CliTests
         Assert.Empty(Server.Configs.Requests.OfType<PutDraftRequest>());
         Assert.Equal(2, run.ExitCode);
         Assert.Contains(expected, run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_variable_of_a_config_map_may_have_a_name_like_a_file()
+    {
+        Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
+        using var directory = new TemporaryDirectory();
+        var file = directory.Write(
+            "map.yaml",
+            "apiVersion: v1\nkind: ConfigMap\ndata:\n  app.env: production\n"
+                + "  logging.config: classpath:log.xml\n  motd.txt: hello\n"
+        );
+
+        await RunAsync("config", "import", file, "orders/prod");
+
+        Assert.Equal(
+            [
+                (Id("orders/prod/motd"), "hello"),
+                (Id("orders/prod"), "app.env='production'\nlogging.config='classpath:log.xml'\n"),
+            ],
+            Server.Configs.Requests.OfType<PutDraftRequest>().Select(put => (put.Id, put.Document.Content))
+        );
     }
 
     [Fact]
@@ -513,6 +542,16 @@ public sealed class ImportExportTests : CliTests
 
         Printed("# why\na:   1", run);
         Assert.Equal(4, Server.Configs.Last<GetConfigurationRequest>().Release);
+    }
+
+    [Fact]
+    public async Task Export_of_a_release_asks_for_the_configurations_of_that_time()
+    {
+        Server.Configs.On<ListConfigurationsRequest>(_ => new ListConfigurationsResponse());
+
+        await RunAsync("config", "export", "orders/prod", "--release", "4");
+
+        Assert.Equal(4, Server.Configs.Last<ListConfigurationsRequest>().Release);
     }
 
     [Fact]

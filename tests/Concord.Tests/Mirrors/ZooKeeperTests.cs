@@ -56,6 +56,8 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         Assert.Contains("no drafts", (await cli.RunAsync("config", "drafts")).Out, StringComparison.OrdinalIgnoreCase);
         var run = await cli.RunAsync(import);
         Assert.Contains("Pricing:Discount", run.Out, StringComparison.Ordinal);
+        var kept = await cli.RunAsync([.. import, "--references", "keep", "-o", "json"]);
+        Assert.Contains("\"keepsReferences\": true", kept.Out, StringComparison.Ordinal);
     }
 
     [Fact]
