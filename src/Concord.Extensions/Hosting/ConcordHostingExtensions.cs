@@ -57,8 +57,8 @@ public static class ConcordHostingExtensions
     }
 
     /// <summary>
-    /// The place after the last appsettings file. The host puts user secrets, environment variables and the command
-    /// line after these files.
+    /// The place after the last settings file of the host: appsettings.json, APPLICATION.settings.json, and those of
+    /// the environment. The host puts user secrets, environment variables and the command line after these files.
     /// </summary>
     private static int AfterFiles(IList<IConfigurationSource> sources)
     {
@@ -66,7 +66,11 @@ public static class ConcordHostingExtensions
         {
             if (
                 sources[i] is FileConfigurationSource { Path: { } path }
-                && Path.GetFileName(path).StartsWith("appsettings", StringComparison.OrdinalIgnoreCase)
+                && Path.GetFileName(path) is var name
+                && (
+                    name.StartsWith("appsettings", StringComparison.OrdinalIgnoreCase)
+                    || name.Contains(".settings.", StringComparison.OrdinalIgnoreCase)
+                )
             )
             {
                 return i + 1;

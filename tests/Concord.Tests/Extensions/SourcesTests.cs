@@ -62,20 +62,26 @@ public sealed class SourcesTests : IDisposable
     [InlineData(null, "published")]
     [InlineData("OverAll", "published")]
     [InlineData("overfiles", "argument")]
-    public async Task Its_place_among_the_sources_is_a_choice(string? precedence, string expected)
+    [InlineData("OverFiles", "argument", "orders.settings.json")]
+    public async Task Its_place_among_the_sources_is_a_choice(
+        string? precedence,
+        string expected,
+        string file = "appsettings.json"
+    )
     {
         await using var server = await FakeConfigServer.StartAsync(("Price", "published"), ("Name", "published"));
         var folder = Directory.CreateTempSubdirectory("concord-sources-");
         try
         {
             await File.WriteAllTextAsync(
-                Path.Combine(folder.FullName, "appsettings.json"),
+                Path.Combine(folder.FullName, file),
                 """{ "Price": "file", "Name": "file" }""",
                 TestContext.Current.CancellationToken
             );
             var builder = Host.CreateApplicationBuilder(
                 new HostApplicationBuilderSettings
                 {
+                    ApplicationName = "orders",
                     ContentRootPath = folder.FullName,
                     Args =
                     [
@@ -84,6 +90,8 @@ public sealed class SourcesTests : IDisposable
                     ],
                 }
             );
+            Assert.Equal("file", builder.Configuration["Name"]);
+
             builder.AddConcord(options => _test.Configure(options, server.Endpoint));
 
             Assert.Equal(expected, builder.Configuration["Price"]);
