@@ -5,6 +5,7 @@ using System.Text.Json;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
+using Concord.Client.Subscriptions;
 using Concord.Client.Users;
 using Concord.Tests.Client;
 using Grpc.Core;
@@ -108,6 +109,59 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         Assert.Empty(done.Diff.Changes);
         var release = await Root.Configs.GetReleaseAsync(done.Release);
         Assert.Equal("someone (as bob)", release!.Release.Author);
+    }
+
+    [Fact]
+    public async Task An_unchanged_draft_stays_if_the_publisher_has_no_right_to_it()
+    {
+        await PublishAsync(Root, "orders/prod/limits", "c=1");
+        await PutAsync(Root, "orders/prod/limits", "c=1");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "orders/prod/application");
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "orders/prod/application");
+
+        await PublishAsync(Alice, "orders/prod", "b=5");
+
+        Assert.NotNull((await Root.Configs.GetConfigurationAsync(Path("orders/prod/limits")))!.Draft);
+    }
+
+    [Fact]
+    public async Task The_reason_of_a_rejection_is_only_for_those_who_may_read_the_view()
+    {
+        await GrantAsync(KeyAccess.Read, Heads + "billing/prod/other");
+        await using var service = Root.Subscribe(
+            new ConfigurationView("billing", "prod"),
+            new() { Judge = static _ => ConfigVerdict.Rejected("3 is too small") }
+        );
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (
+            await Root.Configs.ListInstancesAsync("billing", "prod", patience.Token)
+                is not [{ Reason: "3 is too small" }]
+        )
+        {
+            // The report is on its way.
+        }
+
+        var seen = Assert.Single(await Alice.Configs.ListInstancesAsync("billing", "prod", patience.Token));
+
+        Assert.NotNull(seen.RejectedRelease);
+        Assert.DoesNotContain("too small", seen.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_list_of_an_earlier_release_has_what_was_withdrawn_since()
+    {
+        await PublishAsync(Root, "orders/prod/limits", "c=1");
+        await Root.Configs.RollbackAsync(
+            3,
+            [new ReleaseTarget("orders", "prod")],
+            new() { Author = "x", Message = "m" }
+        );
+
+        var then = await Root.Configs.ListConfigurationsAsync("orders", "prod", release: 4);
+        var now = await Root.Configs.ListConfigurationsAsync("orders", "prod");
+
+        Assert.Equal(["application", "limits"], then.Select(static one => one.Path.Name));
+        Assert.Equal(["application"], now.Select(static one => one.Path.Name));
     }
 
     /// <summary>A user who may publish one configuration must not find out the content of another.</summary>

@@ -307,6 +307,42 @@ public sealed class ConfigWriteTests : CliTests
     }
 
     [Fact]
+    public async Task Diff_without_targets_takes_more_environments_than_one_request_can_name()
+    {
+        var application = new ListApplicationsResponse.Types.Application { Name = "orders" };
+        application.Environments.AddRange(
+            Enumerable
+                .Range(0, 70)
+                .Select(i => new ListApplicationsResponse.Types.Environment { Name = $"e{i}", Drafts = 1 })
+        );
+        Server.Configs.On<ListApplicationsRequest>(_ => new ListApplicationsResponse
+        {
+            Applications = { application },
+        });
+        Server.Configs.On<DiffRequest>(request => new DiffResponse
+        {
+            Changes = { request.Targets.Select(target => Added($"orders/{target.Environment}", "a", "1")) },
+        });
+
+        var run = await RunAsync("config", "diff");
+
+        Assert.Equal([64, 6], Server.Configs.Requests.OfType<DiffRequest>().Select(request => request.Targets.Count));
+        Assert.Contains("70 added", run.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Orders")]
+    [InlineData("orders/Production")]
+    public async Task Drafts_takes_names_in_every_spelling(string scope)
+    {
+        HaveDrafts();
+
+        var run = await RunAsync("config", "drafts", scope);
+
+        Assert.Contains("orders/prod/limits", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Diff_compares_releases_and_says_when_nothing_differs()
     {
         Server.Configs.On<DiffRequest>(_ => new DiffResponse());

@@ -178,6 +178,18 @@ public sealed class WatchServiceTests(EtcdServer server) : IClassFixture<EtcdSer
     }
 
     [Fact]
+    public async Task Progress_that_is_asked_for_before_the_watch_is_confirmed_is_told()
+    {
+        using var stream = new WatchClientStream(server);
+
+        await stream.SendAsync(On("progress/new"));
+        await stream.RequestProgressAsync();
+
+        Assert.True((await stream.NextAsync()).Created);
+        Assert.Equal(-1, (await stream.NextAsync()).WatchId);
+    }
+
+    [Fact]
     public async Task Progress_on_request_comes_after_every_event_up_to_its_revision()
     {
         using var stream = new WatchClientStream(server);

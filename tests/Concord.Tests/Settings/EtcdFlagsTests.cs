@@ -42,6 +42,20 @@ public sealed class EtcdFlagsTests
         }
     }
 
+    [Theory]
+    [InlineData("fatal")]
+    [InlineData("panic")]
+    public void Values_that_only_etcd_documents_are_taken(string level)
+    {
+        var (options, problems) = Read(("quota-backend-bytes", "-1"), ("log-format", "console"), ("log-level", level));
+
+        Assert.Empty(problems);
+        Assert.Equal(
+            (long.MaxValue, LogFormat.Text, LogLevel.Critical),
+            (options.QuotaBackendBytes, options.LogFormat, options.LogLevel)
+        );
+    }
+
     [Fact]
     public void The_manifests_of_kubeadm_start_a_member()
     {
