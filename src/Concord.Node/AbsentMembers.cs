@@ -3,14 +3,15 @@ using Concord.Raft;
 namespace Concord.Node;
 
 /// <summary>
-/// Knows for how long the leader has not heard the other members of a cluster in which a store has the only vote.
+/// Tracks how long the leader has had no message from each other member of a cluster in which a store has the only
+/// vote.
 /// </summary>
 /// <remarks>
 /// Servers need no disk there, so they come and go. A restarted container is a new member, often with another address,
-/// and nobody removes the old one. So a member that is not heard for long leaves the list by itself, or earlier if a
-/// new one needs its place or has its address. It loses nothing by that: the store has all data, and a server that is
-/// back joins again, with the data that it has. Voters never leave by themselves, because a majority must not become
-/// smaller while nobody looks.
+/// and nobody removes the old one. So a member that is silent for long is removed automatically, or earlier if a new
+/// one needs its place or has its address. It loses nothing by that: the store has all data, and a server that is back
+/// joins again, with the data that it has. Voters never leave by themselves, because a majority must not become smaller
+/// without an operator's decision.
 /// </remarks>
 internal sealed class AbsentMembers(NodeOptions options, RaftCore raft)
 {
@@ -33,7 +34,7 @@ internal sealed class AbsentMembers(NodeOptions options, RaftCore raft)
         var isUsed = raft.Role == RaftRole.Leader && raft.Membership.IsDecidedByStores;
         if (isUsed && !_isUsed)
         {
-            // A new leader has to hear the others itself.
+            // A new leader measures the silence of the others from its own start.
             _since = _ticks;
             _heard.Clear();
         }

@@ -23,7 +23,7 @@ public sealed record MemberInfo(
     MemberId Replaces = default
 )
 {
-    /// <summary>Stands for a member of which nothing is known.</summary>
+    /// <summary>The value for a member of which nothing is known.</summary>
     public static MemberInfo Unknown { get; } = new("", [], []);
 
     /// <summary>

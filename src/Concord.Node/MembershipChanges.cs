@@ -14,7 +14,7 @@ internal sealed class MembershipChanges(NodeOptions options, RaftCore raft, Pend
     private readonly List<RequestToken> _waitingForLeave = [];
     private readonly AbsentMembers _absent = new(options, raft);
 
-    /// <summary>Members that were not heard since a message to them was lost.</summary>
+    /// <summary>Members that have been silent since a message to them was lost.</summary>
     private readonly HashSet<MemberId> _unreachable = [];
 
     /// <summary>The newest committed configuration that was applied.</summary>
@@ -55,7 +55,7 @@ internal sealed class MembershipChanges(NodeOptions options, RaftCore raft, Pend
             return;
         }
 
-        // An unknown kind of change is refused first, because the checks below would take it for another one.
+        // An unknown kind of change is refused first, because the checks below would mistake it for another one.
         var fault = new MembershipChange(changes, mode).FindUnknown()
             ?? info.Values.Select(MemberDirectory.Fault).FirstOrDefault(fault => fault is not null);
         if (fault is not null)

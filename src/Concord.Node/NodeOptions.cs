@@ -26,8 +26,8 @@ public sealed record NodeOptions
     public long PromotionLagEntries { get; init; } = 5_000;
 
     /// <summary>
-    /// Where a store has the only vote, a member that is not heard for so long leaves the list. With the default tick,
-    /// that is ten minutes. A host restarts in less time, and Kubernetes waits at most five minutes before it starts a
+    /// Where a store has the only vote, a member that is silent for this time is removed. With the default tick, that
+    /// is ten minutes. A host restarts in less time, and Kubernetes waits at most five minutes before it starts a
     /// failing container again. Until then, the list and the metrics show that a server is missing.
     /// </summary>
     public int AbsenceTicks { get; init; } = 6000;

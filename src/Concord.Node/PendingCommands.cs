@@ -47,7 +47,7 @@ internal sealed class PendingCommands(BrokenNode broken = BrokenNode.None)
     /// <summary>An entry is being applied. Returns the caller that waits for it.</summary>
     /// <remarks>
     /// Terms never decrease along the log. So no entry of an earlier term follows, and all callers that wait for one
-    /// are told that it is superseded.
+    /// get the outcome "superseded".
     /// </remarks>
     public RequestToken? Take(in LogEntry entry)
     {

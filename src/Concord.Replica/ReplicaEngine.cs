@@ -11,7 +11,7 @@ namespace Concord.Replica;
 
 /// <summary>The parts that the replica's loop passes work to.</summary>
 /// <param name="Network">Null in a cluster of one member, as is <paramref name="SendSnapshot"/>.</param>
-/// <param name="SendSnapshot">Begins to send a snapshot. <see cref="ReplicaLoop.SnapshotDone"/> is told the
+/// <param name="SendSnapshot">Begins to send a snapshot. <see cref="ReplicaLoop.SnapshotDone"/> gets the
 /// outcome.</param>
 /// <param name="LoadSnapshot">Reads the state from a snapshot on the disk.</param>
 /// <param name="DropOvertaken">See <see cref="SnapshotReceiver.DropOvertaken"/>. Null if nothing is received.</param>

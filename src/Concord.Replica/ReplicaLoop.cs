@@ -151,7 +151,7 @@ internal sealed class ReplicaLoop
     /// <summary>Passes on messages to the store that had to wait for a write. May be called on any thread.</summary>
     public void SendToStore(RaftMessage message) => _shared.Inbox.Call(() => _store?.Receive(message), isUrgent: true);
 
-    /// <summary>Waits until the thread has ended. The inbox must have been told to stop.</summary>
+    /// <summary>Waits until the thread has ended. The inbox must have been stopped before.</summary>
     public void Join() => _thread.Join();
 
     /// <summary>Reports an event of the connection to a member. May be called on any thread.</summary>
@@ -300,7 +300,7 @@ internal sealed class ReplicaLoop
     internal bool Step() => Turn();
 
     /// <summary>
-    /// Whether that was the last turn after the inbox was told to stop. If so, the remaining calls have been answered.
+    /// Whether that was the last turn after the inbox was stopped. If so, the remaining calls have been answered.
     /// </summary>
     internal bool StepEnd()
     {
@@ -327,7 +327,7 @@ internal sealed class ReplicaLoop
             }
 
             // The port opens only now, because this member has to know which members were removed, to refuse them. If
-            // it was forced to continue alone, these are all others. A leader among them would take its answers for
+            // it was forced to continue alone, these are all others. A leader among them would mistake its answers for
             // acknowledgements of another log.
             _network?.Start();
 
@@ -389,7 +389,7 @@ internal sealed class ReplicaLoop
 
     private void TakeIn()
     {
-        // A late tick stands for time that has passed already. It must not count against a renewal of this turn.
+        // A late tick represents time that has passed already. It must not count against a renewal of this turn.
         Tick(_calls.TurnBegan);
         if (_turn.Persisted != 0)
         {
@@ -428,7 +428,7 @@ internal sealed class ReplicaLoop
         );
 
     /// <summary>
-    /// Makes a tick if one is due. Missed ticks are not made up for, so leases may end late but never early. The thread
+    /// Makes a tick if one is due. Missed ticks are not repeated, so leases may end late but never early. The thread
     /// waits for the next tick itself, because a timer would wake three threads instead of one.
     /// </summary>
     /// <remarks>

@@ -105,7 +105,7 @@ internal sealed class ReplicaRequest<T> : ReplicaRequest, IValueTaskSource<T>
     }
 
     /// <summary>
-    /// The task of the caller, to be awaited once. Call this before the request is handed to the loop.
+    /// The task of the caller, to be awaited once. Call this before the request is passed to the loop.
     /// </summary>
     public ValueTask<T> WaitAsync(CancellationToken cancellation)
     {

@@ -40,8 +40,7 @@ internal sealed class PeerTraffic(MemberId member, Histogram<double> roundTrip)
     public void ReceiveFailed() => Interlocked.Increment(ref _receiveFailures);
 
     /// <summary>
-    /// The connection broke. A heartbeat without an answer is forgotten, so that a later answer is not taken for its
-    /// own.
+    /// The connection broke. A heartbeat without an answer is forgotten, so that a later answer is not matched with it.
     /// </summary>
     public void Disconnected()
     {

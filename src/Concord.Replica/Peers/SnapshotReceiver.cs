@@ -135,7 +135,7 @@ internal sealed class SnapshotReceiver : IDisposable
         }
         catch (Exception error) when (error is DiskException or FormatException)
         {
-            // The disk is full, or the bytes are no valid state. The next try starts from the beginning. The sender
+            // The disk is full, or the bytes are not a valid state. The next try starts from the beginning. The sender
             // sees that the connection ends.
             _intake.Drop();
             throw new PeerProtocolException(error.Message);

@@ -24,7 +24,7 @@ public interface IVoterStore : IDisposable
 
     /// <summary>
     /// Performs a request. It returns at once and never throws. The answer comes on any thread, and
-    /// <see cref="StoreAnswer.Lost"/> stands for all failures.
+    /// <see cref="StoreAnswer.Lost"/> is the answer for all failures.
     /// </summary>
     void Ask(StoreRequest request, Action<StoreAnswer> answer);
 

@@ -6,7 +6,7 @@ namespace Concord.Replica.Stores;
 
 /// <summary>
 /// Connects the node with the store that has a vote. Messages to the store go to its <see cref="StoreVoter"/>, the
-/// requests of that to the store, and the answers back. Only the replica's turns use this class.
+/// voter's requests go to the store, and the answers go back. Only the replica's turns use this class.
 /// </summary>
 internal sealed class StoreVoterHost
 {
