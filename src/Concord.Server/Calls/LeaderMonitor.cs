@@ -24,12 +24,20 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
     private const int AgainAfterPart = 2;
 
     /// <summary>
+    /// The longest of these pauses, 15 s by default. If only this member is cut off, a client that starts here has old
+    /// data for so long.
+    /// </summary>
+    private const int AgainAfterLooksMax = 15;
+
+    /// <summary>
     /// How many election timeouts a member waits for a silent leader before it looks for another one.
     /// </summary>
     private const int SilenceElections = 2;
 
     private CancellationTokenSource _lost = new();
     private long _ledUntil = store.Time.GetUtcNow().UtcTicks;
+    private long _looksWithout;
+    private long _next = LooksPerAbsence;
 
     /// <summary>Is cancelled when there was no leader for too long. Get a new token for each stream.</summary>
     public CancellationToken Lost => Volatile.Read(ref _lost).Token;
@@ -47,25 +55,28 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(options.ElectionTimeout * AbsenceElections / LooksPerAbsence, store.Time);
-        var (looksWithout, next) = (0, LooksPerAbsence);
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
-            if (store.Status.HasLeader)
-            {
-                Volatile.Write(ref _ledUntil, store.Time.GetUtcNow().UtcTicks);
-                (looksWithout, next) = (0, LooksPerAbsence);
-                continue;
-            }
-
-            looksWithout++;
-            if (looksWithout == next)
-            {
-                next += Math.Max(LooksPerAbsence, next / AgainAfterPart);
-                await Interlocked
-                    .Exchange(ref _lost, new CancellationTokenSource())
-                    .CancelAsync()
-                    .ConfigureAwait(false);
-            }
+            await LookAsync().ConfigureAwait(false);
         }
+    }
+
+    /// <summary>One check. Not to be called concurrently.</summary>
+    internal Task LookAsync()
+    {
+        if (store.Status.HasLeader)
+        {
+            Volatile.Write(ref _ledUntil, store.Time.GetUtcNow().UtcTicks);
+            (_looksWithout, _next) = (0, LooksPerAbsence);
+            return Task.CompletedTask;
+        }
+
+        if (++_looksWithout < _next)
+        {
+            return Task.CompletedTask;
+        }
+
+        _next += Math.Clamp(_next / AgainAfterPart, LooksPerAbsence, AgainAfterLooksMax);
+        return Interlocked.Exchange(ref _lost, new CancellationTokenSource()).CancelAsync();
     }
 }

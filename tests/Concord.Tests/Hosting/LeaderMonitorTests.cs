@@ -1,0 +1,36 @@
+using Concord.Server.Calls;
+using Concord.Store;
+using Concord.Tests.Store;
+
+namespace Concord.Tests.Hosting;
+
+public sealed class LeaderMonitorTests
+{
+    [Fact]
+    public async Task A_member_that_is_cut_off_for_an_hour_still_sends_new_followers_away_within_seconds()
+    {
+        using var store = new LeaderlessStore();
+        using var monitor = new LeaderMonitor(store, new());
+
+        // With the default election timeout, there is one look each second.
+        List<int> stays = [];
+        while (stays.Sum() < 3600)
+        {
+            var (lost, looks) = (monitor.Lost, 0);
+            for (; !lost.IsCancellationRequested; looks++)
+            {
+                await monitor.LookAsync();
+            }
+
+            stays.Add(looks);
+        }
+
+        Assert.Equal([3, 3, 3, 4, 6, 9, 14], stays.Take(7));
+        Assert.All(stays.Skip(7), static looks => Assert.Equal(15, looks));
+    }
+
+    private sealed class LeaderlessStore() : BareStore(TimeProvider.System)
+    {
+        public override StoreStatus Status => base.Status with { LeaderId = 0 };
+    }
+}
