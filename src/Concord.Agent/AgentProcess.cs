@@ -86,6 +86,7 @@ internal sealed class AgentProcess : IAsyncDisposable
             services.AddSingleton<AgentGossip>();
             services.AddHostedService(static provider => provider.GetRequiredService<AgentGossip>());
             services.AddHostedService<HostChecks>();
+            services.AddHostedService<RightsWatch>();
             services.AddGrpc(static grpc =>
             {
                 grpc.MaxReceiveMessageSize = MessageBytesMax;

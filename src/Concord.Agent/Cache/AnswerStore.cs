@@ -141,11 +141,18 @@ internal sealed class AnswerStore
                 _forbidden.Clear();
             }
 
-            if (!_forbidden.Add(path))
+            if (_forbidden.Add(path))
             {
-                return;
+                ForgetAll();
             }
+        }
+    }
 
+    /// <summary>Deletes all answers, and begins a new era.</summary>
+    public void ForgetAll()
+    {
+        lock (_lock)
+        {
             _era++;
             foreach (var file in Directory.EnumerateFiles(_folder))
             {

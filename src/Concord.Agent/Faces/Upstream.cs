@@ -183,7 +183,7 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         || refusal.Status is StatusCode.Internal or StatusCode.Unknown or StatusCode.DataLoss
         || refusal.Code == "unreadable";
 
-    private static bool IsAboutRights(ConcordServerException refusal) =>
+    public static bool IsAboutRights(ConcordServerException refusal) =>
         refusal.Status is StatusCode.PermissionDenied or StatusCode.Unauthenticated
         || refusal.Code is "permission_denied" or CallErrors.Unauthenticated
         || TokenSource.IsRefusal(refusal.Message)

@@ -85,6 +85,62 @@ public sealed class AgentAccessTests : IAsyncLifetime
         await Wait.UntilAsync(() => !Directory.EnumerateFiles(answers).Any(), "nothing is remembered");
     }
 
+    [Theory]
+    [InlineData("permission")]
+    [InlineData("role")]
+    [InlineData("user")]
+    [InlineData("access")]
+    public async Task What_the_user_may_no_longer_read_is_forgotten_although_no_process_asks(string change)
+    {
+        if (change == "access")
+        {
+            await _root.Users.DisableAsync(Patience);
+        }
+
+        await using var client = _server.Client("alice", "alice");
+        var store = new AnswerStore(Options("alice"), new(NullLogger.Instance));
+        using var rights = new RightsWatch(client, store, TimeProvider.System);
+        await rights.LookAsync(Patience);
+        store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
+
+        // More rights for this user and changes of other users cost no answer.
+        await _root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix("more/")), Patience);
+        await _root.Users.AddUserAsync("newcomer", "newcomer", Patience);
+        await rights.LookAsync(Patience);
+        Assert.NotNull(store.Recall("ConfigView", new ViewId(), EffectiveConfiguration.Parser));
+
+        await (
+            change switch
+            {
+                "permission" => _root.Users.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"), Patience),
+                "role" => _root.Users.RevokeRoleAsync("alice", "r", Patience),
+                "user" => _root.Users.DeleteUserAsync("alice", Patience),
+                _ => _root.Users.EnableAsync(Patience),
+            }
+        );
+        await rights.LookAsync(Patience);
+
+        Assert.Null(store.Recall("ConfigView", new ViewId(), EffectiveConfiguration.Parser));
+    }
+
+    [Fact]
+    public async Task A_right_that_was_taken_away_while_the_agent_did_not_run_is_noticed_at_its_start()
+    {
+        await using var client = _server.Client("alice", "alice");
+        var store = new AnswerStore(Options("alice"), new(NullLogger.Instance));
+        using var earlier = new RightsWatch(client, store, TimeProvider.System);
+        await earlier.LookAsync(Patience);
+        store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
+        await _root.Users.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"), Patience);
+
+        await using var agent = await StartAsync("alice");
+
+        await Wait.UntilAsync(
+            () => store.Recall("ConfigView", new ViewId(), EffectiveConfiguration.Parser) is null,
+            "the answer is deleted"
+        );
+    }
+
     /// <summary>The processes send no user, and the agent adds its own.</summary>
     [Fact]
     public async Task Their_instances_and_configurations_go_on_when_access_begins_to_be_checked()
@@ -167,19 +223,18 @@ public sealed class AgentAccessTests : IAsyncLifetime
     }
 
     private Task<AgentProcess> StartAsync(string user) =>
-        AgentProcess.StartAsync(
-            new()
-            {
-                Name = "a",
-                Endpoints = [new(_server.Url)],
-                Listen = new(System.Net.IPAddress.Loopback, 0),
-                GossipListen = new(System.Net.IPAddress.Loopback, 0),
-                DataDir = _folder.FullName,
-                Credentials = new(user, user),
-            },
-            NullLoggerFactory.Instance,
-            Patience
-        );
+        AgentProcess.StartAsync(Options(user), NullLoggerFactory.Instance, Patience);
+
+    private AgentOptions Options(string user) =>
+        new()
+        {
+            Name = "a",
+            Endpoints = [new(_server.Url)],
+            Listen = new(System.Net.IPAddress.Loopback, 0),
+            GossipListen = new(System.Net.IPAddress.Loopback, 0),
+            DataDir = _folder.FullName,
+            Credentials = new(user, user),
+        };
 
     private async Task PublishAsync(string value)
     {

@@ -1,0 +1,112 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Concord.Agent.Faces;
+using Concord.Client;
+using Google.Protobuf;
+using Grpc.Core;
+using Etcd = Concord.Protocol.Etcd;
+
+namespace Concord.Agent.Cache;
+
+/// <summary>
+/// Deletes the remembered answers when the agent's user loses a permission. A refusal has the same effect, but it comes
+/// only if a process asks. Otherwise the agent would hand out such an answer in the next outage, even months later.
+/// </summary>
+internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeProvider time) : BackgroundService
+{
+    private const string Kind = "Rights";
+
+    /// <summary>A look costs two calls, and one more for each role.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    private static readonly Etcd.Permission Everything = new()
+    {
+        PermType = Etcd.Permission.Types.Type.Readwrite,
+        Key = ByteString.CopyFrom(0),
+        RangeEnd = ByteString.CopyFrom(0),
+    };
+
+    private static readonly Etcd.AuthStatusRequest Question = new();
+
+    private readonly Etcd.Auth.AuthClient _auth = new(client.Invoker);
+
+    /// <summary>The permissions at the last look, which may have been in an earlier run.</summary>
+    private Etcd.AuthRoleGetResponse? _known = store.Recall(Kind, Question, Etcd.AuthRoleGetResponse.Parser);
+
+    /// <summary>Compares the permissions with those of the last look. Not to be called concurrently.</summary>
+    public async Task LookAsync(CancellationToken stop)
+    {
+        Etcd.AuthRoleGetResponse present = new();
+        try
+        {
+            present.Perm.Add(await AskAsync(stop));
+        }
+        catch (ConcordServerException refusal) when (Upstream.IsAboutRights(refusal))
+        {
+            // The servers do not accept the user, so it has no permission at all.
+        }
+        catch (Exception error)
+            when (error is ConcordException or IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            // The servers are away, or the certificate is being replaced. The calls of processes report both.
+            return;
+        }
+
+        if (_known is not null && !present.Perm.Contains(Everything) && _known.Perm.Except(present.Perm).Any())
+        {
+            store.ForgetAll();
+        }
+
+        store.Remember(Kind, Question, _known = present);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(Interval, time);
+        try
+        {
+            do
+            {
+                await LookAsync(stoppingToken);
+            } while (await timer.WaitForNextTickAsync(stoppingToken));
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // The agent is stopping.
+        }
+    }
+
+    private async Task<IReadOnlyList<Etcd.Permission>> AskAsync(CancellationToken stop)
+    {
+        try
+        {
+            // This succeeds only for the role root, and while access control is off.
+            await _auth.AuthStatusAsync(Question, cancellationToken: stop).ResponseAsync;
+            return [Everything];
+        }
+        catch (ConcordServerException refusal) when (refusal.Status == StatusCode.PermissionDenied)
+        {
+            List<Etcd.Permission> permissions = [];
+            var user = await _auth.UserGetAsync(new() { Name = UserName() }, cancellationToken: stop).ResponseAsync;
+            foreach (var name in user.Roles)
+            {
+                var role = await _auth.RoleGetAsync(new() { Role = name }, cancellationToken: stop).ResponseAsync;
+                permissions.AddRange(role.Perm);
+            }
+
+            return permissions;
+        }
+    }
+
+    /// <summary>Without a password, the servers know the user by the common name of its certificate.</summary>
+    private string UserName()
+    {
+        if (client.Options is not { Credentials: null, Tls.CertificateFile: { } file })
+        {
+            return client.Options.Credentials?.User ?? "";
+        }
+
+        using var certificate = X509Certificate2.CreateFromPem(File.ReadAllText(file));
+        return certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
+    }
+}
