@@ -10,13 +10,20 @@ namespace Concord.Agent.Checks;
 /// </summary>
 internal sealed class SeenRegistrations
 {
-    /// <summary>As many as an agent checks. The oldest entry makes room for a new one.</summary>
+    /// <summary>
+    /// As many as an agent checks. Entries outlive their instances, so the one that was not needed for the longest time
+    /// makes room for a new one. The oldest one may belong to a database that has run since the host was set up.
+    /// </summary>
     private const int Max = CheckTable.InstancesMax;
 
     private readonly string _path;
     private readonly AgentLog _log;
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Service, string Id), long> _generations = [];
+
+    /// <summary>For the entries that this run has needed: the number of the last use.</summary>
+    private readonly Dictionary<(string Service, string Id), long> _used = [];
+    private long _uses;
 
     public SeenRegistrations(AgentOptions options, AgentLog log)
     {
@@ -55,10 +62,12 @@ internal sealed class SeenRegistrations
                 return;
             }
 
-            _generations[key] = generation;
+            (_generations[key], _used[key]) = (generation, ++_uses);
             if (_generations.Count > Max)
             {
-                _generations.Remove(_generations.MinBy(static one => one.Value).Key);
+                var unused = _generations.MinBy(one => (_used.GetValueOrDefault(one.Key), one.Value)).Key;
+                _generations.Remove(unused);
+                _used.Remove(unused);
             }
 
             Write();
@@ -69,7 +78,13 @@ internal sealed class SeenRegistrations
     {
         lock (_lock)
         {
-            return _generations.TryGetValue((service, id), out var seen) && seen == generation;
+            if (!_generations.TryGetValue((service, id), out var seen) || seen != generation)
+            {
+                return false;
+            }
+
+            _used[(service, id)] = ++_uses;
+            return true;
         }
     }
 

@@ -68,6 +68,22 @@ public sealed class CheckTargetRuleTests : IDisposable
         Assert.False(Seen().Contains("web", "a", 7));
     }
 
+    [Fact]
+    public void An_instance_that_is_still_checked_outlives_the_many_that_came_and_went()
+    {
+        var entries = Enumerable
+            .Range(1, CheckTable.InstancesMax)
+            .Select(static number => $$"""{"service":"job","id":"j{{number}}","generation":{{number}}}""");
+        File.WriteAllText(Path.Combine(_folder.FullName, "registrations.json"), $"[{string.Join(',', entries)}]");
+        var seen = Seen();
+        Assert.True(seen.Contains("job", "j1", 1));
+
+        seen.Note("job", "new", 20_000);
+
+        Assert.True(seen.Contains("job", "j1", 1) && seen.Contains("job", "new", 20_000));
+        Assert.False(seen.Contains("job", "j2", 2));
+    }
+
     [Theory]
     [InlineData("--check-private-targets", "10.0.0.0/40", "is not a network")]
     [InlineData("--check-redirect-hosts", "http://a/", "is not a host")]
