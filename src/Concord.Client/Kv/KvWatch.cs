@@ -336,7 +336,8 @@ internal sealed class KvWatch(
                 stream.Outdated_NeedsGate(this, header.Revision);
             }
 
-            _isInDoubt = false;
+            // The changes of another store stay back until its list replaces them, also if the list fails at first.
+            _isInDoubt = !isSame;
             return isSame;
         }
     }

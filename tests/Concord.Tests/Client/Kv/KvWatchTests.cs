@@ -175,6 +175,26 @@ public sealed class KvWatchTests : KvFixture
         );
     }
 
+    [Fact]
+    public async Task Changes_of_another_store_are_not_told_while_its_list_fails()
+    {
+        Server.Kv.Revision = 91;
+        Server.Kv.Set("new", "2");
+        Server.Watch.Script(FakeWatch.Open(50, 1), FakeWatch.Put(51, "old", "1"), FakeWatch.Break);
+        Server.Watch.Script(FakeWatch.Open(90, 7), FakeWatch.Put(91, "new", "1"));
+        Server.Watch.Script(FakeWatch.Open(92, 7));
+
+        // The first read asks which store it is. The next two are the attempts of the first list.
+        var reads = 0;
+        Server.Kv.Refuse = _ =>
+            ++reads is 2 or 3 ? new RpcException(new Status(StatusCode.Unavailable, "etcdserver: no leader")) : null;
+
+        Assert.Equal(
+            ["51: old=1", "interrupted", "interrupted", "relisted at 92 because of 92: new=2"],
+            await WatchAsync(count: 4)
+        );
+    }
+
     /// <summary>
     /// The server breaks its streams while the client finds out that the store is a different one. The requests that it
     /// gets then continue from a revision of the first store. They must not be taken for the watch that continues after
