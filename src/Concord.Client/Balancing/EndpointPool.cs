@@ -57,7 +57,9 @@ public sealed class EndpointPool : IDisposable
     public EndpointPool(string service, EndpointPoolOptions? options = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(service);
-        Service = service;
+
+        // The registry accepts a name with capital letters, and answers with small ones.
+        Service = service.ToLowerInvariant();
         _options = options ?? new();
         _options.Validate();
         _policy = _options.CreatePolicy();

@@ -74,7 +74,9 @@ public sealed class ConcordBalancingOptions
             FirstAnswer = FirstAnswer,
             PoolOptions = service =>
                 _changes
-                    .Where(one => one.Service is null || one.Service == service)
+                    .Where(one =>
+                        one.Service is null || one.Service.Equals(service, StringComparison.OrdinalIgnoreCase)
+                    )
                     .Aggregate(new EndpointPoolOptions { Zone = Zone }, (options, one) => one.Change(options)),
         };
 

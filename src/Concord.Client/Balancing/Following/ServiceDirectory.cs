@@ -126,7 +126,8 @@ public sealed class ServiceDirectory : IAsyncDisposable
         // This is one step. Otherwise the service could end in between, together with its last pool.
         lock (_gate)
         {
-            return Follow_NeedsGate(target.Service).Pool(target, Options, _options.Routing?.Region ?? "");
+            return Follow_NeedsGate(target.Service.ToLowerInvariant())
+                .Pool(target, Options, _options.Routing?.Region ?? "");
         }
 
         EndpointPoolOptions Options() =>

@@ -38,6 +38,21 @@ public sealed class ServiceDirectoryTests
     }
 
     [Fact]
+    public async Task A_name_with_capital_letters_means_the_same_service_as_in_the_registry()
+    {
+        _registry.Set(Fleet.Instance("a"));
+        await using var directory = _registry.Directory();
+        var name = Fleet.Service.ToUpperInvariant();
+        var asked = directory.Get(new(name));
+        using var own = new EndpointPool(name);
+        await using var feeding = directory.Feed(own);
+
+        await Task.WhenAll(asked.Filled, own.Filled).WaitAsync(Wait.Bound);
+
+        Assert.Equal((1, 1, 1), (asked.Callable.Count, own.Callable.Count, _registry.Watches));
+    }
+
+    [Fact]
     public async Task A_service_that_the_directory_was_asked_for_is_followed_on()
     {
         _registry.Set(Fleet.Instance("a"));
