@@ -150,7 +150,7 @@ internal sealed partial class TestProcess : IAsyncDisposable
         _process.Dispose();
     }
 
-    private void Signal(int signal)
+    public void Signal(int signal)
     {
         if (!_process.HasExited && SendSignal(_process.Id, signal) != 0)
         {
