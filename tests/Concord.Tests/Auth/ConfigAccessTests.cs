@@ -197,6 +197,46 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         );
     }
 
+    /// <summary>The reference is published while a key of the publisher covers the hidden one.</summary>
+    [Theory]
+    [InlineData("web", "a=${guess-${password}}")]
+    [InlineData("web2", "a=${guess-${password}}")]
+    [InlineData("web2", "a=${password}")]
+    public async Task An_old_reference_cannot_be_turned_to_a_hidden_value(string holder, string reference)
+    {
+        await PublishAsync(Root, "shop/prod/db", "password=hunter2");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/prod/web");
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/web");
+        var kept = holder == "web" ? reference : "";
+        await PutAsync(Alice, $"shop/prod/{holder}", reference);
+        await PutAsync(Alice, "shop/prod/web", $"password=x\nguess-x=1\n{kept}");
+        await Alice.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], new() { Author = "x", Message = "m" });
+
+        Assert.Equal(await RefusalAsync("wrong"), await RefusalAsync("hunter2"));
+
+        async Task<string> RefusalAsync(string guess)
+        {
+            await PutAsync(Alice, "shop/prod/web", $"guess-{guess}=1\n{kept}");
+            return (await Assert.ThrowsAsync<ConcordServerException>(TryWebAsync)).Message;
+        }
+    }
+
+    [Fact]
+    public async Task A_reference_of_somebody_else_to_a_hidden_value_may_stay_unless_it_is_nested()
+    {
+        await PublishAsync(Root, "shop/prod/db", "password=hunter2");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/prod/web");
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/web");
+        await PublishAsync(Root, "shop/prod/web", "a=${password}");
+        await PutAsync(Alice, "shop/prod/web", "a=${password}\nb=1");
+        await TryWebAsync();
+
+        await PublishAsync(Root, "shop/prod/web", "a=${guess-${password}}\nguess-hunter2=1");
+        await PutAsync(Alice, "shop/prod/web", "a=${guess-${password}}\nguess-hunter2=2");
+        var error = await Assert.ThrowsAsync<ConcordServerException>(TryWebAsync);
+        Assert.Contains("among the keys that the user may read", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Publishing_an_import_needs_reading_it()
     {
@@ -442,6 +482,12 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         var error = await Assert.ThrowsAsync<ConcordServerException>(call);
         Assert.Equal((StatusCode.PermissionDenied, true), (error.Status, error.Message.Length > 0));
     }
+
+    private Task TryWebAsync() =>
+        Alice.Configs.PublishAsync(
+            [new ReleaseTarget("shop", "prod") { Name = "web" }],
+            new() { Author = "x", DryRun = true }
+        );
 
     private Task GrantAsync(KeyAccess access, string prefix) =>
         Root.Users.GrantPermissionAsync("r", new(access, KeyRange.Prefix(prefix)));

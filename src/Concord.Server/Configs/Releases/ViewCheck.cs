@@ -202,24 +202,41 @@ internal sealed class ViewCheck(
     /// one configuration could find out by trying what another one holds: from the names that nested references lead
     /// to, from sizes, or from what a gateway refuses.
     /// </summary>
+    /// <remarks>
+    /// A reference is also new if its text stays and its target changes, for example because the release removes a key
+    /// that has covered a hidden one. Even an old nested reference must not use a hidden value: the publisher could
+    /// add a key for each guess of that value, and see whether one of them is found.
+    /// </remarks>
     private void CheckReferences(ResolvedView seen)
     {
         var problems = seen.Problems.Where(static problem => problem.Layer >= 0).ToList();
-        var texts =
-            problems.Count == 0
-                ? []
-                : seen.Settings.ToDictionary(static setting => setting.Key, static setting => setting.Raw.Text);
+        if (problems.Count == 0)
+        {
+            return;
+        }
+
+        var texts = seen.Settings.ToDictionary(static setting => setting.Key, static setting => setting.Raw.Text);
+        var (unseen, broken) = (FailedBefore(sight.MaySee), FailedBefore(null));
         foreach (var problem in problems)
         {
             var path = seen.Layers.Layers[problem.Layer].Head.Path;
-            if (
+            var text = texts.GetValueOrDefault(problem.Key);
+            var isNewText =
                 steps.FirstOrDefault(step => step.Path.Equals(path)) is { } step
-                && !WasWritten(step, problem.Key, texts.GetValueOrDefault(problem.Key))
-            )
+                && !WasWritten(step, problem.Key, text);
+            var isNewTarget =
+                (sight.MaySee(path) || sight.Rights.MayPublish(path))
+                && !(Interpolation.IsNested(text ?? "") ? broken : unseen).Contains(problem.Key);
+            if (isNewText || isNewTarget)
             {
-                throw MaySee(seen, problem) ? Refuse(seen, [problem]) : Unseen(problem.Code, [path]);
+                throw MaySee(seen, problem)
+                    ? Refuse(seen, [problem])
+                    : Unseen(problem.Code, isNewText ? [path] : Removed());
             }
         }
+
+        HashSet<string> FailedBefore(Func<ConfigPath, bool>? maySee) =>
+            [.. ResolvedView.Of(before, seen.Key, maySee).Problems.Select(static problem => problem.Key)];
     }
 
     /// <summary>

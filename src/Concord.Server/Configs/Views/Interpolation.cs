@@ -96,7 +96,12 @@ internal sealed class Interpolation
     }
 
     /// <summary>True if references in a text are nested too deep to be filled in. The text is read once.</summary>
-    public static bool IsTooDeep(string text)
+    public static bool IsTooDeep(string text) => IsDeeperThan(ConfigLimits.ReferenceNesting, text);
+
+    /// <summary>True if the name in a reference depends on the value of another key.</summary>
+    public static bool IsNested(string text) => IsDeeperThan(1, text);
+
+    private static bool IsDeeperThan(int levels, string text)
     {
         var depth = 0;
         for (var at = text.IndexOf('$', StringComparison.Ordinal); at >= 0 && at < text.Length; at++)
@@ -108,7 +113,7 @@ internal sealed class Interpolation
             else if (StartsAt(text, at, "${"))
             {
                 at++;
-                if (++depth > ConfigLimits.ReferenceNesting)
+                if (++depth > levels)
                 {
                     return true;
                 }
