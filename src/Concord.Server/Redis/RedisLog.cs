@@ -23,4 +23,12 @@ internal sealed partial class RedisLog(ILogger logger)
             + "Check which client opens so many"
     )]
     public partial void NoMemory(string address, long taken, long most);
+
+    [LoggerMessage(
+        1324,
+        LogLevel.Warning,
+        "Closed a connection that sent HTTP to the port for Redis clients. "
+            + "A web page may have tried to read settings, or a client has the wrong port"
+    )]
+    public partial void SpokeHttp();
 }

@@ -72,6 +72,14 @@ internal sealed class RedisSession(
     {
         var reply = Reply;
         var command = CommandTable.Find(arguments[0]);
+        if (command is null && (arguments.Is(0, "post") || arguments.Is(0, "host:")))
+        {
+            // A web page can make a browser send HTTP here, with commands in the body. Redis ends the connection too.
+            door.Log.SpokeHttp();
+            End();
+            return default;
+        }
+
         var error = command is null || (command.Traits & CommandTraits.ForStrangers) == 0 ? Refusal : null;
         if (error is not null && _wasWelcome)
         {
