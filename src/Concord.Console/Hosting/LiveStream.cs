@@ -55,7 +55,7 @@ internal static class LiveStream
             answer.Headers["X-Accel-Buffering"] = "no";
             visit.Http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
             await SendAsync(answer, Hello, over.Token);
-            await TellAsync(answer, visit.Server.ChangesAsync(over.Token), over.Token);
+            await TellAsync(visit, visit.Server.ChangesAsync(over.Token), over.Token);
         }
         catch (Exception e) when (over.IsCancellationRequested && e is OperationCanceledException or IOException)
         {
@@ -67,12 +67,9 @@ internal static class LiveStream
         }
     }
 
-    private static async Task TellAsync(
-        HttpResponse answer,
-        IAsyncEnumerable<bool> changes,
-        CancellationToken cancellation
-    )
+    private static async Task TellAsync(Visit visit, IAsyncEnumerable<bool> changes, CancellationToken cancellation)
     {
+        var answer = visit.Http.Response;
         await using var news = changes.GetAsyncEnumerator(cancellation);
         var next = news.MoveNextAsync().AsTask();
         try
@@ -84,7 +81,7 @@ internal static class LiveStream
                     await SendAsync(answer, Alive, cancellation);
                 }
 
-                if (!await next)
+                if (!await next || !await IsWelcomeAsync(visit, cancellation))
                 {
                     return;
                 }
@@ -100,6 +97,11 @@ internal static class LiveStream
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
+
+    /// <summary>The user may have been deleted since the stream began, or access control was switched on.</summary>
+    private static async Task<bool> IsWelcomeAsync(Visit visit, CancellationToken cancellation) =>
+        await visit.Server.RecogniseAsync(Sessions.Of(visit.Http, visit.Server), cancellation)
+            is not { IsAccessChecked: true, User: null };
 
     private static async Task SendAsync(HttpResponse answer, byte[] text, CancellationToken cancellation)
     {

@@ -1,0 +1,46 @@
+using System.Net;
+using Concord.Tests.Auth;
+using static Concord.Tests.Etcd.EtcdServer;
+
+namespace Concord.Tests.WebConsole;
+
+public sealed class LiveStreamTests
+{
+    [Fact]
+    public async Task A_deleted_user_hears_of_no_more_changes()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var server = await AuthServer.EnabledAsync();
+        using var visitor = new Visitor(server.Server);
+        var page = await visitor.OpenAsync("apps");
+        await visitor.SubmitAsync(
+            page.Form("signin"),
+            "Sign in",
+            HttpStatusCode.OK,
+            ("user", "alice"),
+            ("password", "alice")
+        );
+        using var http = new HttpClient(new SocketsHttpHandler { CookieContainer = visitor.Cookies });
+        using var events = new StreamReader(await http.GetStreamAsync(new Uri(visitor.Root, "live"), cancellation));
+        Assert.True(await HearsChangeAsync());
+
+        var root = await server.AsAsync("root");
+        await server.Auth(root).UserDeleteAsync(new() { Name = "alice" });
+        await server.Kv(root).PutAsync(new() { Key = Bytes("/concord/other") });
+
+        Assert.False(await HearsChangeAsync());
+
+        async Task<bool> HearsChangeAsync()
+        {
+            while (await events.ReadLineAsync(cancellation) is { } line)
+            {
+                if (line == "event: change")
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+    }
+}
