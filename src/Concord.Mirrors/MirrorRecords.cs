@@ -49,8 +49,8 @@ internal sealed partial class MirrorJson : JsonSerializerContext;
 
 /// <summary>
 /// Where mirrors are in Concord's own store: <c>/concord/mirrors/NAME</c> has the definition,
-/// <c>/concord/mirror-states/NAME</c> the state. Only the root role writes there, and only users who may read all of it
-/// see the passwords in the addresses.
+/// <c>/concord/mirror-states/NAME</c> the state. Only the root role writes there, or sees the passwords in the
+/// addresses.
 /// </summary>
 public static class MirrorRecords
 {

@@ -26,6 +26,13 @@ public sealed record RedisAddress(string Host, int Port, bool IsSecure, string U
             return null;
         }
 
+        // These characters end the host, so the rest of the password would be shown as a host or a database.
+        if ($"{url.PathAndQuery}{url.Fragment}".Contains('@', StringComparison.Ordinal))
+        {
+            problem = "'/', '?' and '#' in a password are written %2F, %3F and %23";
+            return null;
+        }
+
         var database = 0;
         if (url.AbsolutePath.Trim('/') is { Length: > 0 } path && !int.TryParse(path, out database))
         {

@@ -63,6 +63,10 @@ public sealed class KeyVersion
     /// <summary>What this version adds to <see cref="KeySpace.SizeBytes"/>.</summary>
     internal long SizeBytes => KeySpace.VersionOverheadBytes + Data.Length;
 
+    /// <summary>A copy for an answer, with another value and previous version. It is in no key space.</summary>
+    public KeyVersion With(ReadOnlySpan<byte> value, KeyVersion? previous) =>
+        new([.. KeySpan, .. value], KeyLength, CreateRevision, ModRevision, SubRevision, Version, Lease, previous);
+
     /// <summary>
     /// The version that was current at a revision: this one, an earlier one, or null if there was none.
     /// </summary>

@@ -181,7 +181,7 @@ internal sealed class ElectionService(EtcdStore store, LeaderMonitor leader, IHo
         EtcdStore.Require(view.CheckAccess(caller, new RangeOperation(queue.Range)));
         var error = view.Range(LeaseQueue.Head(queue.Range), out var result);
         return error != StoreError.None ? throw EtcdErrors.From(error)
-            : result!.Items.Count > 0 ? result.Items[0]
+            : result!.Items.Count > 0 ? StoredSecrets.Hide(view.Auth, caller, result.Items[0])
             : null;
     }
 

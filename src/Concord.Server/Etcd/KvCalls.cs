@@ -23,14 +23,15 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
         var caller = store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
         var view = await store.ReadAsync(request.Serializable, cancellation).ConfigureAwait(false);
-        EtcdStore.Require(view.CheckAccess(caller, operation));
-        return new(Find(view, operation, http), request.KeysOnly, store.Header(view.Revision));
+        return new(Find(view, caller, operation, http), request.KeysOnly, store.Header(view.Revision));
     }
 
-    /// <summary>Reads a range and counts the list of its pairs, which stays while the client reads.</summary>
-    public RangeResult Find(KeySpaceView view, RangeOperation operation, HttpContext http)
+    /// <summary>Reads a range as the caller may, and counts its list, which stays while the client reads.</summary>
+    public RangeResult Find(KeySpaceView view, Caller? caller, RangeOperation operation, HttpContext http)
     {
-        var found = store.Range(view, operation);
+        EtcdStore.Require(view.CheckAccess(caller, operation));
+        StoredSecrets.RequireNoComparison(view, caller, operation);
+        var found = StoredSecrets.Hide(view.Auth, caller, store.Range(view, operation));
 
         // A list that was sorted and then cut to a limit still has room for the whole range.
         var bytes = (long)IntPtr.Size * (found.Items is List<KeyVersion> list ? list.Capacity : found.Items.Count);
@@ -77,6 +78,7 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
         {
             var view = await store.ReadAsync(IsSerializable(request), cancellation).ConfigureAwait(false);
             EtcdStore.Require(view.CheckAccess(caller, transaction));
+            StoredSecrets.RequireNoComparison(view, caller, transaction);
             RequireRoom(view, transaction, http);
             result = view.Read(transaction);
             store.Replica.Metrics.Reads.Add(ReplicaMetrics.ReadTransactions);
@@ -91,6 +93,7 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
         }
         else
         {
+            StoredSecrets.RequireNoComparison(store.Replica.View, caller, transaction);
             if (!TransactionCost.IsSmall(transaction, store.Limits))
             {
                 await RequireRoomAsync(caller, transaction, http, cancellation).ConfigureAwait(false);
@@ -103,7 +106,7 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
 
         return TransactionAnswer.From(
             transaction,
-            (TransactionResult)result.Result!,
+            StoredSecrets.Hide(store.Replica.View.Auth, caller, (TransactionResult)result.Result!),
             result.Revision,
             store.Header(result.Revision)
         );

@@ -41,8 +41,7 @@ internal sealed class KvService(EtcdStore store, KvCalls calls) : KV.KVBase
         }
 
         var view = await store.ReadAsync(request.Serializable, context.CancellationToken).ConfigureAwait(false);
-        EtcdStore.Require(view.CheckAccess(caller, operation));
-        var found = calls.Find(view, operation, context.GetHttpContext());
+        var found = calls.Find(view, caller, operation, context.GetHttpContext());
         var header = store.Header(view.Revision);
         if (isOwn)
         {

@@ -11,6 +11,8 @@ internal sealed class WatchGrant(Caller? caller, KeyRange range, bool previousPa
     /// </summary>
     private volatile AuthState? _allowedIn;
 
+    public Caller? Caller => caller;
+
     public bool PreviousPairs => previousPairs;
 
     public bool Fragments => fragments;

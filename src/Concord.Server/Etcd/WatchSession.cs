@@ -335,9 +335,10 @@ internal sealed class WatchSession(
     private void AddEvents(WatchNotice.Events events, ResponseHeader header)
     {
         var grant = (WatchGrant)events.State!;
-        if (IsAllowed(events.WatchId, grant, store.Replica.View))
+        var view = store.Replica.View;
+        if (IsAllowed(events.WatchId, grant, view))
         {
-            _output.Add(header, events, grant.PreviousPairs);
+            _output.Add(header, StoredSecrets.Hide(view.Auth, grant.Caller, events), grant.PreviousPairs);
         }
     }
 
@@ -349,12 +350,13 @@ internal sealed class WatchSession(
     )
     {
         var grant = (WatchGrant)events.State!;
-        if (!IsAllowed(events.WatchId, grant, store.Replica.View))
+        var view = store.Replica.View;
+        if (!IsAllowed(events.WatchId, grant, view))
         {
             return true;
         }
 
-        var all = WatchAnswers.ToEvents(events, grant.PreviousPairs);
+        var all = WatchAnswers.ToEvents(StoredSecrets.Hide(view.Auth, grant.Caller, events), grant.PreviousPairs);
         foreach (var fragment in WatchAnswers.Split(header, events.WatchId, all, store.Limits.FragmentBytesMax))
         {
             _output.Add(fragment);

@@ -2,6 +2,7 @@ using System.Text;
 using System.Xml.Linq;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Server.Etcd;
 using Concord.Store;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 
@@ -13,7 +14,7 @@ namespace Concord.Server.WebConsole;
 /// </summary>
 internal sealed class FormKeyRing(IStore store) : IXmlRepository
 {
-    private static readonly ReadOnlyMemory<byte> Key = Encoding.UTF8.GetBytes("/concord/console/form-keys");
+    private static readonly ReadOnlyMemory<byte> Key = Encoding.UTF8.GetBytes(StoredSecrets.FormKeys);
 
     /// <summary>
     /// Somebody waits for a page. An election is over by then, and without a leader the page is shown without a key.

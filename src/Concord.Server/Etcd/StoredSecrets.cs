@@ -1,0 +1,176 @@
+using System.Text;
+using Concord.Mirrors;
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Protocol.V1;
+using Concord.Server.Errors;
+using Concord.Server.Regions;
+using Concord.Store;
+
+namespace Concord.Server.Etcd;
+
+/// <summary>
+/// The server keeps some secrets of its own in keys, such as the root passwords of the regions. Only the root role sees
+/// them. A permission to read <c>/</c> or all keys is common, and must not lead to more permissions.
+/// </summary>
+/// <remarks>
+/// Other users get these keys without the secrets. A refusal would break each read and watch of a wide range.
+/// </remarks>
+internal static class StoredSecrets
+{
+    /// <summary>The keys that protect the forms of the web console.</summary>
+    public const string FormKeys = "/concord/console/form-keys";
+
+    private static readonly byte[] NextRegions = Bytes("/" + RegionKeys.Next);
+
+    /// <summary>Where secrets are, and how they are removed. A value that cannot be read becomes empty.</summary>
+    private static readonly Place[] Places =
+    [
+        new(KeyRange.Single(Bytes(FormKeys)), static _ => []),
+        new(KeyRange.Single(Bytes(RegionKeys.List)), static value => Without(RegionList.Decode(value)).Encode()),
+        new(KeyRange.Prefix(Bytes(RegionKeys.AllAccepted)), static _ => [], NextRegions),
+        new(KeyRange.Single(Bytes(EngineRecords.WishKey)), static value =>
+            EngineRecords.DecodeWish(value) is { } wish ? EngineRecords.Encode(wish with { Url = Show(wish.Url) }) : []
+        ),
+        new(KeyRange.Single(Bytes(EngineRecords.StateKey)), static value =>
+            EngineRecords.DecodeState(value) is { } state
+                ? EngineRecords.Encode(state with { Url = Show(state.Url) })
+                : []
+        ),
+        new(KeyRange.Prefix(Bytes(MirrorRecords.Prefix)), static value =>
+            MirrorRecords.DecodeRecord(value) is { } record
+                ? MirrorRecords.Encode(record with { Url = Show(record.Url) })
+                : []
+        ),
+    ];
+
+    /// <param name="KeyEnd">Only keys of the range with this end have secrets.</param>
+    private sealed record Place(KeyRange Range, Func<ReadOnlySpan<byte>, byte[]> Clean, byte[]? KeyEnd = null)
+    {
+        public bool Has(ReadOnlySpan<byte> key) => Range.Contains(key) && key.EndsWith(KeyEnd);
+    }
+
+    /// <summary>The pair as the caller may see it.</summary>
+    public static KeyVersion Hide(AuthState auth, Caller? caller, KeyVersion pair) =>
+        MustHide(auth, caller, [pair]) ? Clean(pair, null) : pair;
+
+    /// <summary>The result as the caller may see it.</summary>
+    public static RangeResult Hide(AuthState auth, Caller? caller, RangeResult range) =>
+        MustHide(auth, caller, range.Items)
+            ? range with
+            {
+                Items = [.. range.Items.Select(static pair => Clean(pair, null))],
+            }
+            : range;
+
+    /// <summary>
+    /// The result as the caller may see it. Previous pairs of writes need no care, because only root writes these keys.
+    /// </summary>
+    public static TransactionResult Hide(AuthState auth, Caller? caller, TransactionResult transaction) =>
+        !auth.IsEnabled
+            ? transaction
+            : transaction with
+            {
+                Results =
+                [
+                    .. transaction.Results.Select(result =>
+                        result switch
+                        {
+                            RangeResult range => Hide(auth, caller, range),
+                            TransactionResult nested => Hide(auth, caller, nested),
+                            _ => result,
+                        }
+                    ),
+                ],
+            };
+
+    /// <summary>The events as the caller may see them, and their previous pairs too.</summary>
+    public static WatchNotice.Events Hide(AuthState auth, Caller? caller, WatchNotice.Events events) =>
+        MustHide(auth, caller, events.Changes)
+            ? events with
+            {
+                Changes = [.. events.Changes.Select(change => Clean(change, events.View.Before(change)))],
+            }
+            : events;
+
+    /// <summary>
+    /// Refuses to compare a secret with another value, or to sort by it. A few answers would tell each of its bytes.
+    /// </summary>
+    /// <exception cref="Grpc.Core.RpcException">The operation does that, and the caller is not root.</exception>
+    public static void RequireNoComparison(KeySpaceView view, Caller? caller, Operation operation)
+    {
+        if (view.Auth.IsEnabled && Compares(view, operation) && !IsRoot(view.Auth, caller))
+        {
+            throw EtcdErrors.PermissionDenied();
+        }
+    }
+
+    private static bool Compares(KeySpaceView view, Operation operation) =>
+        operation switch
+        {
+            RangeOperation { SortTarget: SortTarget.Value } range => AreIn(view, range.Range, range.Revision),
+            TransactionOperation transaction => Compares(view, transaction),
+            _ => false,
+        };
+
+    private static bool Compares(KeySpaceView view, TransactionOperation transaction) =>
+        transaction.Comparisons.Any(one => one.Target == ComparisonTarget.Value && AreIn(view, one.Range, 0))
+        || transaction.Success.Concat(transaction.Failure).Any(one => Compares(view, one));
+
+    private static bool AreIn(KeySpaceView view, KeyRange range, long revision)
+    {
+        if (range.IsSingle)
+        {
+            return PlaceOf(range.Start.Span) is not null;
+        }
+
+        // A revision that this member does not have yet may be there when a transaction is applied.
+        var at = Math.Min(revision, view.Revision);
+        return Array.Exists(Places, place =>
+            (range.Contains(place.Range.Start.Span) || place.Range.Contains(range.Start.Span))
+            && view.Range(new(place.Range) { Revision = at }, out var found) == StoreError.None
+            && found!.Items.Any(pair => place.Has(pair.KeySpan) && range.Contains(pair.KeySpan))
+        );
+    }
+
+    private static bool MustHide(AuthState auth, Caller? caller, IReadOnlyList<KeyVersion> pairs) =>
+        auth.IsEnabled && pairs.Any(static pair => PlaceOf(pair.KeySpan) is not null) && !IsRoot(auth, caller);
+
+    private static bool IsRoot(AuthState auth, Caller? caller) =>
+        auth.Identify(caller, out var rights) == StoreError.None && rights!.IsRoot;
+
+    private static Place? PlaceOf(ReadOnlySpan<byte> key)
+    {
+        if (AuthNames.Reserved.Contains(key))
+        {
+            foreach (var place in Places)
+            {
+                if (place.Has(key))
+                {
+                    return place;
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private static KeyVersion Clean(KeyVersion pair, KeyVersion? previous) =>
+        PlaceOf(pair.KeySpan) is { } place
+            ? pair.With(
+                pair.IsTombstone ? [] : place.Clean(pair.ValueSpan),
+                previous is null ? null : Clean(previous, null)
+            )
+            : pair;
+
+    private static RegionList Without(RegionList list) =>
+        list with
+        {
+            Regions = [.. list.Regions.Select(static region => region with { Password = "" })],
+            Next = list.Next is { } next ? Without(next) : null,
+        };
+
+    private static string Show(string url) => url.Length == 0 ? "" : MirrorStores.Show(url);
+
+    private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+}

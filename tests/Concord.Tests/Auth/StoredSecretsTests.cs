@@ -1,0 +1,191 @@
+using System.Text;
+using Concord.Mirrors;
+using Concord.Protocol.Etcd;
+using Concord.Server.Etcd;
+using Concord.Server.Regions;
+using Google.Protobuf;
+using Grpc.Core;
+using static Concord.Tests.Etcd.EtcdServer;
+using RegionKeys = Concord.Protocol.V1.RegionKeys;
+
+namespace Concord.Tests.Auth;
+
+/// <summary>A user who may read and write all keys must not get the passwords that the server keeps in them.</summary>
+public sealed class StoredSecretsTests : IAsyncLifetime
+{
+    private const string Secret = "s3cret";
+
+    /// <summary>The server connects to no store with this scheme, and ignores such records.</summary>
+    private const string Url = $"none://ann:{Secret}@store";
+
+    private static readonly RegionList Regions = new(1, [new("eu", ["none://eu"], "root", Secret, "e")]);
+
+    private static readonly Dictionary<string, byte[]> Stored = new()
+    {
+        [RegionKeys.List] = (Regions with { Next = Regions }).Encode(),
+        [RegionKeys.Accepted(1) + RegionKeys.Next] = Regions.Encode(),
+        [EngineRecords.WishKey] = Encoding.UTF8.GetBytes($"damaged {Secret}"),
+        [EngineRecords.StateKey] = EngineRecords.Encode(new EngineState(Url, 0, "", IsDone: true, null)),
+        [MirrorRecords.Prefix + "m"] = MirrorRecords.Encode(new MirrorRecord(Url, "a", "prod", "k", ":", false)),
+        [StoredSecrets.FormKeys] = Encoding.UTF8.GetBytes(Secret),
+    };
+
+    private AuthServer _server = null!;
+    private CallInvoker _root = null!;
+    private CallInvoker _alice = null!;
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    private static RangeRequest All => new() { Key = Bytes("\0"), RangeEnd = Bytes("\0") };
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await AuthServer.EnabledAsync();
+        await _server.GrantAsync(Permission.Types.Type.Readwrite, "\0", "\0");
+        (_root, _alice) = (await _server.AsAsync("root"), await _server.AsAsync("alice"));
+
+        // Each key is written twice, so that it has a previous pair.
+        foreach (var (key, value) in Stored.Concat(Stored))
+        {
+            await _server.Kv(_root).PutAsync(new() { Key = Bytes(key), Value = ByteString.CopyFrom(value) });
+        }
+
+        await _server.Kv(_root).PutAsync(new() { Key = Bytes("last"), Value = Bytes("plain") });
+    }
+
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
+
+    [Theory]
+    [InlineData("range")]
+    [InlineData("stream")]
+    [InlineData("reading transaction")]
+    [InlineData("writing transaction")]
+    [InlineData("watch")]
+    [InlineData("watch in fragments")]
+    [InlineData("leader")]
+    public async Task Only_root_sees_the_secrets(string way)
+    {
+        var (whole, shown) = (await ReadAsync(_root, way), await ReadAsync(_alice, way));
+
+        Assert.Contains(whole, HasSecret);
+        Assert.DoesNotContain(shown, HasSecret);
+        Assert.Equal(whole.Select(Rest), shown.Select(Rest));
+
+        static bool HasSecret(KeyValue pair) => pair.Value.ToStringUtf8().Contains(Secret, StringComparison.Ordinal);
+
+        static KeyValue Rest(KeyValue pair) => HasKey(pair) ? new(pair) { Value = ByteString.Empty } : pair;
+
+        static bool HasKey(KeyValue pair) => Stored.ContainsKey(pair.Key.ToStringUtf8());
+    }
+
+    [Fact]
+    public async Task Others_still_see_where_the_regions_are()
+    {
+        var found = await _server.Kv(_alice).RangeAsync(new() { Key = Bytes(RegionKeys.List) });
+
+        var region = Assert.Single(RegionList.Decode(found.Kvs[0].Value.Span).Regions);
+        Assert.Equal(("eu", "none://eu", ""), (region.Name, region.Urls[0], region.Password));
+    }
+
+    [Fact]
+    public async Task Only_root_compares_the_secrets_or_sorts_by_them()
+    {
+        var sorted = new RangeRequest(All) { SortTarget = RangeRequest.Types.SortTarget.Value };
+        var greater = new Compare
+        {
+            Key = Bytes(RegionKeys.List),
+            Target = Compare.Types.CompareTarget.Value,
+            Result = Compare.Types.CompareResult.Greater,
+            Value = Bytes("a"),
+        };
+        TxnRequest[] transactions =
+        [
+            new() { Compare = { greater } },
+            new()
+            {
+                Compare =
+                {
+                    new Compare(greater) { Key = Bytes("/"), RangeEnd = Bytes("0") },
+                },
+            },
+            new() { Success = { new RequestOp { RequestTxn = new() { Compare = { greater } } } } },
+            new() { Failure = { new RequestOp { RequestRange = sorted } } },
+        ];
+        foreach (var transaction in transactions)
+        {
+            await _server.Kv(_root).TxnAsync(transaction);
+            await DeniedAsync(() => _server.Kv(_alice).TxnAsync(transaction).ResponseAsync);
+        }
+
+        var before = (await _server.Kv(_root).RangeAsync(sorted)).Header.Revision;
+        await DeniedAsync(() => _server.Kv(_alice).RangeAsync(sorted).ResponseAsync);
+
+        await _server.Kv(_root).DeleteRangeAsync(new() { Key = Bytes("/"), RangeEnd = Bytes("0") });
+        await _server.Kv(_alice).RangeAsync(sorted);
+        await DeniedAsync(() => _server.Kv(_alice).RangeAsync(new(sorted) { Revision = before }).ResponseAsync);
+    }
+
+    [Theory]
+    [InlineData($"redis://ann:12/{Secret}@store")]
+    [InlineData($"redis://ann:/{Secret}@store")]
+    [InlineData($"redis://ann:12#{Secret}@store")]
+    [InlineData($"redis://ann:12?{Secret}@store")]
+    public void A_password_that_ends_the_host_is_refused_and_not_shown(string url) =>
+        Assert.Equal("'/', '?' and '#' in a password are written %2F, %3F and %23", MirrorStores.Problem(url, "k"));
+
+    private static async Task DeniedAsync(Func<Task> call) =>
+        Assert.Equal(StatusCode.PermissionDenied, (await Assert.ThrowsAsync<RpcException>(call)).StatusCode);
+
+    private async Task<List<KeyValue>> ReadAsync(CallInvoker user, string way)
+    {
+        var kv = _server.Kv(user);
+        var read = new TxnRequest { Success = { new RequestOp { RequestRange = All } } };
+        switch (way)
+        {
+            case "range":
+                return [.. (await kv.RangeAsync(All)).Kvs];
+            case "stream":
+                using (var call = kv.RangeStream(All))
+                {
+                    var chunks = await call.ResponseStream.ReadAllAsync(Cancellation).ToListAsync(Cancellation);
+                    return [.. chunks.SelectMany(static chunk => chunk.RangeResponse.Kvs)];
+                }
+
+            case "reading transaction":
+                return [.. (await kv.TxnAsync(read)).Responses[0].ResponseRange.Kvs];
+            case "writing transaction":
+                var outer = await kv.TxnAsync(new() { Success = { new RequestOp { RequestTxn = read } } });
+                return [.. outer.Responses[0].ResponseTxn.Responses[0].ResponseRange.Kvs];
+            case "leader":
+                var election = new Election.ElectionClient(user);
+                return [(await election.LeaderAsync(new() { Name = Bytes("/concord/regions") })).Kv];
+            default:
+                return await WatchAsync(user, isInFragments: way != "watch");
+        }
+    }
+
+    private static async Task<List<KeyValue>> WatchAsync(CallInvoker user, bool isInFragments)
+    {
+        using var call = new Watch.WatchClient(user).Watch(cancellationToken: Cancellation);
+        var create = new WatchCreateRequest
+        {
+            Key = All.Key,
+            RangeEnd = All.RangeEnd,
+            StartRevision = 1,
+            PrevKv = true,
+            Fragment = isInFragments,
+        };
+        await call.RequestStream.WriteAsync(new() { CreateRequest = create }, Cancellation);
+        var pairs = new List<KeyValue>();
+        while (!pairs.Exists(static pair => pair.Key.ToStringUtf8() == "last"))
+        {
+            Assert.True(await call.ResponseStream.MoveNext(Cancellation));
+            pairs.AddRange(
+                call.ResponseStream.Current.Events.SelectMany(static one => new[] { one.Kv, one.PrevKv })
+                    .OfType<KeyValue>()
+            );
+        }
+
+        return pairs;
+    }
+}
