@@ -29,6 +29,11 @@ internal sealed class RegionKeeper(
     /// <summary>Enough to hide the latency to other regions, without overloading them.</summary>
     private const int ReadsAtOnce = 16;
 
+    /// <summary>
+    /// Larger values are read one after the other. Together they could fill the line, and none would arrive in time.
+    /// </summary>
+    private const int SmallBytesMax = GlobalValues.BytesMax / ReadsAtOnce;
+
     private readonly RegionLog _log = new(logger);
     private readonly ConcurrentDictionary<string, (long Heard, string Problem)> _looks = new(StringComparer.Ordinal);
     private readonly Dictionary<string, SeenRegister> _registers = new(StringComparer.Ordinal);
@@ -138,18 +143,9 @@ internal sealed class RegionKeeper(
         try
         {
             // Reading a value decides it. After the list has changed, a new region has to do so for all values.
-            await Parallel
-                .ForEachAsync(
-                    undecided,
-                    new ParallelOptions { MaxDegreeOfParallelism = ReadsAtOnce, CancellationToken = cancellation },
-                    async (key, stop) =>
-                    {
-                        var (value, _) = await group.ChangeAsync(key, static _ => null, stop).ConfigureAwait(false);
-                        await values.Known.LearnAsync(key, value, group.List.Number, stop).ConfigureAwait(false);
-                        _registers[key].Learned();
-                    }
-                )
-                .ConfigureAwait(false);
+            var bySize = undecided.ToLookup(key => _registers[key].Newest.Data.Length <= SmallBytesMax);
+            await ReadAllAsync(bySize[true], ReadsAtOnce).ConfigureAwait(false);
+            await ReadAllAsync(bySize[false], 1).ConfigureAwait(false);
             return true;
         }
         catch (Exception error) when (error is RegionException or RegionsChangedException)
@@ -157,6 +153,18 @@ internal sealed class RegionKeeper(
             _log.StepFailed(error.Message);
             return false;
         }
+
+        Task ReadAllAsync(IEnumerable<string> keys, int atOnce) =>
+            Parallel.ForEachAsync(
+                keys,
+                new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellation },
+                async (key, stop) =>
+                {
+                    var (value, _) = await group.ChangeAsync(key, static _ => null, stop).ConfigureAwait(false);
+                    await values.Known.LearnAsync(key, value, group.List.Number, stop).ConfigureAwait(false);
+                    _registers[key].Learned();
+                }
+            );
     }
 
     /// <summary>Continues a change of the list that somebody has begun and not ended.</summary>

@@ -18,6 +18,20 @@ internal sealed class RemoteRegion : IRegionStore
     /// <summary>The timeout for all servers together. A lost region must not keep the others waiting.</summary>
     private static readonly TimeSpan PatienceInAll = TimeSpan.FromSeconds(4);
 
+    /// <summary>
+    /// The timeout for a list. It may have all values, which takes long between continents. With a short timeout, a new
+    /// leader would never learn them, and a change of the regions would never end.
+    /// </summary>
+    private static readonly TimeSpan ListPatience = TimeSpan.FromMinutes(10);
+
+    /// <summary>
+    /// A server that is lost during a list is noticed sooner. It is pinged after so much silence, and must answer
+    /// within <see cref="PingPatience"/>.
+    /// </summary>
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan PingPatience = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan ReconnectMax = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -52,6 +66,10 @@ internal sealed class RemoteRegion : IRegionStore
                         {
                             UseProxy = false,
                             EnableMultipleHttp2Connections = true,
+                            ConnectTimeout = PingPatience,
+                            KeepAlivePingDelay = SilenceMax,
+                            KeepAlivePingTimeout = PingPatience,
+                            KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
                         },
                         DisposeHttpClient = true,
                     }
@@ -91,7 +109,7 @@ internal sealed class RemoteRegion : IRegionStore
                 },
             })
         );
-        var answer = await CallAsync((keys, options) => keys.TxnAsync(request, options), cancellation)
+        var answer = await CallAsync((keys, options) => keys.TxnAsync(request, options), Patience, cancellation)
             .ConfigureAwait(false);
         return new(
             answer.Succeeded,
@@ -117,7 +135,7 @@ internal sealed class RemoteRegion : IRegionStore
             RangeEnd = ByteString.CopyFromUtf8(EndOf(prefix)),
             MinModRevision = after + 1,
         };
-        var answer = await CallAsync((keys, options) => keys.RangeAsync(request, options), cancellation)
+        var answer = await CallAsync((keys, options) => keys.RangeAsync(request, options), ListPatience, cancellation)
             .ConfigureAwait(false);
         return (
             [.. answer.Kvs.Select(static pair => (pair.Key.ToStringUtf8(), pair.Value.ToByteArray()))],
@@ -160,6 +178,7 @@ internal sealed class RemoteRegion : IRegionStore
 
     private async Task<T> CallAsync<T>(
         Func<KV.KVClient, CallOptions, AsyncUnaryCall<T>> call,
+        TimeSpan patience,
         CancellationToken cancellation
     )
     {
@@ -177,18 +196,18 @@ internal sealed class RemoteRegion : IRegionStore
             var channel = _channels[server];
             try
             {
-                var deadline = DateTime.UtcNow + Patience;
+                var now = DateTime.UtcNow;
                 if (_region.User.Length > 0 && _headers is null)
                 {
                     var token = await new Concord.Protocol.Etcd.Auth.AuthClient(channel).AuthenticateAsync(
                         new() { Name = _region.User, Password = _region.Password },
-                        deadline: deadline,
+                        deadline: now + Patience,
                         cancellationToken: cancellation
                     );
                     _headers = new() { { "token", token.Token } };
                 }
 
-                return await call(new(channel), new(_headers, deadline, cancellation));
+                return await call(new(channel), new(_headers, now + patience, cancellation));
             }
             catch (RpcException error)
             {

@@ -25,6 +25,9 @@ internal sealed class FreezingProxy : IAsyncDisposable
 
     public Uri Endpoint => new($"http://127.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}");
 
+    /// <summary>Bytes wait until this has ended, as on a slow line.</summary>
+    public Task Delay { get; set; } = Task.CompletedTask;
+
     public void Freeze() => _isFrozen = true;
 
     /// <summary>Breaks all connections. New ones lead to this server.</summary>
@@ -71,6 +74,7 @@ internal sealed class FreezingProxy : IAsyncDisposable
         var buffer = new byte[16 << 10];
         while (await from.GetStream().ReadAsync(buffer, end) is > 0 and var read)
         {
+            await Delay.WaitAsync(end);
             if (!_isFrozen)
             {
                 await to.GetStream().WriteAsync(buffer.AsMemory(0, read), end);
