@@ -245,20 +245,17 @@ internal sealed class RedisStore : EngineStore
     protected override async Task<IReadOnlyList<EngineRisk>> FindRisksAsync(CancellationToken stop)
     {
         var risks = new List<EngineRisk>();
-        var settings = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var name in (string[])["appendonly", "appendfsync"])
-        {
-            // Some operators forbid this command. Then the settings are unknown, and no risk is reported.
-            var answer = await _connection
-                .ReadAsync((client, patience) => client.AskAsync((string[])["CONFIG", "GET", name], patience), stop)
-                .ConfigureAwait(false);
-            if (answer.Items is [_, var value])
-            {
-                settings[name] = value.Text;
-            }
-        }
 
-        if (settings.GetValueOrDefault("appendonly") == "no")
+        // Most managed ones forbid CONFIG. INFO says whether there is a log, but not how often it is flushed.
+        var persistence = await InfoAsync("persistence", stop).ConfigureAwait(false);
+        var flushing = await _connection
+            .ReadAsync(
+                (client, patience) => client.AskAsync((string[])["CONFIG", "GET", "appendfsync"], patience),
+                stop
+            )
+            .ConfigureAwait(false);
+        var sync = flushing.Items is [_, var value] ? value.Text : null;
+        if (persistence.GetValueOrDefault("aof_enabled") == "0")
         {
             risks.Add(
                 new(
@@ -267,7 +264,16 @@ internal sealed class RedisStore : EngineStore
                 )
             );
         }
-        else if (settings.GetValueOrDefault("appendfsync") is { } sync and not "always")
+        else if (sync is null)
+        {
+            risks.Add(
+                new(
+                    $"{_address} does not say how often it flushes its log, so it may lose acknowledged writes after "
+                        + $"a power cut. Set appendfsync to always, and let this user run CONFIG GET."
+                )
+            );
+        }
+        else if (sync != "always")
         {
             risks.Add(
                 new(

@@ -279,7 +279,8 @@ internal sealed class ZooKeeperStore : EngineStore
     /// <summary>Creates what is missing of the nodes that hold others. Several servers may do this at once.</summary>
     private async Task CreateFoldersAsync(ZooKeeperClient client, CancellationToken cancellation)
     {
-        foreach (var path in ZooKeeperPath.Above(Record).Concat([Log, Life, Turn, _root + "/snapshots"]))
+        var (_, missing) = await ZooKeeperPath.FindAsync(client, _root, cancellation).ConfigureAwait(false);
+        foreach (var path in missing.Concat([Log, Life, Turn, _root + "/snapshots"]))
         {
             await TryCommitAsync(client, [new CreateNode(path, null, Rules)], cancellation).ConfigureAwait(false);
         }

@@ -64,7 +64,7 @@ internal sealed class ZooKeeperLogin(ZooKeeperAddress address, string root, Time
                     + (address.Digest.Length > 0 ? $"the user '{address.Digest.Split(':')[0]}'" : "an anonymous user")
                     + $" read and write '{path}'.",
                 "Check user and password in the address (zookeeper://USER:PASSWORD@HOST:PORT), "
-                    + "and the rights on the node ('getAcl' in zkCli.sh): the mirror needs c, d, r, w and a.",
+                    + "and the rights on the node ('getAcl' in zkCli.sh): Concord needs c, d, r, w and a.",
                 error
             ),
             ZooKeeperException { Error: ZooKeeperError.QuotaExceeded } => new(

@@ -243,21 +243,11 @@ public sealed class ZooKeeperNodes : IMirrorStore
         CancellationToken cancellation
     )
     {
-        var missing = new List<string>();
-        var nearest = "/";
-        foreach (var path in ZooKeeperPath.Above(_root).Append(_root))
-        {
-            if (await client.ExistsAsync(path, cancellation).ConfigureAwait(false) is not null)
-            {
-                nearest = path;
-            }
-            else if (path != _root)
-            {
-                missing.Add(path);
-            }
-        }
-
-        return (missing, await RulesAsync(client, nearest, cancellation).ConfigureAwait(false));
+        var (nearest, missing) = await ZooKeeperPath.FindAsync(client, _root, cancellation).ConfigureAwait(false);
+        return (
+            [.. missing.Where(path => path != _root)],
+            await RulesAsync(client, nearest, cancellation).ConfigureAwait(false)
+        );
     }
 
     private async Task<IReadOnlyList<AccessRule>> RulesAsync(

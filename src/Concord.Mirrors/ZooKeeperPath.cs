@@ -1,3 +1,5 @@
+using Concord.ZooKeeper;
+
 namespace Concord.Mirrors;
 
 /// <summary>Which texts can be the path of a node (ZooKeeper's PathUtils.validatePath), and what is above it.</summary>
@@ -20,5 +22,29 @@ internal static class ZooKeeperPath
         {
             yield return path[..slash];
         }
+    }
+
+    /// <summary>
+    /// The nearest node that exists, from a path upwards, and the missing ones below it, parents first. Nothing above
+    /// it is touched, because a user often has rights only on its own path.
+    /// </summary>
+    public static async Task<(string Nearest, IReadOnlyList<string> Missing)> FindAsync(
+        ZooKeeperClient client,
+        string path,
+        CancellationToken cancellation
+    )
+    {
+        var missing = new List<string>();
+        foreach (var one in Above(path).Append(path).Reverse())
+        {
+            if (await client.ExistsAsync(one, cancellation).ConfigureAwait(false) is not null)
+            {
+                return (one, missing);
+            }
+
+            missing.Insert(0, one);
+        }
+
+        return ("/", missing);
     }
 }

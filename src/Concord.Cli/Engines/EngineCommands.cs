@@ -120,7 +120,7 @@ internal sealed class EngineMoveCommand : CliCommand
         {
             throw new CommandException(
                 ExitCode.Usage,
-                $"'{target}' is neither a store nor '{EngineCommands.Servers}'.",
+                $"TARGET is neither a store nor '{EngineCommands.Servers}'.",
                 $"{char.ToUpperInvariant(problem[0])}{problem[1..]}."
             );
         }

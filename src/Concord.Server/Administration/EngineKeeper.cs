@@ -38,9 +38,12 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     /// <summary>The store that this server is connected to. Null while the servers order the changes.</summary>
     public ClusterEngine? Engine { get; set; }
 
-    /// <summary>The risks of the store's settings, and the problems of its data.</summary>
+    /// <summary>The risks of the store's settings, the reason why it is away, and the problems of its data.</summary>
     public IEnumerable<string> Warnings =>
-        (Engine?.Risks ?? []).Select(static risk => risk.Text).Concat(replica.StoreProblem is { } one ? [one] : []);
+        (Engine?.Risks ?? [])
+            .Select(static risk => risk.Text)
+            .Concat(Engine is { IsAway: true, Problem: { } away } ? [away] : [])
+            .Concat(replica.StoreProblem is { } one ? [one] : []);
 
     /// <summary>The store answers, and has the data of this cluster.</summary>
     public bool IsWell => Engine is { IsAway: false } && replica.StoreProblem is null;

@@ -99,6 +99,15 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Equal("1", Text(server.Replica.View, "a"));
         await Assert.ThrowsAsync<StoreException>(() => PutOnceAsync(server, "b", "2"));
 
+        // The failed write cannot say what the store lacks, so the health must.
+        using var http = new HttpClient { BaseAddress = server.ClientUrls[0] };
+        using var health = await http.GetAsync("/readyz?verbose", TestContext.Current.CancellationToken);
+        Assert.Contains(
+            "[!]engine: ",
+            await health.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
+
         redis.Restart();
 
         await PutAsync(server, "b", "3");

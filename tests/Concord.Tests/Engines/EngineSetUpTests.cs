@@ -1,0 +1,58 @@
+using System.Net.Sockets;
+using Concord.Engines;
+using Concord.Mirrors;
+using Concord.Raft;
+using Concord.Raft.Stores;
+using Concord.Tests.Mirrors;
+using Concord.ZooKeeper;
+
+namespace Concord.Tests.Engines;
+
+/// <summary>Stores that somebody else looks after, and that allow their users only a little.</summary>
+public sealed class EngineSetUpTests(SharedZooKeeper zooKeeper)
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("no", "Set appendonly to yes")]
+    [InlineData("yes", "does not say how often it flushes")]
+    public async Task A_redis_that_hides_its_settings_is_not_taken_for_a_safe_one(string appendOnly, string risk)
+    {
+        await using var real = await RealStore.StartAsync(
+            "redis",
+            ["--appendonly", appendOnly, "--rename-command", "CONFIG", "HIDDEN"]
+        );
+        using var store = Open(real.Url);
+        Assert.Contains(risk, Assert.Single(await store.RisksAsync(Cancellation)).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_user_of_zookeeper_needs_rights_only_on_its_own_path()
+    {
+        var real = await zooKeeper.Store;
+        var (host, port) = ZooKeeperAddress.Parse(real.Url, out _)!.Servers[0];
+        using var socket = new TcpClient();
+        await socket.ConnectAsync(host, port, Cancellation);
+        await using var owner = await ZooKeeperClient.OpenAsync(
+            socket.GetStream(),
+            TimeSpan.FromSeconds(30),
+            "owner:secret",
+            Cancellation
+        );
+        Assert.Null(
+            await owner.CommitAsync(
+                [
+                    new CreateNode("/teams", null, AccessRule.Creator),
+                    new CreateNode("/teams/ours", null, AccessRule.Open),
+                ],
+                Cancellation
+            )
+        );
+
+        using var store = Open(real.Url + "/teams/ours");
+        var record = StoreRecord.New(7, new(MemberId.FirstStore));
+        Assert.IsType<StoreAnswer.Done>(await store.AskAsync(new StoreRequest.Write(0, record, null), Cancellation));
+    }
+
+    private static EngineStore Open(string url) => new EngineAddress(url).Open("c", static _ => { });
+}
