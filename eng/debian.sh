@@ -18,6 +18,9 @@ install -D -m 0644 "$repository/LICENSE" "$root/usr/share/doc/concord/copyright"
 install -d -m 0755 "$root/DEBIAN"
 install -m 0755 "$repository"/deploy/debian/{postinst,prerm,postrm} "$root/DEBIAN/"
 echo /etc/concord/server.yaml > "$root/DEBIAN/conffiles"
+# A native program needs the C library of the machine that linked it. .NET itself needs 2.27.
+libc=$(echo GLIBC_2.27 | grep -aoh 'GLIBC_2\.[0-9][0-9]*' - "$server" "$command_line" | sort -V | tail -n 1)
+# .NET loads OpenSSL when it first needs it, for each hash too, so the programs do not name it.
 # Debian sorts 1.0.0-rc.1 after 1.0.0, but 1.0.0~rc.1 before it.
 cat > "$root/DEBIAN/control" <<CONTROL
 Package: concord
@@ -25,7 +28,7 @@ Version: ${version/-/\~}
 Architecture: $architecture
 Maintainer: The Concord authors <maintainers@concord.invalid>
 Installed-Size: $(du -sk --exclude=DEBIAN "$root" | cut -f1)
-Depends: adduser, libc6 (>= 2.31), libgcc-s1, libstdc++6
+Depends: adduser, libc6 (>= ${libc#GLIBC_}), libgcc-s1, libstdc++6, libssl3 | libssl1.1
 Recommends: ca-certificates
 Section: admin
 Priority: optional

@@ -58,11 +58,27 @@ public sealed class DebianPackageTests
         async Task<bool> ExistsAsync(string file) => (await machine.TryRunAsync("test", "-e", file)).ExitCode == 0;
     }
 
-    private static async Task<string> PackAsync(string version, TemporaryFolder folder)
+    /// <summary>Otherwise the package installs where its programs cannot start.</summary>
+    [Theory]
+    [InlineData("", "2.27")]
+    [InlineData("\0GLIBC_2.4\0GLIBC_2.38\0GLIBC_2.2.5\0", "2.38")]
+    public async Task It_depends_on_OpenSSL_and_on_the_C_library_that_its_programs_name(string symbols, string version)
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/dpkg-deb"), "no Debian");
+        using var folder = new TemporaryFolder();
+
+        var package = await PackAsync("1.0.0", folder, symbols);
+
+        var (_, depends) = await TestProcess.RunAsync("dpkg-deb", ["--field", package, "Depends"]);
+        Assert.Contains($"libc6 (>= {version})", depends, StringComparison.Ordinal);
+        Assert.Contains("libssl3", depends, StringComparison.Ordinal);
+    }
+
+    private static async Task<string> PackAsync(string version, TemporaryFolder folder, string symbols = "")
     {
         var (_, architecture) = await TestProcess.RunAsync("dpkg", ["--print-architecture"]);
         await File.WriteAllTextAsync(folder["server"], SpareMachine.Call(Built.Server));
-        await File.WriteAllTextAsync(folder["command"], SpareMachine.Call(Built.CommandLine));
+        await File.WriteAllTextAsync(folder["command"], SpareMachine.Call(Built.CommandLine) + symbols);
         var (exitCode, output) = await TestProcess.RunAsync(
             Repository.PathOf("eng/debian.sh"),
             [version, architecture.Trim(), folder["server"], folder["command"], folder[version]]
