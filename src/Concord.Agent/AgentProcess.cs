@@ -133,7 +133,7 @@ internal sealed class AgentProcess : IAsyncDisposable
                     text.SingleLine = true;
                     text.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffzzz ";
                 })
-                // If nobody reads the output, the agent goes on.
+                // The agent keeps running even if nobody reads its output.
                 .Services.Configure<ConsoleLoggerOptions>(static console =>
                     console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite
                 )

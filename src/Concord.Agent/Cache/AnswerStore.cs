@@ -10,8 +10,8 @@ namespace Concord.Agent.Cache;
 internal sealed class AnswerStore
 {
     /// <summary>
-    /// The greatest number of remembered answers. A host needs some dozen; a process that asks for ever new ones must
-    /// not fill the disk.
+    /// The greatest number of remembered answers. A host needs some dozen; a process that keeps making new requests
+    /// must not fill the disk.
     /// </summary>
     public const int FilesMax = 4096;
 
@@ -29,8 +29,8 @@ internal sealed class AnswerStore
     private readonly HashSet<string> _recalled = [];
 
     /// <summary>
-    /// The answers of earlier runs, the oldest first; null until the store is full. Over the years, a host asks very
-    /// many different questions once.
+    /// The answers of earlier runs, the oldest first; null until the store is full. Over the years, a host makes very
+    /// many requests only once.
     /// </summary>
     private Queue<string>? _old;
     private int _files;
@@ -135,7 +135,7 @@ internal sealed class AnswerStore
         var path = PathOf(kind, question);
         lock (_lock)
         {
-            // Ever new forbidden requests must not fill the memory.
+            // A process that keeps making new forbidden requests must not fill the memory.
             if (_forbidden.Count >= FilesMax)
             {
                 _forbidden.Clear();

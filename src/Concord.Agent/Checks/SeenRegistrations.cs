@@ -51,7 +51,7 @@ internal sealed class SeenRegistrations
         }
     }
 
-    /// <param name="service">In any case; the servers use lower case.</param>
+    /// <param name="service">Upper or lower case; the servers use lower case.</param>
     public void Note(string service, string id, long generation)
     {
         lock (_lock)

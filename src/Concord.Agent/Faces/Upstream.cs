@@ -16,8 +16,8 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     private int _isAway;
 
     /// <summary>
-    /// How long to wait for a sign that any server is there. It is long enough to pass over a frozen server, and
-    /// shorter during an outage, when each starting process has to wait for it.
+    /// How long to wait for a sign that any server is there. It is long enough to skip a frozen server, and shorter
+    /// during an outage, when each starting process has to wait for it.
     /// </summary>
     public TimeSpan ProbeTimeout => Volatile.Read(ref _isAway) == 0 ? ReadTimeout : client.Options.ConnectTimeout;
 
@@ -32,7 +32,7 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
 
     /// <summary>
     /// Moves the streams to another server if theirs does not answer. The agent is the only endpoint of a process, so a
-    /// starting process would take one failed stream for an outage of all servers.
+    /// starting process would mistake one failed stream for an outage of all servers.
     /// </summary>
     public Task LeaveSilentServerAsync(CancellationToken stop)
     {
@@ -120,7 +120,7 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     /// token that has expired. The process opens it again, and then the agent signs in.
     /// </summary>
     /// <param name="token">The version that the stream was opened with.</param>
-    /// <exception cref="RpcException">It is so.</exception>
+    /// <exception cref="RpcException">The stream has to be opened again.</exception>
     public void RequireToken(ErrorDetail? refusal, int token)
     {
         if (refusal?.Code == CallErrors.Unauthenticated && Servers.Tokens is { } tokens)
@@ -176,7 +176,7 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         new(new Status(StatusCode.Unavailable, "The agent has to sign in again."));
 
     /// <summary>
-    /// A server has too much to do, or cannot read what is stored. That says nothing about its earlier answer.
+    /// A server is overloaded, or cannot read what is stored. That says nothing about its earlier answer.
     /// </summary>
     private static bool IsTrouble(ConcordServerException refusal) =>
         refusal.IsTransient

@@ -6,7 +6,7 @@ namespace Concord.Cli.Engines;
 
 /// <param name="Store">Where the changes are ordered; null if the servers do it.</param>
 /// <param name="MovesTo">Where the cluster is moving; empty for its servers, null if it does not move.</param>
-/// <param name="Risks">What the store cannot promise as it is set up.</param>
+/// <param name="Risks">The risks of the store's settings.</param>
 internal sealed record EngineJson(string? Store, string? MovesTo, string? Error, string[] Risks);
 
 internal static class EngineCommands
@@ -25,7 +25,8 @@ internal static class EngineCommands
     public static string Show(string url) => url.Length == 0 ? "its servers" : MirrorStores.Show(url);
 
     /// <summary>
-    /// Where the cluster is, and where it is to go. The members show whether a store decides: it is one of them.
+    /// Where the data of the cluster is, and where it is moving. A store that orders the changes is in the list of
+    /// members.
     /// </summary>
     public static async Task<EngineJson> LookAsync(Invocation call, CancellationToken stop)
     {

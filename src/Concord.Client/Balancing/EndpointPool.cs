@@ -510,7 +510,7 @@ public sealed class EndpointPool : IDisposable
             return;
         }
 
-        // Whether an endpoint may be ejected depends on the others, so it is decided anew.
+        // Whether an endpoint may be ejected depends on the others, so it is decided again.
         foreach (var endpoint in _endpoints.Values)
         {
             endpoint.Health.IsKept = false;

@@ -318,7 +318,7 @@ internal sealed class KvWatch(
         long seen;
         lock (gate)
         {
-            // The watch goes on during the read, and may receive changes that are newer than its answer.
+            // The watch continues during the read, and may receive changes that are newer than its answer.
             seen = _newest;
         }
 

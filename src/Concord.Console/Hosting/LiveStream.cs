@@ -25,7 +25,7 @@ internal static class LiveStream
 
     /// <summary>
     /// A sign of life. The script connects again if several are missing (silenceMs in console.js): a firewall may have
-    /// cut the connection without a word.
+    /// cut the connection silently.
     /// </summary>
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(15);
 
@@ -93,7 +93,7 @@ internal static class LiveStream
         }
         finally
         {
-            // An enumerator can only be disposed of when it rests.
+            // An enumerator must not be disposed while MoveNextAsync is running.
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -14,9 +14,9 @@ public static class ConcordHostingExtensions
     /// adds <see cref="ConcordStatus"/>, and a <see cref="Concord.Client.ConcordClient"/> for the same servers.
     /// Application and environment are those of the host.
     /// </summary>
-    /// <exception cref="ArgumentException">An option cannot work.</exception>
-    /// <exception cref="Concord.Client.ConcordUnavailableException">Required, and neither a server nor a last known
-    /// good file is there.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    /// <exception cref="Concord.Client.ConcordUnavailableException">The source is required, and there is neither a
+    /// server nor a last known good file.</exception>
     public static TBuilder AddConcord<TBuilder>(
         this TBuilder builder,
         Action<ConcordConfigurationOptions>? configure = null
@@ -84,7 +84,7 @@ public static class ConcordHostingExtensions
     /// Adds a <see cref="Concord.Client.ConcordClient"/> for the servers that <see cref="AddConcord"/> would use,
     /// unless there is one. It adds no configuration source.
     /// </summary>
-    /// <exception cref="ArgumentException">An option cannot work.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     public static TBuilder AddConcordClient<TBuilder>(
         this TBuilder builder,
         Action<ConcordConfigurationOptions>? configure = null

@@ -19,7 +19,7 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
 
     /// <summary>
     /// The part of the whole outage after which the streams are ended again. If no member has a leader, their clients
-    /// go from one member to the next in vain. So this happens less often the longer the outage lasts.
+    /// go from one member to the next without success. So this happens less often the longer the outage lasts.
     /// </summary>
     private const int AgainAfterPart = 2;
 

@@ -285,7 +285,8 @@ internal sealed class RedisSession(
     public void End() => IsOver = true;
 
     /// <summary>
-    /// Adds the client to those that are told of releases if it has subscribed or keeps copies. Otherwise removes it.
+    /// Adds the client to those that are notified of releases if it has subscribed or keeps copies. Otherwise removes
+    /// it.
     /// </summary>
     public void ListenIfNeeded() => door.Listeners.Set(this, Subscriptions.Count > 0 || Tracking.IsOn);
 

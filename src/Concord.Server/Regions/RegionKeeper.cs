@@ -22,7 +22,8 @@ internal sealed class RegionKeeper(
     private static readonly TimeSpan AgreedInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// After this time, whoever changes the list of regions is probably gone. If not, two at once do no harm.
+    /// After this time, the server that changes the list of regions has probably stopped. If not, two at once do no
+    /// harm.
     /// </summary>
     private static readonly TimeSpan MovePatience = TimeSpan.FromSeconds(5);
 

@@ -189,7 +189,8 @@ internal sealed class RemoteRegion : IRegionStore
 
         var began = Stopwatch.GetTimestamp();
 
-        // Each call goes round by itself. Calls that fail at the same time would push each other back to a dead server.
+        // Each call tries the servers in its own order. Calls that fail at the same time would push each other back to
+        // a dead server.
         var server = _server;
         for (var failures = 0; ; failures++)
         {

@@ -23,7 +23,7 @@ internal sealed class FormKeyRing(IStore store) : IXmlRepository
 
     private long _read;
 
-    /// <summary>One page has waited in vain for a leader. The next ones do not wait.</summary>
+    /// <summary>One page has waited for a leader without success. The next ones do not wait.</summary>
     private volatile bool _hasWaited;
 
     public IReadOnlyCollection<XElement> GetAllElements()

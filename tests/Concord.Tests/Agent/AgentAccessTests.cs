@@ -63,7 +63,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task They_are_told_when_a_right_is_taken_away_and_nothing_is_kept_for_later()
+    public async Task Processes_get_the_refusal_when_a_permission_is_revoked_and_no_answer_is_kept()
     {
         await using var client = _server.Client("alice", "alice");
         using var watches = Watches(client);

@@ -52,7 +52,7 @@ public sealed class CheckTargetRuleTests : IDisposable
     }
 
     [Fact]
-    public void What_was_registered_through_the_agent_is_known_after_a_restart_by_its_generation()
+    public void A_registration_through_the_agent_is_remembered_by_its_generation_after_a_restart()
     {
         var seen = Seen();
         Assert.False(seen.Contains("web", "a", 7));

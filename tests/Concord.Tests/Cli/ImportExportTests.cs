@@ -115,7 +115,7 @@ public sealed class ImportExportTests : CliTests
     }
 
     [Fact]
-    public async Task What_a_service_must_name_to_get_is_said()
+    public async Task Import_shows_which_names_a_service_must_ask_for()
     {
         Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
         using var directory = new TemporaryDirectory();
@@ -130,7 +130,7 @@ public sealed class ImportExportTests : CliTests
     }
 
     [Fact]
-    public async Task What_was_imported_under_the_name_of_its_file_stays_there()
+    public async Task A_configuration_that_was_imported_under_its_file_name_keeps_that_name()
     {
         Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
         Server.Configs.On<GetConfigurationRequest>(request => new GetConfigurationResponse
@@ -494,7 +494,7 @@ public sealed class ImportExportTests : CliTests
     }
 
     [Fact]
-    public async Task What_export_saves_import_reads_back()
+    public async Task Import_reads_back_the_files_of_an_export()
     {
         Document[] documents = [Json("{ \"a\": 1 } "), new() { Format = Format.Properties, Content = "# all\na=1" }];
         ConfigurationId[] ids = [Id("orders/prod"), Id("orders/prod/limits@zone=eu")];
@@ -555,7 +555,7 @@ public sealed class ImportExportTests : CliTests
     }
 
     [Fact]
-    public async Task Export_of_nothing_and_of_too_much_is_told()
+    public async Task Export_explains_when_there_is_no_configuration_or_more_than_one()
     {
         Server.Configs.On<GetConfigurationRequest>(request =>
             request.Id.Environment == "prod"

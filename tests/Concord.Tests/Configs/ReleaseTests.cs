@@ -651,7 +651,7 @@ public sealed class ReleaseTests
     }
 
     [Fact]
-    public async Task What_is_imported_does_not_begin_to_import()
+    public async Task An_imported_application_cannot_add_imports_of_its_own()
     {
         await using var centre = new ConfigCentre();
         await ImportAsync(centre);
@@ -670,7 +670,7 @@ public sealed class ReleaseTests
     }
 
     [Fact]
-    public async Task Imports_are_known_as_a_look_at_everything_would_find_them()
+    public async Task The_index_of_imports_agrees_with_a_full_scan()
     {
         await using var centre = new ConfigCentre();
         var random = new Random(20_26);
@@ -763,7 +763,7 @@ public sealed class ReleaseTests
     }
 
     [Fact]
-    public async Task A_text_that_is_half_a_character_is_no_import()
+    public async Task An_import_with_half_a_surrogate_pair_is_refused()
     {
         await using var centre = new ConfigCentre();
         await ConfigErrors.Of(

@@ -137,7 +137,11 @@ public sealed class EtcdFlagsTests
     [InlineData("wal-dir", "/fast", "--data-dir")]
     [InlineData("proxy", "on", "there is no proxy mode")]
     [InlineData("proxy", "off", null)]
-    public void What_would_be_missed_is_refused_with_the_remedy(string flag, string value, string? remedy)
+    public void A_flag_whose_effect_would_be_missing_is_refused_with_the_remedy(
+        string flag,
+        string value,
+        string? remedy
+    )
     {
         var (options, problems) = Read((flag, value));
 

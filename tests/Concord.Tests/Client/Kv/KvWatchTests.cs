@@ -161,7 +161,7 @@ public sealed class KvWatchTests : KvFixture
     /// behind it: a change that is told after the list would undo a newer one.
     /// </summary>
     [Fact]
-    public async Task Changes_of_another_store_are_not_told_before_its_list_nor_again_after_it()
+    public async Task Changes_of_another_store_are_reported_neither_before_its_list_nor_again_after_it()
     {
         Server.Kv.Revision = 91;
         Server.Kv.Set("new", "2");
