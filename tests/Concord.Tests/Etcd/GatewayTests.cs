@@ -237,6 +237,19 @@ public sealed class GatewayTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
+    public async Task A_web_socket_gets_the_reason_why_the_server_has_ended_its_call()
+    {
+        using var socket = new ClientWebSocket();
+        socket.Options.SetRequestHeader("Grpc-Timeout", "100m");
+        await socket.ConnectAsync(
+            new Uri(server.Url.Replace("http://", "ws://", StringComparison.Ordinal) + "v3/watch"),
+            _cancellation
+        );
+
+        Assert.Equal(4, (int?)(await ReceiveAsync(socket))["error"]!["code"]);
+    }
+
+    [Fact]
     public async Task A_keep_alive_answers_each_request_and_ends_with_them()
     {
         var lease = (string?)(await PostAsync("/v3/lease/grant", """{"TTL":"60"}"""))["ID"];

@@ -11,6 +11,10 @@ using Grpc.Core;
 namespace Concord.Server.Etcd.Json;
 
 /// <summary>One web socket. Each request is a message, and so is each answer.</summary>
+/// <remarks>
+/// The socket gets no cancellation token. A cancelled operation would abort it, and the client would not learn why its
+/// call has ended.
+/// </remarks>
 /// <param name="share">Counts the memory of the messages. Null if calls are not counted.</param>
 internal sealed class WebSocketExchange(WebSocket socket, CallShare? share) : IGatewayExchange
 {
@@ -28,7 +32,7 @@ internal sealed class WebSocketExchange(WebSocket socket, CallShare? share) : IG
             var length = 0;
             while (true)
             {
-                var part = await socket.ReceiveAsync(buffer.AsMemory(length), cancellation);
+                var part = await ReceiveAsync(buffer.AsMemory(length), cancellation);
                 if (part.MessageType == WebSocketMessageType.Close)
                 {
                     yield break;
@@ -85,11 +89,26 @@ internal sealed class WebSocketExchange(WebSocket socket, CallShare? share) : IG
         }
     }
 
+    private async Task<ValueWebSocketReceiveResult> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellation)
+    {
+        var receiving = socket.ReceiveAsync(buffer, CancellationToken.None).AsTask();
+
+        // If the wait is cancelled, the end of the socket makes the task fail. That is no fault.
+        _ = receiving.ContinueWith(
+            static failed => failed.Exception,
+            CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted,
+            TaskScheduler.Default
+        );
+        return await receiving.WaitAsync(cancellation);
+    }
+
     private Task SendTextAsync(string json, CancellationToken cancellation, bool isLast = true) =>
         SendBytesAsync(Encoding.UTF8.GetBytes(json), isLast, cancellation);
 
     private async Task SendBytesAsync(ReadOnlyMemory<byte> bytes, bool isLast, CancellationToken cancellation)
     {
+        cancellation.ThrowIfCancellationRequested();
         if (share?.TryHoldAnswer(bytes.Length) == false)
         {
             throw EtcdErrors.TooManyRequests();
@@ -97,7 +116,7 @@ internal sealed class WebSocketExchange(WebSocket socket, CallShare? share) : IG
 
         try
         {
-            await socket.SendAsync(bytes, WebSocketMessageType.Text, isLast, cancellation);
+            await socket.SendAsync(bytes, WebSocketMessageType.Text, isLast, CancellationToken.None);
         }
         finally
         {
