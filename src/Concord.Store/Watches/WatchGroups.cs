@@ -47,6 +47,18 @@ internal sealed class WatchGroups
     public IReadOnlyList<Watch> All() =>
         [.. _groups.Values.SelectMany(group => group.Shares).SelectMany(share => share.Watches)];
 
+    /// <summary>True if one of the changes is in the range of a group.</summary>
+    public bool WantAny(List<KeyVersion> changes)
+    {
+        _matches.Clear();
+        for (var i = 0; i < changes.Count && _matches.Count == 0; i++)
+        {
+            _index.Find(changes[i].KeySpan, _matches);
+        }
+
+        return _matches.Count > 0;
+    }
+
     /// <summary>Adds a change of the revision that is being delivered to all groups that it concerns.</summary>
     public void Collect(KeyVersion change)
     {

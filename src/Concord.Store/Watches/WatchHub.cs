@@ -35,6 +35,7 @@ public sealed class WatchHub : IDisposable
     private readonly HashSet<WatchStream> _streams = [];
     private readonly HashSet<Watch> _wantProgress = [];
     private readonly Dictionary<WatchStream, long> _progressRequests = [];
+    private readonly List<KeyVersion> _skipped = [];
     private long _position;
 
     /// <summary>To write it, hold both locks. To read it, one of them is enough.</summary>
@@ -161,11 +162,26 @@ public sealed class WatchHub : IDisposable
     }
 
     /// <summary>
-    /// Takes the replica's newest view. It is called within the replica's turns. It costs a lock and sometimes a
-    /// wake-up.
+    /// Takes the replica's newest view. It is called within the replica's turns. It never waits for the hub's lock.
+    /// The hub's thread is woken only if a watch may ask for a change.
     /// </summary>
     public void Notify(KeySpaceView view)
     {
+        if (Volatile.Read(ref _watchCount) > 0 && _lock.TryEnter())
+        {
+            try
+            {
+                if (TrySkip(view))
+                {
+                    return;
+                }
+            }
+            finally
+            {
+                _lock.Exit();
+            }
+        }
+
         lock (_inbox)
         {
             var last = _view;
@@ -363,6 +379,33 @@ public sealed class WatchHub : IDisposable
 
     private static StoreException Stopped() =>
         new(StoreFailure.Stopped, "The server is stopping; watch again at another member or later.");
+
+    /// <summary>
+    /// Moves the position over changes that no watch asks for. The server always has watches of its own, and waking the
+    /// hub's thread for each write would cost more than this check. Requires the hub's lock.
+    /// </summary>
+    private bool TrySkip(KeySpaceView view)
+    {
+        lock (_inbox)
+        {
+            if (_isViewNew || _position != _view.Revision || _progressRequests.Count > 0)
+            {
+                return false;
+            }
+
+            var isSkipped =
+                view.ReadChanges(KeyRange.All, _position + 1, ChangesMax, _skipped) == view.Revision + 1
+                && !_groups.WantAny(_skipped);
+            _skipped.Clear();
+            if (isSkipped)
+            {
+                _view = view;
+                Volatile.Write(ref _position, view.Revision);
+            }
+
+            return isSkipped;
+        }
+    }
 
     private KeySpaceView CountWatch()
     {
