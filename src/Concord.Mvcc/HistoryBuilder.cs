@@ -199,16 +199,7 @@ public sealed class HistoryBuilder
 
     private void Detach(KeyVersion version)
     {
-        var detached = new KeyVersion(
-            version.Data,
-            version.KeyLength,
-            version.CreateRevision,
-            version.ModRevision,
-            version.SubRevision,
-            version.Version,
-            LeaseId.None,
-            version.Previous
-        );
+        var detached = version.WithoutLease();
         _tree.Seek(version.KeySpan);
         _tree.Put(detached);
         if (version.ModRevision >= _compactedRevision)

@@ -67,27 +67,13 @@ public sealed class KeySpace
     /// All replicas must reach the same state, also those of another release. So the effect of a command of a given
     /// version must never change. <see cref="CommandCodec"/> describes how to correct a mistake.
     /// </remarks>
-    public CommandResult Apply(Command command)
-    {
-        OperationResult? result = null;
-        var denied = AccessCheck.Check(_editor.Auth, _editor.Leases.Entries, command, isProposal: false);
-        var error =
-            denied != StoreError.None
-                ? denied
-                : command switch
-                {
-                    WriteCommand write => Write(write.Operation, out result),
-                    CompactCommand compact => Compact(compact.Revision),
-                    LeaseGrantCommand grant => Grant(grant),
-                    LeaseRevokeCommand revoke => Revoke(revoke.Lease),
-                    LeaseExpireCommand expire => Expire(expire.Leases),
-                    AuthCommand auth => Change(auth.Change),
-                    _ => throw new InvalidOperationException(
-                        $"{command.GetType().Name} is not a command of the key space."
-                    ),
-                };
-        return new(error, Revision, result);
-    }
+    public CommandResult Apply(Command command) => Run(command, sharesBytes: false);
+
+    /// <summary>
+    /// Like <see cref="Apply"/>, for a command whose bytes never change. The key space may keep them, so that an entry
+    /// of the log and the version that it writes need the memory only once.
+    /// </summary>
+    public CommandResult ApplyShared(Command command) => Run(command, sharesBytes: true);
 
     /// <summary>Makes a view with all commands that were applied since the last call.</summary>
     public KeySpaceView Publish()
@@ -106,6 +92,29 @@ public sealed class KeySpace
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(versionsMax, 1);
         _trimmer.Run(versionsMax);
+    }
+
+    private CommandResult Run(Command command, bool sharesBytes)
+    {
+        _editor.SharesBytes = sharesBytes;
+        OperationResult? result = null;
+        var denied = AccessCheck.Check(_editor.Auth, _editor.Leases.Entries, command, isProposal: false);
+        var error =
+            denied != StoreError.None
+                ? denied
+                : command switch
+                {
+                    WriteCommand write => Write(write.Operation, out result),
+                    CompactCommand compact => Compact(compact.Revision),
+                    LeaseGrantCommand grant => Grant(grant),
+                    LeaseRevokeCommand revoke => Revoke(revoke.Lease),
+                    LeaseExpireCommand expire => Expire(expire.Leases),
+                    AuthCommand auth => Change(auth.Change),
+                    _ => throw new InvalidOperationException(
+                        $"{command.GetType().Name} is not a command of the key space."
+                    ),
+                };
+        return new(error, Revision, result);
     }
 
     private StoreError Write(Operation operation, out OperationResult? result)

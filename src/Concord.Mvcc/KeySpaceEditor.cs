@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Concord.Mvcc.Auth;
 using Concord.Mvcc.Tree;
 
@@ -9,7 +10,16 @@ namespace Concord.Mvcc;
 /// </summary>
 internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTable leases, long revision)
 {
+    /// <summary>
+    /// Enough for the rest of a command with one put and its lease. The size of the key space does not count these
+    /// bytes.
+    /// </summary>
+    private const int PaddingMax = 24;
+
     private int _changes;
+
+    /// <summary>The bytes of the present command never change, so a version may keep them instead of a copy.</summary>
+    public bool SharesBytes { get; set; }
 
     public KeyTreeEditor Tree => tree;
 
@@ -61,10 +71,8 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
 
         var revision = Revision + 1;
         var lease = put.IgnoreLease ? previous!.Lease : put.Lease;
-        var value = put.IgnoreValue ? previous!.ValueSpan : put.Value.Span;
-        var data = GC.AllocateUninitializedArray<byte>(key.Length + value.Length);
-        key.CopyTo(data);
-        value.CopyTo(data.AsSpan(key.Length));
+        var (data, padding) = Share(put)
+            ?? (Join(key, put.IgnoreValue ? previous!.ValueSpan : put.Value.Span), default);
         Add(
             new(
                 data,
@@ -74,7 +82,8 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
                 _changes,
                 (previous?.Version ?? 0) + 1,
                 lease,
-                former
+                former,
+                padding
             )
         );
         leases.Move(key, previous?.Lease ?? LeaseId.None, lease);
@@ -111,6 +120,35 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
         }
 
         leases.Remove(id);
+    }
+
+    private static byte[] Join(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        var data = GC.AllocateUninitializedArray<byte>(key.Length + value.Length);
+        key.CopyTo(data);
+        value.CopyTo(data.AsSpan(key.Length));
+        return data;
+    }
+
+    /// <summary>The array that has the key and the value of a put and little else; null if there is none.</summary>
+    private (byte[] Data, KeyVersion.Padding Padding)? Share(PutOperation put)
+    {
+        if (
+            !SharesBytes
+            || put.IgnoreValue
+            || !MemoryMarshal.TryGetArray(put.Key, out var key)
+            || !MemoryMarshal.TryGetArray(put.Value, out var value)
+            || key.Array is not { } data
+            || data != value.Array
+            || data.Length - key.Count - value.Count > PaddingMax
+            || value.Offset < key.Offset + key.Count
+        )
+        {
+            return null;
+        }
+
+        var (between, after) = (value.Offset - key.Offset - key.Count, data.Length - value.Offset - value.Count);
+        return (data, new((byte)key.Offset, (byte)between, (byte)after));
     }
 
     private IReadOnlyList<KeyVersion> DeleteAll(IReadOnlyList<KeyVersion> versions)

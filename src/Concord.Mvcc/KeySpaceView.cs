@@ -83,6 +83,29 @@ public sealed class KeySpaceView
     /// <summary>The newest version of one key, or null.</summary>
     public KeyVersion? Get(ReadOnlySpan<byte> key) => _state.Get(key);
 
+    /// <summary>
+    /// True if a range has at most so many keys, including deleted ones, and they have at most so many bytes with their
+    /// values. It reads no further than that.
+    /// </summary>
+    public bool HasAtMost(KeyRange range, int keys, long bytes)
+    {
+        if (range.IsSingle)
+        {
+            return (Get(range.Start.Span)?.Length ?? 0) <= bytes;
+        }
+
+        var cursor = new KeyTreeCursor(_state.Tree, range);
+        while (cursor.Next() is { } version)
+        {
+            if (--keys < 0 || (bytes -= version.Length) < 0)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     /// <summary>Runs a read-only transaction.</summary>
     /// <exception cref="ArgumentException">A chosen branch has a put or a delete.</exception>
     public CommandResult Read(TransactionOperation transaction)
@@ -128,7 +151,7 @@ public sealed class KeySpaceView
             if (range.Contains(change.KeySpan))
             {
                 changes.Add(change);
-                bytes += bytesMax == long.MaxValue ? 0 : change.Data.Length + (Before(change)?.Data.Length ?? 0);
+                bytes += bytesMax == long.MaxValue ? 0 : change.Length + (Before(change)?.Length ?? 0);
             }
         }
 

@@ -9,6 +9,10 @@ public sealed class KeyVersion
     // Volatile, because readers can follow it while a trim cuts it. TrimHorizon explains why that is safe.
     private volatile KeyVersion? _previous;
 
+    /// <summary>Key and value are in one array, so that a version has two objects instead of three.</summary>
+    private readonly byte[] _data;
+    private readonly Padding _padding;
+
     internal KeyVersion(
         byte[] data,
         int keyLength,
@@ -17,10 +21,12 @@ public sealed class KeyVersion
         int subRevision,
         long version,
         LeaseId lease,
-        KeyVersion? previous
+        KeyVersion? previous,
+        Padding padding = default
     )
     {
-        Data = data;
+        _data = data;
+        _padding = padding;
         KeyLength = keyLength;
         CreateRevision = createRevision;
         ModRevision = modRevision;
@@ -30,13 +36,13 @@ public sealed class KeyVersion
         _previous = previous;
     }
 
-    public ReadOnlyMemory<byte> Key => Data.AsMemory(0, KeyLength);
+    public ReadOnlyMemory<byte> Key => _data.AsMemory(_padding.Before, KeyLength);
 
-    public ReadOnlyMemory<byte> Value => Data.AsMemory(KeyLength);
+    public ReadOnlyMemory<byte> Value => _data.AsMemory(ValueStart, Length - KeyLength);
 
-    public ReadOnlySpan<byte> KeySpan => Data.AsSpan(0, KeyLength);
+    public ReadOnlySpan<byte> KeySpan => _data.AsSpan(_padding.Before, KeyLength);
 
-    public ReadOnlySpan<byte> ValueSpan => Data.AsSpan(KeyLength);
+    public ReadOnlySpan<byte> ValueSpan => _data.AsSpan(ValueStart, Length - KeyLength);
 
     /// <summary>The revision that created the key. Zero for a tombstone.</summary>
     public long CreateRevision { get; }
@@ -53,15 +59,17 @@ public sealed class KeyVersion
 
     public bool IsTombstone => Version == 0;
 
-    /// <summary>Key and value in one array, so that a version has two objects instead of three.</summary>
-    internal byte[] Data { get; }
+    /// <summary>The bytes of key and value.</summary>
+    internal int Length => _data.Length - _padding.Before - _padding.Between - _padding.After;
 
     internal int KeyLength { get; }
 
     internal KeyVersion? Previous => _previous;
 
     /// <summary>What this version adds to <see cref="KeySpace.SizeBytes"/>.</summary>
-    internal long SizeBytes => KeySpace.VersionOverheadBytes + Data.Length;
+    internal long SizeBytes => KeySpace.VersionOverheadBytes + Length;
+
+    private int ValueStart => _padding.Before + KeyLength + _padding.Between;
 
     /// <summary>A copy for an answer, with another value and previous version. It is in no key space.</summary>
     public KeyVersion With(ReadOnlySpan<byte> value, KeyVersion? previous) =>
@@ -81,6 +89,9 @@ public sealed class KeyVersion
         return version;
     }
 
+    internal KeyVersion WithoutLease() =>
+        new(_data, KeyLength, CreateRevision, ModRevision, SubRevision, Version, LeaseId.None, Previous, _padding);
+
     internal bool IsNewerThan(KeyVersion other) =>
         ModRevision > other.ModRevision || (ModRevision == other.ModRevision && SubRevision > other.SubRevision);
 
@@ -91,4 +102,7 @@ public sealed class KeyVersion
     internal void LinkPrevious(KeyVersion previous) => _previous = previous;
 
     internal void CutPrevious() => _previous = null;
+
+    /// <summary>The other bytes of the array, if it is the encoded command that has written this version.</summary>
+    internal readonly record struct Padding(byte Before, byte Between, byte After);
 }

@@ -18,7 +18,11 @@ internal static class VersionHash
         crc = BitOperations.Crc32C(crc, (ulong)version.ModRevision);
         crc = BitOperations.Crc32C(crc, (ulong)version.Version);
         crc = BitOperations.Crc32C(crc, (ulong)version.Lease.Value);
-        ReadOnlySpan<byte> data = version.Data;
+        return Mix(Append(Append(crc, version.KeySpan), version.ValueSpan));
+    }
+
+    private static uint Append(uint crc, ReadOnlySpan<byte> data)
+    {
         for (; data.Length >= sizeof(ulong); data = data[sizeof(ulong)..])
         {
             crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(data));
@@ -29,7 +33,7 @@ internal static class VersionHash
             crc = BitOperations.Crc32C(crc, one);
         }
 
-        return Mix(crc);
+        return crc;
     }
 
     /// <summary>

@@ -37,7 +37,7 @@ public sealed class StateMachine
     /// <summary>For the simulator's canaries.</summary>
     internal KeySpace Space => _space;
 
-    /// <summary>Applies the next command in the agreed order.</summary>
+    /// <summary>Applies the next command in the agreed order. Its bytes must not change afterwards.</summary>
     public CommandResult Apply(Command command, StateEffects effects)
     {
         if (command is CompactCommand)
@@ -46,7 +46,7 @@ public sealed class StateMachine
             Publish(effects);
         }
 
-        var result = _space.Apply(command);
+        var result = _space.ApplyShared(command);
         IsUnpublished = true;
         _leases.Follow(command, result, effects);
         Applied = Applied.With(command, result);

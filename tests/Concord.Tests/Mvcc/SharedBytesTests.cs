@@ -1,0 +1,65 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using Concord.Mvcc;
+using Concord.Mvcc.Encoding;
+
+namespace Concord.Tests.Mvcc;
+
+/// <summary>A version may keep the bytes of its command. Nothing but the memory may show the difference.</summary>
+public sealed class SharedBytesTests
+{
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(13, 256)]
+    [InlineData(200, 70_000)]
+    public void A_version_that_keeps_its_command_is_like_a_copy(int keyBytes, int valueBytes)
+    {
+        var random = new Random(keyBytes);
+        var (key, value) = (new byte[keyBytes], new byte[valueBytes]);
+        random.NextBytes(key);
+        random.NextBytes(value);
+        var lease = new LeaseId(long.MaxValue);
+        var encoded = Encode(new PutOperation(key, value) { Lease = lease });
+        var (shared, copied) = (new KeySpace(), new KeySpace());
+        shared.Apply(new LeaseGrantCommand(lease, 60));
+        copied.Apply(new LeaseGrantCommand(lease, 60));
+
+        shared.ApplyShared(CommandCodec.Decode(encoded));
+        copied.Apply(CommandCodec.Decode(encoded));
+
+        var version = shared.Publish().Get(key)!;
+        Assert.Same(encoded, ArrayOf(version));
+        Assert.NotSame(encoded, ArrayOf(copied.Publish().Get(key)!));
+        Assert.Equal(key, version.Key.ToArray());
+        Assert.Equal(value, version.Value.ToArray());
+        Assert.Equal(copied.SizeBytes, shared.SizeBytes);
+        Assert.Equal(VersionHash.Of(copied.View.Get(key)!), VersionHash.Of(version));
+    }
+
+    [Fact]
+    public void A_small_value_does_not_keep_a_large_command_in_memory()
+    {
+        byte[] key = [1];
+        var encoded = Encode(
+            new TransactionOperation([], [new PutOperation(key, key)], [new PutOperation(key, new byte[1000])])
+        );
+        var space = new KeySpace();
+
+        space.ApplyShared(CommandCodec.Decode(encoded));
+
+        Assert.Equal([1, 1], ArrayOf(space.Publish().Get(key)!));
+    }
+
+    private static byte[] Encode(Operation operation)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        CommandCodec.Encode(new WriteCommand(operation), bytes);
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    private static byte[] ArrayOf(KeyVersion version)
+    {
+        Assert.True(MemoryMarshal.TryGetArray(version.Key, out var segment));
+        return segment.Array!;
+    }
+}
