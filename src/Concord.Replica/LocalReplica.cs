@@ -273,7 +273,12 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     /// </remarks>
     /// <exception cref="StoreException">The command was refused, or its outcome is unknown because the call timed
     /// out.</exception>
-    public ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation)
+    public ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation) =>
+        ProposeAsync(command, isBrief: false, cancellation);
+
+    /// <inheritdoc cref="ProposeAsync(Command, CancellationToken)"/>
+    /// <param name="isBrief">See <see cref="ReplicaRequest.IsBrief"/>.</param>
+    internal ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(command);
         if (_engine.IsDiskShort && CommandGrowth.Grows(command))
@@ -288,12 +293,12 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
             );
         }
 
-        return ProposeAnywayAsync(command, cancellation);
+        return Propose(command, isBrief, cancellation);
     }
 
     /// <summary>
-    /// Like <see cref="ProposeAsync"/>, but succeeds also a little beyond the quota. It is for small changes of
-    /// existing data, without which the cluster would give wrong information.
+    /// Like <see cref="ProposeAsync(Command, CancellationToken)"/>, but succeeds also a little beyond the quota. It is
+    /// for small changes of existing data, without which the cluster would give wrong information.
     /// </summary>
     public ValueTask<CommandResult> ProposeOverQuotaAsync(Command command, CancellationToken cancellation) =>
         !CommandGrowth.Grows(command) ? ProposeAnywayAsync(command, cancellation)
@@ -303,10 +308,13 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
         : ProposeAnywayAsync(command, cancellation);
 
     /// <summary>
-    /// Like <see cref="ProposeAsync"/>, but succeeds also while growing writes are refused. It is for the few bytes
-    /// that record this fact.
+    /// Like <see cref="ProposeAsync(Command, CancellationToken)"/>, but succeeds also while growing writes are refused.
+    /// It is for the few bytes that record this fact.
     /// </summary>
-    internal ValueTask<CommandResult> ProposeAnywayAsync(Command command, CancellationToken cancellation)
+    internal ValueTask<CommandResult> ProposeAnywayAsync(Command command, CancellationToken cancellation) =>
+        Propose(command, isBrief: false, cancellation);
+
+    private ValueTask<CommandResult> Propose(Command command, bool isBrief, CancellationToken cancellation)
     {
         if (_engine.IsDiskFull)
         {
@@ -317,9 +325,14 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
         }
 
         var encoded = Encode(command);
-        return encoded.Length > _requestBytesMax
-            ? ValueTask.FromException<CommandResult>(StoreFailures.TooLarge(encoded.Length, _requestBytesMax))
-            : Submit<CommandResult>(RequestKind.Propose, encoded, default, cancellation);
+        if (encoded.Length > _requestBytesMax)
+        {
+            return ValueTask.FromException<CommandResult>(StoreFailures.TooLarge(encoded.Length, _requestBytesMax));
+        }
+
+        var request = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, encoded, default);
+        request.IsBrief = isBrief;
+        return Submit(request, cancellation);
     }
 
     /// <summary>Renews a lease. Returns the granted time to live in seconds, or 0 if there is no such lease.</summary>

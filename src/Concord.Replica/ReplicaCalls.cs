@@ -14,6 +14,11 @@ internal sealed class ReplicaCalls(ReplicaShared shared, ReplicaOptions options)
     /// </summary>
     private static readonly TimeSpan SlowRead = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>
+    /// More brief calls than this are worth waking a thread, because the thread of the turn has its own work.
+    /// </summary>
+    private const int HereMax = 4;
+
     private readonly ReplicaMetrics _metrics = options.Metrics;
     private readonly long _timeout = Timestamps(options, options.RequestTimeout);
     private readonly long _slowRead = Timestamps(options, SlowRead);
@@ -126,8 +131,16 @@ internal sealed class ReplicaCalls(ReplicaShared shared, ReplicaOptions options)
     }
 
     /// <summary>Continues the callers of the answered calls.</summary>
-    public void Complete()
+    /// <param name="here">If this is not null, it gets a few brief calls. The caller completes them after the turn,
+    /// which saves waking a thread.</param>
+    public void Complete(List<ReplicaRequest>? here = null)
     {
+        if (here?.Count + _answered.Count <= HereMax && _answered.TrueForAll(static request => request.IsBrief))
+        {
+            here!.AddRange(_answered);
+            _answered.Clear();
+        }
+
         shared.Pump.Complete(_answered);
         _answered.Clear();
     }

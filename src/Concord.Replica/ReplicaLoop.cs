@@ -43,6 +43,10 @@ internal sealed class ReplicaLoop
     /// </summary>
     private static readonly TimeSpan SnapshotRetry = TimeSpan.FromSeconds(30);
 
+    /// <summary>An empty list for <see cref="_answeredHere"/>.</summary>
+    [ThreadStatic]
+    private static List<ReplicaRequest>? _spareList;
+
     private readonly ReplicaOptions _options;
     private readonly ReplicaMetrics _metrics;
     private readonly NodeCore _node;
@@ -82,6 +86,9 @@ internal sealed class ReplicaLoop
 
     /// <summary>The store that has a vote in this cluster. Null if only servers vote.</summary>
     private StoreVoterHost? _store;
+
+    /// <summary>The calls that the thread of this turn completes after it. Null if it completes none.</summary>
+    private List<ReplicaRequest>? _answeredHere;
 
     /// <summary>How many requests of this turn were begun.</summary>
     private int _begun;
@@ -261,6 +268,8 @@ internal sealed class ReplicaLoop
             }
 
             var isMore = false;
+            var answered = _answeredHere = _spareList ?? [];
+            _spareList = null;
             try
             {
                 isMore = !_isFinished && !_shared.HasFailed && (Turn() | _turn.IsStopping);
@@ -273,9 +282,13 @@ internal sealed class ReplicaLoop
             }
             finally
             {
+                _answeredHere = null;
                 _hasTurn.Exit();
             }
 
+            answered.ForEach(static request => request.Complete());
+            answered.Clear();
+            _spareList = answered;
             if (isMore)
             {
                 _shared.Inbox.ForceTurn();
@@ -496,7 +509,7 @@ internal sealed class ReplicaLoop
         _handOver.CheckProgress();
         _check?.HashIfReached(_node.View, _node.AppliedIndex);
         _quota.Update(_node.SizeBytes);
-        _calls.Complete();
+        _calls.Complete(_answeredHere);
     }
 
     private void Perform(NodeEffects effects)

@@ -43,6 +43,11 @@ internal abstract class ReplicaRequest
 
     public LeaseId Lease { get; protected set; }
 
+    /// <summary>
+    /// The caller continues with a few microseconds of work and never waits, so any thread may do it.
+    /// </summary>
+    public bool IsBrief { get; set; }
+
     public MembershipCall? Change { get; init; }
 
     /// <summary>
@@ -188,6 +193,7 @@ internal sealed class ReplicaRequest<T> : ReplicaRequest, IValueTaskSource<T>
         _result = default!;
         _failure = null;
         Command = default;
+        IsBrief = false;
         lock (PoolLock)
         {
             if (Pool.Count < PooledMax)

@@ -38,5 +38,20 @@ internal sealed class KeptMemory(CallMemory memory, string address)
         _taken = bytes;
     }
 
+    /// <summary>Changes the size. False if it would grow and there is not enough memory.</summary>
+    public bool TryResize(long bytes)
+    {
+        if (bytes <= _taken)
+        {
+            Resize(bytes);
+        }
+        else if (memory.TryTake(address, bytes - _taken))
+        {
+            _taken = bytes;
+        }
+
+        return _taken == bytes;
+    }
+
     public void End() => Resize(0);
 }

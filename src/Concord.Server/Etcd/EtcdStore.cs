@@ -48,8 +48,13 @@ internal sealed class EtcdStore(LocalReplica replica, EtcdLimits limits)
     /// </summary>
     public Caller? Enter(ServerCallContext context) => Enter(context.GetHttpContext());
 
-    public Caller? Enter(HttpContext http)
+    public Caller? Enter(HttpContext? http)
     {
+        if (http is null)
+        {
+            return null;
+        }
+
         CheckLeader(http);
         return Replica.View.Auth.IsEnabled ? http.Caller() : null;
     }
@@ -110,7 +115,12 @@ internal sealed class EtcdStore(LocalReplica replica, EtcdLimits limits)
     /// The permissions are checked when the command is applied. They are also checked here, so that refused commands do
     /// not fill the log. If this member's data may be old, it asks the leader first.
     /// </remarks>
-    public async ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation)
+    public ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation) =>
+        ProposeAsync(command, isBrief: false, cancellation);
+
+    /// <inheritdoc cref="ProposeAsync(Command, CancellationToken)"/>
+    /// <param name="isBrief">The caller only writes a short answer afterwards, so any thread may continue it.</param>
+    public async ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation)
     {
         if (Replica.View.CheckAccess(command) != StoreError.None)
         {
@@ -121,7 +131,7 @@ internal sealed class EtcdStore(LocalReplica replica, EtcdLimits limits)
         CommandResult result;
         try
         {
-            result = await Replica.ProposeAsync(command, cancellation).ConfigureAwait(false);
+            result = await Replica.ProposeAsync(command, isBrief, cancellation).ConfigureAwait(false);
         }
         catch (StoreException exception)
         {

@@ -12,11 +12,12 @@ namespace Concord.Server.Etcd;
 /// The hot methods of etcd's KV service, whoever framed the call: reads from a view, writes through the log. Refusals
 /// are <see cref="Grpc.Core.RpcException"/>.
 /// </summary>
+/// <remarks>A call that bypasses the web server has no request. It has no caller, and it reads little.</remarks>
 internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
 {
     public async ValueTask<RangeAnswer> RangeAsync(
         RangeRequest request,
-        HttpContext http,
+        HttpContext? http,
         CancellationToken cancellation
     )
     {
@@ -27,7 +28,7 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
     }
 
     /// <summary>Reads a range as the caller may, and counts its list, which stays while the client reads.</summary>
-    public RangeResult Find(KeySpaceView view, Caller? caller, RangeOperation operation, HttpContext http)
+    public RangeResult Find(KeySpaceView view, Caller? caller, RangeOperation operation, HttpContext? http)
     {
         EtcdStore.Require(view.CheckAccess(caller, operation));
         StoredSecrets.RequireNoComparison(view, caller, operation);
@@ -35,24 +36,24 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
 
         // A list that was sorted and then cut to a limit still has room for the whole range.
         var bytes = (long)IntPtr.Size * (found.Items is List<KeyVersion> list ? list.Capacity : found.Items.Count);
-        return bytes > LeanCall.SmallBytes && gate?.TryHoldList(http, bytes) == false
+        return bytes > LeanCall.SmallBytes && http is not null && gate?.TryHoldList(http, bytes) == false
             ? throw EtcdErrors.TooManyRequests()
             : found;
     }
 
-    public async ValueTask<PutResponse> PutAsync(PutRequest request, HttpContext http, CancellationToken cancellation)
+    public async ValueTask<PutResponse> PutAsync(PutRequest request, HttpContext? http, CancellationToken cancellation)
     {
         var caller = store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
         var result = await store
-            .ProposeAsync(new WriteCommand(operation) { Caller = caller }, cancellation)
+            .ProposeAsync(new WriteCommand(operation) { Caller = caller }, isBrief: http is null, cancellation)
             .ConfigureAwait(false);
         return EtcdAnswers.ToAnswer((PutResult)result.Result!, store.Header(result.Revision));
     }
 
     public async ValueTask<DeleteRangeResponse> DeleteRangeAsync(
         DeleteRangeRequest request,
-        HttpContext http,
+        HttpContext? http,
         CancellationToken cancellation
     )
     {
@@ -64,12 +65,12 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
         }
 
         var result = await store
-            .ProposeAsync(new WriteCommand(operation) { Caller = caller }, cancellation)
+            .ProposeAsync(new WriteCommand(operation) { Caller = caller }, isBrief: http is null, cancellation)
             .ConfigureAwait(false);
         return EtcdAnswers.ToAnswer((DeleteResult)result.Result!, store.Header(result.Revision));
     }
 
-    public async ValueTask<TxnResponse> TxnAsync(TxnRequest request, HttpContext http, CancellationToken cancellation)
+    public async ValueTask<TxnResponse> TxnAsync(TxnRequest request, HttpContext? http, CancellationToken cancellation)
     {
         var caller = store.Enter(http);
         var transaction = EtcdRequests.Read(request, store.Limits.Operations);
@@ -100,7 +101,7 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
             }
 
             result = await store
-                .ProposeAsync(new WriteCommand(transaction) { Caller = caller }, cancellation)
+                .ProposeAsync(new WriteCommand(transaction) { Caller = caller }, isBrief: http is null, cancellation)
                 .ConfigureAwait(false);
         }
 
@@ -119,7 +120,7 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
     private async ValueTask RequireRoomAsync(
         Caller? caller,
         TransactionOperation transaction,
-        HttpContext http,
+        HttpContext? http,
         CancellationToken cancellation
     )
     {
@@ -130,7 +131,7 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
     /// <summary>
     /// Refuses a transaction that reads too much. Its answer is made in one piece, so memory is held for all of it.
     /// </summary>
-    private void RequireRoom(KeySpaceView view, TransactionOperation transaction, HttpContext http)
+    private void RequireRoom(KeySpaceView view, TransactionOperation transaction, HttpContext? http)
     {
         if (TransactionCost.IsSmall(transaction, store.Limits))
         {
@@ -138,7 +139,7 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
         }
 
         var bytes = TransactionCost.Measure(view, transaction, store.Limits);
-        if (bytes > LeanCall.SmallBytes && gate?.TryHoldAnswer(http, bytes) == false)
+        if (bytes > LeanCall.SmallBytes && http is not null && gate?.TryHoldAnswer(http, bytes) == false)
         {
             throw EtcdErrors.TooManyRequests();
         }

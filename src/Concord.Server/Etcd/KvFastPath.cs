@@ -2,18 +2,22 @@ using System.Collections.Frozen;
 using Concord.Protocol.Etcd;
 using Concord.Server.Calls;
 using Concord.Server.Http.Grpc;
+using Concord.Server.Http.Http2;
 using Concord.Server.Settings;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.Options;
 
 namespace Concord.Server.Etcd;
 
 /// <summary>
-/// Two short cuts for the four methods of <see cref="KvCalls"/>, which are almost all of the load. Calls that are not
+/// Three short cuts for the four methods of <see cref="KvCalls"/>, which are almost all of the load. Calls that are not
 /// plain use the handlers of the gRPC framework.
 /// <list type="number">
+/// <item><see cref="KvBypass"/> answers calls that repeat an earlier one, before the web server sees them.</item>
 /// <item><see cref="Answer"/> is the first middleware. It answers a call at once if the others would do nothing for
 /// it.</item>
 /// <item><see cref="Replace"/> replaces the framework's handler for calls that went through the middleware.</item>
@@ -37,21 +41,20 @@ internal sealed class KvFastPath
     private readonly CallGate _gate;
     private readonly ILogger<KvFastPath> _logger;
     private readonly Func<object, Task> _ended;
-    private FrozenDictionary<string, (ILeanCall Call, GrpcCallCount Count)> _calls = FrozenDictionary<
-        string,
-        (ILeanCall, GrpcCallCount)
-    >.Empty;
+    private readonly KvBypass _bypass;
+    private FrozenDictionary<string, HotMethod> _calls = FrozenDictionary<string, HotMethod>.Empty;
     private int _atOnce;
 
     public KvFastPath(
         KvCalls calls,
-        IStore store,
+        EtcdStore store,
         IOptions<GrpcServiceOptions> grpc,
         CallGate gate,
         ILogger<KvFastPath> logger
     )
     {
-        (_store, _grpc, _gate, _logger, _ended) = (store, grpc, gate, logger, Ended);
+        (_store, _grpc, _gate, _logger, _ended) = (store.Replica, grpc, gate, logger, Ended);
+        _bypass = new(calls, store.Replica, AtOnceMax, grpc.Value.MaxReceiveMessageSize ?? int.MaxValue, logger);
         Methods = new Dictionary<string, ILeanCall>
         {
             [nameof(KvService.Range)] = Bind<RangeRequest, RangeAnswer, RangeAnswerWriter>(
@@ -86,7 +89,11 @@ internal sealed class KvFastPath
     public void Open(GrpcCallCounts counts) =>
         _calls = Methods.ToFrozenDictionary(
             static pair => $"/{KV.Descriptor.FullName}/{pair.Key}",
-            pair => (pair.Value, counts.Of(KV.Descriptor.FullName, pair.Key)),
+            pair =>
+            {
+                var count = counts.Of(KV.Descriptor.FullName, pair.Key);
+                return new HotMethod(pair.Value, count, _bypass.For(pair.Key, count));
+            },
             StringComparer.Ordinal
         );
 
@@ -95,14 +102,23 @@ internal sealed class KvFastPath
         {
             // With access control, a later middleware identifies the caller.
             var request = http.Request;
-            return
-                _calls.TryGetValue(request.Path.Value ?? "", out var hot)
-                && !_store.View.Auth.IsEnabled
-                && request.Headers.Origin.Count == 0
-                && hot.Call.Takes(request)
-                && TryBegin(http)
-                ? hot.Call.AnswerAsync(http, hot.Count, next)
-                : next(http);
+            if (
+                !_calls.TryGetValue(request.Path.Value ?? "", out var hot)
+                || _store.View.Auth.IsEnabled
+                || request.Headers.Origin.Count > 0
+            )
+            {
+                return next(http);
+            }
+
+            // Only the web server compares a length with the body.
+            if (LeanCall.IsPlain(request, anyDeadline: true) && request.ContentLength is null)
+            {
+                http.Features.Get<Bypass>()
+                    ?.Learn(http.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId, hot.Bypass);
+            }
+
+            return hot.Call.Takes(request) && TryBegin(http) ? hot.Call.AnswerAsync(http, hot.Count, next) : next(http);
         };
 
     /// <summary>A convention for the endpoints of the service.</summary>
@@ -153,4 +169,6 @@ internal sealed class KvFastPath
         Interlocked.Decrement(ref _atOnce);
         return Task.CompletedTask;
     }
+
+    private sealed record HotMethod(ILeanCall Call, GrpcCallCount Count, IBypassMethod Bypass);
 }

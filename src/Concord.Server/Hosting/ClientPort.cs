@@ -5,6 +5,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Server.Calls;
 using Concord.Server.Http.Http2;
+using Concord.Server.Http.InProcess;
 using Concord.Server.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
@@ -25,6 +26,12 @@ internal static class ClientPort
     /// A client that sends nothing for this time is disconnected. Kestrel keeps idle connections for the same time.
     /// </summary>
     private static readonly TimeSpan FirstBytesTimeout = TimeSpan.FromSeconds(130);
+
+    /// <summary>
+    /// How long a connection that Kestrel has finished waits for its last answers. A stopping server gives calls the
+    /// same time.
+    /// </summary>
+    private static readonly TimeSpan LastAnswersTimeout = TimeSpan.FromSeconds(2);
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
@@ -47,11 +54,16 @@ internal static class ClientPort
                 listen.UseTls(tls ?? throw new InvalidOperationException($"{url} has no certificate."));
             }
 
-            listen.Use(next => connection => ChooseProtocolAsync(next, connection));
+            var memory = kestrel.ApplicationServices.GetRequiredService<CallMemory>();
+            listen.Use(next => connection => ChooseProtocolAsync(next, connection, memory));
         }
     }
 
-    private static async Task ChooseProtocolAsync(ConnectionDelegate next, ConnectionContext connection)
+    private static async Task ChooseProtocolAsync(
+        ConnectionDelegate next,
+        ConnectionContext connection,
+        CallMemory memory
+    )
     {
         var negotiated = connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol ?? default;
         bool? isHttp2 = negotiated.Span.SequenceEqual(SslApplicationProtocol.Http2.Protocol.Span);
@@ -75,23 +87,34 @@ internal static class ClientPort
         }
 
         connection.Features.Get<ConnectionPlace>()?.Spoke();
+        await (isHttp2.Value ? ServeHttp2Async(next, connection, memory) : next(connection));
+    }
 
-        if (isHttp2.Value)
+    private static async Task ServeHttp2Async(ConnectionDelegate next, ConnectionContext connection, CallMemory memory)
+    {
+        var http2 = new KnownHttp2();
+        connection.Features.Set<ITlsApplicationProtocolFeature>(http2);
+        if (connection.Features.Get<ITlsConnectionFeature>() is null)
         {
-            var http2 = new KnownHttp2();
-            connection.Features.Set<ITlsApplicationProtocolFeature>(http2);
-            if (connection.Features.Get<ITlsConnectionFeature>() is null)
-            {
-                connection.Features.Set<ITlsConnectionFeature>(http2);
-            }
-
-            connection.Transport = new RepairedTransport(
-                new AuthorityRepair(connection.Transport.Input),
-                connection.Transport.Output
-            );
+            connection.Features.Set<ITlsConnectionFeature>(http2);
         }
 
-        await next(connection);
+        var waiting = new KeptMemory(
+            memory,
+            ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address)
+        );
+        var output = new BypassOutput(connection, waiting.TryResize);
+        var input = new Bypass(new AuthorityRepair(connection.Transport.Input), output, TimeProvider.System);
+        connection.Features.Set(input);
+        connection.Transport = new Http2Transport(input, output);
+        try
+        {
+            await next(connection);
+        }
+        finally
+        {
+            await output.EndAsync(LastAnswersTimeout);
+        }
     }
 
     /// <summary>
@@ -141,7 +164,7 @@ internal static class ClientPort
         return decided;
     }
 
-    private sealed record RepairedTransport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+    private sealed record Http2Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     private sealed class KnownHttp2 : ITlsApplicationProtocolFeature, ITlsConnectionFeature
     {

@@ -335,6 +335,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         builder.Services.Configure<SocketTransportOptions>(static sockets =>
             sockets.MaxReadBufferSize = UnreadBytesMax
         );
+        builder.Services.Configure<SocketTransportOptions>(InlineSockets.Configure);
         LimitedListenerFactory.Put(builder.Services, options, logging);
 
         // This comes after the sockets, because Kestrel adds them only if it has nothing else to listen with.
@@ -369,7 +370,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         kestrel.Limits.Http2.KeepAlivePingTimeout =
             options.GrpcKeepaliveTimeout > TimeSpan.Zero ? options.GrpcKeepaliveTimeout : TimeSpan.MaxValue;
         kestrel.ConfigureEndpointDefaults(listen =>
-            listen.Use(ConnectionPlace.LeaveAtEnd).Use(telemetry.Traffic.Count)
+            listen.Use(ConnectionPlace.LeaveAtEnd).Use(InlineSockets.TakeTurns).Use(telemetry.Traffic.Count)
         );
         foreach (var url in options.ListenClientUrls)
         {

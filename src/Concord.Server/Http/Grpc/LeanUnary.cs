@@ -126,7 +126,7 @@ internal sealed class LeanUnary<TRequest, TAnswer, TWriter>(
 #pragma warning restore CA1031
         {
             LeanCall.Failed(logger, error, http.Request.Path);
-            return LeanCall.Refuse(http, new(StatusCode.Unknown, "Exception was thrown by handler."));
+            return LeanCall.Refuse(http, LeanCall.Bug);
         }
 
         if (TWriter.Size(answer) is not (<= int.MaxValue and var length))
@@ -244,6 +244,9 @@ internal static partial class LeanCall
         $"etcdserver: the answer is longer than the {int.MaxValue} bytes of a gRPC message; "
             + $"ask for less with a limit, or use RangeStream"
     );
+
+    /// <summary>The status of a call whose handler has thrown, with the text of the framework.</summary>
+    public static readonly Status Bug = new(StatusCode.Unknown, "Exception was thrown by handler.");
 
     private const string ContentType = "application/grpc";
     private const string Identity = "identity";

@@ -78,80 +78,9 @@ internal static class AuthorityField
 
     private static (int Start, int Length, bool IsHuffman)? Find(ReadOnlySpan<byte> block)
     {
-        for (var position = 0; position < block.Length; )
+        for (var fields = new HeaderFields(block); fields.MoveNext(); )
         {
-            var first = block[position];
-            var isIndexed = (first & 0x80) != 0;
-            var isResize = (first & 0xe0) == 0x20;
-            var prefixBits =
-                isIndexed ? 7
-                : (first & 0x40) != 0 ? 6
-                : isResize ? 5
-                : 4;
-            if (ReadNumber(block, ref position, prefixBits) is not { } index)
-            {
-                return null;
-            }
-
-            if (isIndexed || isResize)
-            {
-                continue;
-            }
-
-            if (index == 0 && ReadText(block, ref position) is null)
-            {
-                return null;
-            }
-
-            if (ReadText(block, ref position) is not { } value)
-            {
-                return null;
-            }
-
-            if (index == AuthorityIndex)
-            {
-                return value;
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>Null if the block ends before the text. Kestrel then refuses it.</summary>
-    private static (int Start, int Length, bool IsHuffman)? ReadText(ReadOnlySpan<byte> block, ref int position)
-    {
-        if (position >= block.Length)
-        {
-            return null;
-        }
-
-        var isHuffman = (block[position] & 0x80) != 0;
-        if (ReadNumber(block, ref position, 7) is not { } length || length > block.Length - position)
-        {
-            return null;
-        }
-
-        var start = position;
-        position += length;
-        return (start, length, isHuffman);
-    }
-
-    private static int? ReadNumber(ReadOnlySpan<byte> block, ref int position, int prefixBits)
-    {
-        // In a block that fits into a frame, lengths and indexes need at most three bytes after the prefix.
-        const int ShiftMax = 14;
-        var mask = (1 << prefixBits) - 1;
-        var value = block[position++] & mask;
-        if (value < mask)
-        {
-            return value;
-        }
-
-        for (var shift = 0; shift <= ShiftMax && position < block.Length; shift += 7)
-        {
-            var octet = block[position++];
-            value += (octet & 0x7f) << shift;
-            if ((octet & 0x80) == 0)
+            if (fields is { Index: AuthorityIndex, Value: { } value })
             {
                 return value;
             }

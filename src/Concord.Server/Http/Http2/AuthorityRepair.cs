@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.InteropServices;
 
@@ -15,21 +14,13 @@ namespace Concord.Server.Http.Http2;
 /// </remarks>
 internal sealed class AuthorityRepair(PipeReader input) : PipeReader
 {
-    private const int PrefaceBytes = 24;
-    private const int FrameHeaderBytes = 9;
-    private const byte HeadersFrame = 1;
-    private const byte PaddedFlag = 8;
-    private const byte PriorityFlag = 32;
     private const int PriorityBytes = 5;
-
-    /// <summary>Kestrel refuses a longer frame when it sees its header, so such a frame is not held back.</summary>
-    private const int FrameBytesMax = 16 << 10;
 
     private bool _hasRepaired;
     private bool _isDone;
 
     /// <summary>The bytes before the next frame, which need no check.</summary>
-    private long _skip = PrefaceBytes;
+    private long _skip = Frame.PrefaceBytes;
 
     /// <summary>The bytes at the start of the unread input that were checked.</summary>
     private long _seen;
@@ -110,45 +101,48 @@ internal sealed class AuthorityRepair(PipeReader input) : PipeReader
     /// <summary>Checks the available frames. Returns the number of bytes that Kestrel may read.</summary>
     private long Look(ReadOnlySequence<byte> buffer)
     {
-        Span<byte> header = stackalloc byte[FrameHeaderBytes];
+        Span<byte> header = stackalloc byte[Frame.HeaderBytes];
         var position = _seen;
         while (!_isDone && position < buffer.Length)
         {
             var here = Math.Min(_skip, buffer.Length - position);
             position += here;
             _skip -= here;
-            if (buffer.Length - position < FrameHeaderBytes)
+            if (buffer.Length - position < Frame.HeaderBytes)
             {
                 // An incomplete frame header is held back, because it cannot be checked yet.
                 return position;
             }
 
-            buffer.Slice(position, FrameHeaderBytes).CopyTo(header);
-            var length = BinaryPrimitives.ReadInt32BigEndian(header) >>> 8;
-            if (header[3] != HeadersFrame || length > FrameBytesMax)
+            buffer.Slice(position, Frame.HeaderBytes).CopyTo(header);
+            var (length, type, flags, _) = Frame.Read(header);
+
+            // Kestrel refuses a frame that is too long when it sees its header, so such a frame is not held back.
+            if (type != FrameType.Headers || length > Frame.LengthMax)
             {
-                position += FrameHeaderBytes;
+                position += Frame.HeaderBytes;
                 _skip = length;
                 continue;
             }
 
-            if (buffer.Length - position < FrameHeaderBytes + length)
+            if (buffer.Length - position < Frame.HeaderBytes + length)
             {
                 return position;
             }
 
-            OnHeaders(buffer.Slice(position + FrameHeaderBytes, length), header[4]);
-            position += FrameHeaderBytes + length;
+            OnHeaders(buffer.Slice(position + Frame.HeaderBytes, length), flags);
+            position += Frame.HeaderBytes + length;
         }
 
         return _isDone ? buffer.Length : position;
     }
 
-    private void OnHeaders(ReadOnlySequence<byte> payload, byte flags)
+    private void OnHeaders(ReadOnlySequence<byte> payload, FrameOptions flags)
     {
         var frame = payload.ToArray();
-        var start = ((flags & PaddedFlag) != 0 ? 1 : 0) + ((flags & PriorityFlag) != 0 ? PriorityBytes : 0);
-        var padding = (flags & PaddedFlag) != 0 && frame.Length > 0 ? frame[0] : 0;
+        var start =
+            (flags.HasFlag(FrameOptions.Padded) ? 1 : 0) + (flags.HasFlag(FrameOptions.Priority) ? PriorityBytes : 0);
+        var padding = flags.HasFlag(FrameOptions.Padded) && frame.Length > 0 ? frame[0] : 0;
         if (start + padding <= frame.Length && AuthorityField.Repair(frame.AsSpan(start..^padding)))
         {
             _hasRepaired = true;

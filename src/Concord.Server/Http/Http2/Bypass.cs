@@ -1,0 +1,405 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+
+namespace Concord.Server.Http.Http2;
+
+/// <summary>A unary gRPC method that can be answered without the web server.</summary>
+internal interface IBypassMethod
+{
+    /// <summary>
+    /// Begins a call. It must open the stream with <see cref="BypassOutput.TryOpen"/> and answer it later. False if
+    /// nothing was done: the web server gets the call then.
+    /// </summary>
+    /// <param name="message">The message without its prefix. It is valid only during this call.</param>
+    bool TryBegin(ReadOnlySpan<byte> message, BypassOutput output, int stream);
+}
+
+/// <summary>
+/// The bytes from an HTTP/2 client to Kestrel, without the calls that repeat an earlier one. These are answered
+/// directly, because Kestrel's work for a request costs more than a read or a write of the store.
+/// </summary>
+/// <remarks>
+/// This class does not decode headers. Kestrel handles the first call, and its handler says what the header block means
+/// (<see cref="Learn"/>). The same bytes mean the same as long as the header table does not change. So a block that
+/// changes the table always goes to Kestrel, and all learned blocks are forgotten. Anything unusual or invalid goes to
+/// Kestrel too. docs/design/0035-bypass.md has the reasons.
+/// </remarks>
+internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider time) : PipeReader
+{
+    /// <summary>One for each method, and some for other calls on the same connection.</summary>
+    private const int BlocksMax = 16;
+
+    /// <summary>A block with the usual headers has about 150 bytes, even without compression.</summary>
+    private const int BlockBytesMax = 512;
+
+    /// <summary>After so many further streams, a block that was not learned gets another chance.</summary>
+    private const int StreamsToLearn = 64;
+
+    /// <summary>The most calls whose headers have come and whose end has not.</summary>
+    private const int BegunMax = 64;
+
+    private const ushort HeaderTableSize = 1;
+    private const ushort InitialWindowSize = 4;
+    private const int SettingBytes = 6;
+
+    /// <summary>Kestrel closes a connection after two minutes without requests, so it gets one now and then.</summary>
+    private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(10);
+
+    private readonly PooledBytes _unsorted = new();
+    private readonly PooledBytes _passed = new();
+    private readonly KnownBlock?[] _blocks = new KnownBlock?[BlocksMax];
+    private readonly List<BegunCall> _begun = [];
+    private int _nextBlock;
+    private int _begunBytes;
+
+    /// <summary>The bytes that go to Kestrel unread.</summary>
+    private long _skip = Frame.PrefaceBytes;
+
+    private int _lastStream;
+    private int _lastPassedStream;
+    private long _now;
+    private long _passedAt;
+
+    /// <summary>Bytes of messages that were taken and that the client may not send again yet.</summary>
+    private int _received;
+    private bool _isInHeaderBlock;
+    private bool _hasSettings;
+    private bool _isOff;
+
+    private ReadOnlySequence<byte> _shown;
+    private bool _isExamined = true;
+
+    /// <summary>
+    /// From now on, calls with the same header block as this stream go to <paramref name="method"/>. May be called on
+    /// any thread.
+    /// </summary>
+    public void Learn(int stream, IBypassMethod method)
+    {
+        foreach (var block in _blocks)
+        {
+            if (block?.Stream == stream)
+            {
+                block.Method = method;
+            }
+        }
+    }
+
+    public override bool TryRead(out ReadResult result)
+    {
+        result = default;
+        return (!_isExamined || (input.TryRead(out result) && Take(result))) && Show(ref result);
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        ReadResult result = default;
+        while (_isExamined)
+        {
+            result = await input.ReadAsync(cancellationToken).ConfigureAwait(false);
+            if (Take(result))
+            {
+                break;
+            }
+        }
+
+        Show(ref result);
+        return result;
+    }
+
+    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
+
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+    {
+        _isExamined = _shown.Slice(examined).IsEmpty;
+        _passed.Remove((int)_shown.Slice(0, consumed).Length);
+        _shown = default;
+    }
+
+    public override void CancelPendingRead() => input.CancelPendingRead();
+
+    public override void Complete(Exception? exception = null) => input.Complete(exception);
+
+    private bool Show(ref ReadResult result)
+    {
+        _shown = new(_passed.Memory);
+        result = new(_shown, result.IsCanceled, result.IsCompleted);
+        return true;
+    }
+
+    /// <summary>Sorts the frames that have arrived. True if there is news for Kestrel.</summary>
+    private bool Take(in ReadResult result)
+    {
+        foreach (var segment in result.Buffer)
+        {
+            _unsorted.Add(segment.Span);
+        }
+
+        input.AdvanceTo(result.Buffer.End);
+        var before = _passed.Length;
+        _now = time.GetTimestamp();
+        _unsorted.Remove(Sort(_unsorted.Span));
+        output.EndBatch();
+        if (result.IsCompleted)
+        {
+            _passed.Add(_unsorted.Span);
+            _unsorted.Clear();
+        }
+
+        return _passed.Length > before || result.IsCanceled || result.IsCompleted;
+    }
+
+    /// <summary>Returns the number of bytes that were used. The rest is the beginning of a frame.</summary>
+    private int Sort(ReadOnlySpan<byte> bytes)
+    {
+        var rest = bytes;
+        while (true)
+        {
+            var skipped = (int)Math.Min(_skip, rest.Length);
+            _passed.Add(rest[..skipped]);
+            _skip -= skipped;
+            rest = rest[skipped..];
+            if (rest.Length < Frame.HeaderBytes)
+            {
+                break;
+            }
+
+            var frame = Frame.Read(rest);
+            if (frame.Length > Frame.LengthMax)
+            {
+                // Kestrel ends the connection when it sees this header.
+                _skip = long.MaxValue;
+                continue;
+            }
+
+            if (rest.Length < frame.Size)
+            {
+                break;
+            }
+
+            if (!Keeps(frame, rest[Frame.HeaderBytes..frame.Size]))
+            {
+                _passed.Add(rest[..frame.Size]);
+            }
+
+            rest = rest[frame.Size..];
+        }
+
+        return bytes.Length - rest.Length;
+    }
+
+    /// <summary>False if Kestrel gets the frame.</summary>
+    private bool Keeps(Frame frame, ReadOnlySpan<byte> payload)
+    {
+        if (_isInHeaderBlock)
+        {
+            _isInHeaderBlock = frame.Type != FrameType.Continuation || !frame.Flags.HasFlag(FrameOptions.EndHeaders);
+            return false;
+        }
+
+        switch (frame)
+        {
+            case { Type: FrameType.Headers }:
+                return KeepsHeaders(frame, payload);
+            case { Type: FrameType.Settings, Stream: 0 }:
+                ReadSettings(payload);
+                return false;
+            case { Type: FrameType.WindowUpdate, Stream: 0, Length: sizeof(int) } when Frame.ReadNumber(payload) > 0:
+                if (output.GrowWindow(Frame.ReadNumber(payload)) is > 0 and var left)
+                {
+                    Frame.Write(_passed, FrameType.WindowUpdate, 0, left);
+                }
+
+                return true;
+            case { Stream: 0 }:
+                return false;
+        }
+
+        if (FindBegun(frame.Stream) is >= 0 and var begun)
+        {
+            if (frame.Type == FrameType.Data && KeepsData(begun, frame, payload))
+            {
+                return true;
+            }
+
+            PassBegun();
+            return false;
+        }
+
+        switch (frame)
+        {
+            case { Type: FrameType.Reset, Length: sizeof(int) }:
+                output.Cancel(frame.Stream);
+                break;
+            case { Type: FrameType.WindowUpdate, Length: sizeof(int) }:
+                output.GrowWindow(frame.Stream, Frame.ReadNumber(payload));
+                break;
+            default:
+                return false;
+        }
+
+        // Kestrel ignores these frames for a stream before its newest one. For a later stream they would be an error.
+        return IsUnknownToKestrel(frame.Stream);
+    }
+
+    private bool IsUnknownToKestrel(int stream) => stream > _lastPassedStream && stream <= _lastStream;
+
+    private bool KeepsHeaders(Frame frame, ReadOnlySpan<byte> block)
+    {
+        var isNew = frame.Stream > _lastStream && frame.Stream % 2 == 1;
+        var known = isNew && frame.Flags == FrameOptions.EndHeaders ? FindBlock(block) : null;
+        if (
+            known?.Method is { } method
+            && !_isOff
+            && _begun.Count < BegunMax
+            && time.GetElapsedTime(_passedAt, _now) < IdleMax
+        )
+        {
+            _lastStream = frame.Stream;
+            _begun.Add(new(frame.Stream, known.Bytes, method));
+            return true;
+        }
+
+        PassBegun();
+        if (IsUnknownToKestrel(frame.Stream))
+        {
+            output.Abort("The client has used the number of a stream twice.");
+            return true;
+        }
+
+        _lastStream = Math.Max(_lastStream, frame.Stream);
+        (_lastPassedStream, _passedAt) = (Math.Max(_lastPassedStream, frame.Stream), _now);
+        _isInHeaderBlock = !frame.Flags.HasFlag(FrameOptions.EndHeaders);
+        if (known is not null)
+        {
+            known.Stream = frame.Stream - known.Stream > 2 * StreamsToLearn ? frame.Stream : known.Stream;
+        }
+        else if ((frame.Flags & ~FrameOptions.EndStream) != FrameOptions.EndHeaders || !HeaderFields.KeepTable(block))
+        {
+            Array.Clear(_blocks);
+        }
+        else if (isNew && frame.Flags == FrameOptions.EndHeaders && block.Length <= BlockBytesMax)
+        {
+            _blocks[_nextBlock] = new(block.ToArray()) { Stream = frame.Stream };
+            _nextBlock = (_nextBlock + 1) % BlocksMax;
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// Some clients end the stream with the frame that has the message. Others send an empty frame after it.
+    /// </summary>
+    private bool KeepsData(int index, Frame frame, ReadOnlySpan<byte> payload)
+    {
+        var call = _begun[index];
+        var data = call.Data ?? payload;
+        if ((call.Data is not null && !payload.IsEmpty) || !GrpcFrames.TryReadMessage(data, out var message))
+        {
+            return false;
+        }
+
+        if (frame.Flags == FrameOptions.None && call.Data is null && _begunBytes + data.Length <= Frame.LengthMax)
+        {
+            _begun[index] = call with { Data = data.ToArray() };
+            _begunBytes += data.Length;
+            return true;
+        }
+
+        if (frame.Flags != FrameOptions.EndStream || !call.Method.TryBegin(message, output, call.Stream))
+        {
+            return false;
+        }
+
+        _begun.RemoveAt(index);
+        _begunBytes -= call.Data?.Length ?? 0;
+
+        // Kestrel does not see these bytes, so it does not give their part of the connection's window back.
+        _received += data.Length;
+        if (_received >= Frame.LengthMax)
+        {
+            output.AllowMore(_received);
+            _received = 0;
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// Gives all begun calls to Kestrel, because it takes new streams only in the order of their numbers.
+    /// </summary>
+    private void PassBegun()
+    {
+        foreach (var call in _begun)
+        {
+            Frame.Write(_passed, FrameType.Headers, FrameOptions.EndHeaders, call.Stream, call.Block);
+            if (call.Data is not null)
+            {
+                Frame.Write(_passed, FrameType.Data, FrameOptions.None, call.Stream, call.Data);
+            }
+
+            (_lastPassedStream, _passedAt) = (call.Stream, _now);
+        }
+
+        _begun.Clear();
+        _begunBytes = 0;
+    }
+
+    private void ReadSettings(ReadOnlySpan<byte> settings)
+    {
+        for (; settings.Length >= SettingBytes; settings = settings[SettingBytes..])
+        {
+            switch (BinaryPrimitives.ReadUInt16BigEndian(settings))
+            {
+                case InitialWindowSize:
+                    output.SetStreamWindow(Frame.ReadNumber(settings[sizeof(ushort)..]));
+                    break;
+                case HeaderTableSize:
+                    // The next answer may have to confirm the new size, and only Kestrel knows the old one.
+                    _isOff |= _hasSettings;
+                    break;
+            }
+        }
+
+        _hasSettings = true;
+    }
+
+    private KnownBlock? FindBlock(ReadOnlySpan<byte> bytes)
+    {
+        foreach (var block in _blocks)
+        {
+            if (block is not null && bytes.SequenceEqual(block.Bytes))
+            {
+                return block;
+            }
+        }
+
+        return null;
+    }
+
+    private int FindBegun(int stream)
+    {
+        var index = _begun.Count - 1;
+        while (index >= 0 && _begun[index].Stream != stream)
+        {
+            index--;
+        }
+
+        return index;
+    }
+
+    private readonly record struct BegunCall(int Stream, byte[] Block, IBypassMethod Method, byte[]? Data = null);
+
+    private sealed class KnownBlock(byte[] bytes)
+    {
+        public byte[] Bytes => bytes;
+
+        /// <summary>A stream that Kestrel has got with this block.</summary>
+        public int Stream { get; set; }
+
+        /// <summary>Null until the handler of that stream has named it.</summary>
+        public IBypassMethod? Method { get; set; }
+    }
+}

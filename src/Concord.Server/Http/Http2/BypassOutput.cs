@@ -1,0 +1,450 @@
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using System.Runtime.InteropServices;
+using Concord.Server.Http.Grpc;
+using Grpc.Core;
+using Microsoft.AspNetCore.Connections;
+
+namespace Concord.Server.Http.Http2;
+
+/// <summary>
+/// The bytes to an HTTP/2 client: the frames that Kestrel writes, and between them the answers of the calls that
+/// <see cref="Bypass"/> has taken.
+/// </summary>
+/// <remarks>
+/// Both use the client's window for the connection, and Kestrel does not know what the answers have used. So the next
+/// increments of the window pay that back before Kestrel sees them. Until then Kestrel may write more than the client
+/// allows, and its frames are held back.
+/// </remarks>
+internal sealed class BypassOutput : PipeWriter
+{
+    /// <summary>The size of each window at the start (RFC 9113, section 6.9.2).</summary>
+    private const int FirstWindow = 65_535;
+
+    /// <summary>
+    /// More calls at once on one connection go to Kestrel, so that one client cannot take all places.
+    /// </summary>
+    private const int OpenMax = 512;
+
+    private readonly ConnectionContext _connection;
+    private readonly Func<long, bool> _hold;
+    private readonly Lock _lock = new();
+    private readonly BatchSender _sender;
+
+    /// <summary>What Kestrel has written since its last flush. Only Kestrel uses it, so it needs no lock.</summary>
+    private readonly PooledBytes _written = new();
+
+    /// <summary>Frames of Kestrel that wait for the window.</summary>
+    private readonly PooledBytes _heldBack = new();
+
+    /// <summary>For each stream that is not finished: the increments of its window, less the bytes sent.</summary>
+    private readonly Dictionary<int, long> _credit = [];
+    private readonly List<(int Stream, PooledBytes Unsent)> _waiting = [];
+    private long _held;
+    private long _window = FirstWindow;
+    private int _streamWindow = FirstWindow;
+
+    /// <summary>The part of the window that answers have used and that Kestrel still counts on.</summary>
+    private long _debt;
+
+    private int _open;
+    private int _lastOpened;
+    private bool _isInBatch;
+    private bool _hasKestrelAnswered;
+    private bool _isClosing;
+    private TaskCompletionSource? _allAnswered;
+
+    /// <param name="hold">Is told how many bytes wait for the client's windows. It returns false if there is no room
+    /// for them, and the connection is closed then.</param>
+    public BypassOutput(ConnectionContext connection, Func<long, bool> hold)
+    {
+        (_connection, _hold) = (connection, hold);
+        _sender = new(connection.Transport.Output, _lock, WriteWaiting);
+    }
+
+    public override bool CanGetUnflushedBytes => true;
+
+    public override long UnflushedBytes => _written.Length;
+
+    private PooledBytes Outgoing => _sender.Outgoing;
+
+    /// <summary>
+    /// Takes a stream, which must then get an answer or a refusal. False if the client does not read fast enough or the
+    /// connection is ending. Kestrel has the limits for these cases.
+    /// </summary>
+    public bool TryOpen(int stream)
+    {
+        if (_sender.IsFull)
+        {
+            _sender.SendNow();
+        }
+
+        lock (_lock)
+        {
+            // The first header block on a connection may have to name the size of the table, which only Kestrel knows.
+            if (!_hasKestrelAnswered || _isClosing || _open == OpenMax || _held > 0 || _sender.IsBehind)
+            {
+                return false;
+            }
+
+            _credit.Add(stream, 0);
+            (_open, _lastOpened, _isInBatch) = (_open + 1, Math.Max(_lastOpened, stream), true);
+            return true;
+        }
+    }
+
+    /// <summary>All frames that have arrived are read. The answers since the first of them leave together.</summary>
+    public void EndBatch()
+    {
+        lock (_lock)
+        {
+            _isInBatch = false;
+        }
+
+        _sender.SendNow();
+    }
+
+    public void Answer<TAnswer, TWriter>(int stream, TAnswer answer, int size)
+        where TWriter : IAnswerWriter<TWriter, TAnswer>
+    {
+        var length = LeanCall.PrefixBytes + size;
+        lock (_lock)
+        {
+            if (_credit.Remove(stream, out var credit))
+            {
+                GrpcFrames.WriteHeaders(Outgoing, stream);
+                if (length <= Allowed(credit) && !_sender.IsFull)
+                {
+                    new Frame(length, FrameType.Data, FrameOptions.None, stream).WriteTo(Outgoing);
+                    GrpcFrames.WriteMessage<TAnswer, TWriter>(Outgoing, answer, size);
+                    GrpcFrames.WriteTrailers(Outgoing, stream);
+                    (_window, _debt) = (_window - length, _debt + length);
+                }
+                else
+                {
+                    var rest = new PooledBytes();
+                    GrpcFrames.WriteMessage<TAnswer, TWriter>(rest, answer, size);
+                    _credit.Add(stream, credit);
+                    _waiting.Add((stream, rest));
+                    WriteWaiting();
+                }
+            }
+        }
+
+        Answered();
+    }
+
+    public void Refuse(int stream, Status status)
+    {
+        lock (_lock)
+        {
+            if (_credit.Remove(stream))
+            {
+                GrpcFrames.WriteRefusal(Outgoing, stream, status);
+            }
+        }
+
+        Answered();
+    }
+
+    /// <summary>The client has reset a stream. Nothing happens if it belongs to Kestrel.</summary>
+    public void Cancel(int stream)
+    {
+        lock (_lock)
+        {
+            if (_credit.Remove(stream) && _waiting.RemoveAll(answer => answer.Stream == stream) > 0)
+            {
+                WriteWaiting();
+            }
+        }
+    }
+
+    /// <summary>The client has increased the window of the connection. Returns the part that is for Kestrel.</summary>
+    public int GrowWindow(int increment)
+    {
+        lock (_lock)
+        {
+            var paid = (int)Math.Min(_debt, increment);
+            (_window, _debt) = (_window + increment, _debt - paid);
+            WriteWaiting();
+            return increment - paid;
+        }
+    }
+
+    /// <summary>The client has increased the window of a stream. Nothing happens if it belongs to Kestrel.</summary>
+    public void GrowWindow(int stream, int increment)
+    {
+        lock (_lock)
+        {
+            if (_credit.TryGetValue(stream, out var credit))
+            {
+                _credit[stream] = credit + increment;
+                WriteWaiting();
+            }
+        }
+    }
+
+    /// <summary>The client has set the window that each stream begins with. It applies to open streams too.</summary>
+    public void SetStreamWindow(int bytes)
+    {
+        lock (_lock)
+        {
+            _streamWindow = bytes;
+            WriteWaiting();
+        }
+    }
+
+    /// <summary>Increases the window in which the client sends.</summary>
+    public void AllowMore(int bytes)
+    {
+        lock (_lock)
+        {
+            Frame.Write(Outgoing, FrameType.WindowUpdate, 0, bytes);
+        }
+    }
+
+    /// <summary>Closes the connection. May be called with the lock held.</summary>
+    public void Abort(string reason)
+    {
+        lock (_lock)
+        {
+            if (!_sender.IsClosed)
+            {
+                _sender.Close();
+                _isClosing = true;
+
+                // The end of a connection runs code of others, which must not have this lock.
+                ThreadPool.UnsafeQueueUserWorkItem(
+                    static state => state.Connection.Abort(new(state.Reason)),
+                    (Connection: _connection, Reason: reason),
+                    preferLocal: false
+                );
+            }
+        }
+    }
+
+    /// <summary>
+    /// Kestrel has finished with the connection. This waits for the answers that it does not know of. Afterwards
+    /// nothing uses the transport any more.
+    /// </summary>
+    public async Task EndAsync(TimeSpan patience)
+    {
+        Task answered;
+        lock (_lock)
+        {
+            _isClosing = true;
+            _allAnswered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            answered = _open == 0 ? Task.CompletedTask : _allAnswered.Task;
+        }
+
+        await answered
+            .WaitAsync(patience, _connection.ConnectionClosed)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var sent = _sender.EndAsync();
+        await sent.WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!sent.IsCompleted)
+        {
+            _connection.Abort(new("The client does not read the last answers."));
+            await sent.ConfigureAwait(false);
+        }
+
+        lock (_lock)
+        {
+            _sender.Close();
+            WriteWaiting();
+        }
+    }
+
+    public override void Advance(int bytes) => _written.Advance(bytes);
+
+    public override Memory<byte> GetMemory(int sizeHint = 0) => _written.GetMemory(sizeHint);
+
+    public override Span<byte> GetSpan(int sizeHint = 0) => _written.GetSpan(sizeHint);
+
+    /// <remarks>
+    /// Frames that are held back do not make Kestrel wait. It reads nothing while it waits to answer a ping, so the
+    /// increment that frees the frames would never arrive.
+    /// </remarks>
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+    {
+        lock (_lock)
+        {
+            if (_heldBack.IsEmpty)
+            {
+                WriteKestrels(_written);
+            }
+
+            _heldBack.Add(_written.Span);
+            _written.Clear();
+            WriteWaiting();
+        }
+
+        // Kestrel may abort the connection right after its last frame.
+        if (_sender.IsFull || _isClosing)
+        {
+            _sender.SendNow();
+        }
+        else
+        {
+            _sender.SendSoon();
+        }
+
+        return _sender.WaitForRoomAsync(cancellationToken);
+    }
+
+    public override void CancelPendingFlush() => _sender.CancelWait();
+
+    public override void Complete(Exception? exception = null)
+    {
+        // Answers may still follow. The owner of the connection completes the transport.
+    }
+
+    /// <summary>The longest frame that a stream may get now.</summary>
+    private long Allowed(long credit) => Math.Min(Frame.LengthMax, Math.Min(_window, _streamWindow + credit));
+
+    private void Answered()
+    {
+        bool isLast;
+        lock (_lock)
+        {
+            isLast = --_open == 0;
+            if (isLast)
+            {
+                _allAnswered?.TrySetResult();
+            }
+
+            if (_isInBatch)
+            {
+                return;
+            }
+        }
+
+        // If more answers will come, some of them can leave in the same write.
+        if (isLast)
+        {
+            _sender.SendNow();
+        }
+        else
+        {
+            _sender.SendSoon();
+        }
+    }
+
+    /// <summary>Writes what waits, as far as the windows allow, and counts the rest. Requires the lock.</summary>
+    private void WriteWaiting()
+    {
+        if (_held == 0 && _heldBack.IsEmpty && _waiting.Count == 0)
+        {
+            return;
+        }
+
+        if (_sender.IsClosed)
+        {
+            _heldBack.Clear();
+            _waiting.Clear();
+        }
+
+        WriteKestrels(_heldBack);
+        var held = (long)_heldBack.Length;
+        foreach (var (stream, rest) in _waiting)
+        {
+            WriteRest(stream, rest);
+            held += rest.Length;
+        }
+
+        _waiting.RemoveAll(static answer => answer.Unsent.IsEmpty);
+        if (held != _held && !_hold(held))
+        {
+            Abort("The answers that wait for clients take too much memory.");
+        }
+
+        _held = held;
+    }
+
+    private void WriteRest(int stream, PooledBytes rest)
+    {
+        ref var credit = ref CollectionsMarshal.GetValueRefOrNullRef(_credit, stream);
+        while (!_sender.IsFull && (int)Math.Clamp(Allowed(credit), 0, rest.Length) is > 0 and var length)
+        {
+            Frame.Write(Outgoing, FrameType.Data, FrameOptions.None, stream, rest.Span[..length]);
+            rest.Remove(length);
+            (_window, _debt, credit) = (_window - length, _debt + length, credit - length);
+        }
+
+        if (rest.IsEmpty)
+        {
+            GrpcFrames.WriteTrailers(Outgoing, stream);
+            _credit.Remove(stream);
+        }
+    }
+
+    /// <summary>
+    /// Takes frames from the front until the window is used up. No answer can get into a header block of several
+    /// frames, because Kestrel flushes a block as a whole.
+    /// </summary>
+    private void WriteKestrels(PooledBytes frames)
+    {
+        var bytes = frames.Span;
+        var end = 0;
+        while (bytes.Length - end >= Frame.HeaderBytes && Frame.Read(bytes[end..]) is var frame)
+        {
+            if (bytes.Length - end < frame.Size)
+            {
+                break;
+            }
+
+            if (frame.Type == FrameType.Data && frame.Length > _window)
+            {
+                Outgoing.Add(bytes[..end]);
+                frames.Remove(end + Split(frame, bytes[end..]));
+                return;
+            }
+
+            Note(frame, bytes[(end + Frame.HeaderBytes)..]);
+            end += frame.Size;
+        }
+
+        Outgoing.Add(bytes[..end]);
+        frames.Remove(end);
+    }
+
+    /// <summary>
+    /// Writes the part of a frame that the window allows. Returns where the frame for the rest begins.
+    /// </summary>
+    private int Split(Frame frame, Span<byte> bytes)
+    {
+        var part = (int)_window;
+        if (part > 0)
+        {
+            Frame.Write(
+                Outgoing,
+                FrameType.Data,
+                FrameOptions.None,
+                frame.Stream,
+                bytes.Slice(Frame.HeaderBytes, part)
+            );
+            (frame with { Length = frame.Length - part }).WriteTo(bytes[part..]);
+            _window = 0;
+        }
+
+        return part;
+    }
+
+    private void Note(Frame frame, Span<byte> payload)
+    {
+        switch (frame.Type)
+        {
+            case FrameType.Data:
+                _window -= frame.Length;
+                break;
+            case FrameType.Headers:
+                _hasKestrelAnswered = true;
+                break;
+            case FrameType.GoAway:
+                // The client repeats the calls after the stream that is named here. A write would be applied twice.
+                _isClosing = true;
+                BinaryPrimitives.WriteInt32BigEndian(payload, Math.Max(Frame.ReadNumber(payload), _lastOpened));
+                break;
+        }
+    }
+}

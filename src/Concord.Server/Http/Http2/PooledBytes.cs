@@ -1,0 +1,79 @@
+using System.Buffers;
+
+namespace Concord.Server.Http.Http2;
+
+/// <summary>
+/// A queue of bytes in one piece. It borrows its memory and gives it back when it becomes empty, so that thousands of
+/// idle connections need no buffers.
+/// </summary>
+internal sealed class PooledBytes : IBufferWriter<byte>
+{
+    private const int BytesMin = 4096;
+
+    private byte[] _array = [];
+    private int _start;
+    private int _end;
+
+    public int Length => _end - _start;
+
+    public bool IsEmpty => _end == _start;
+
+    public Memory<byte> Memory => _array.AsMemory(_start, Length);
+
+    public Span<byte> Span => _array.AsSpan(_start, Length);
+
+    public void Advance(int count) => _end += count;
+
+    public Memory<byte> GetMemory(int sizeHint = 0)
+    {
+        Reserve(sizeHint);
+        return _array.AsMemory(_end);
+    }
+
+    public Span<byte> GetSpan(int sizeHint = 0)
+    {
+        Reserve(sizeHint);
+        return _array.AsSpan(_end);
+    }
+
+    public void Add(ReadOnlySpan<byte> bytes)
+    {
+        if (!bytes.IsEmpty)
+        {
+            bytes.CopyTo(GetSpan(bytes.Length));
+            _end += bytes.Length;
+        }
+    }
+
+    /// <summary>Removes bytes from the front. Spans that were taken before are no longer valid.</summary>
+    public void Remove(int count)
+    {
+        _start += count;
+        if (IsEmpty)
+        {
+            Replace([]);
+        }
+    }
+
+    public void Clear() => Remove(Length);
+
+    private void Reserve(int count)
+    {
+        count = Math.Max(count, 1);
+        if (_array.Length - _end < count)
+        {
+            Replace(ArrayPool<byte>.Shared.Rent(Math.Max(BytesMin, Length + Math.Max(count, Length))));
+        }
+    }
+
+    private void Replace(byte[] array)
+    {
+        Span.CopyTo(array);
+        if (_array.Length > 0)
+        {
+            ArrayPool<byte>.Shared.Return(_array);
+        }
+
+        (_array, _start, _end) = (array, 0, Length);
+    }
+}
