@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Concord.Client;
 
 namespace Concord.IntegrationTests;
 
@@ -35,14 +36,9 @@ public sealed partial class PublishedFileTests
         Assert.Equal(0, publishing.ExitCode);
         var file = Assert.Single(Directory.GetFiles(published.Path, "*", SearchOption.AllDirectories));
         File.Move(file, empty["concord-server"]);
-        await using var server = await ServerProcess.StartAsync(
-            MemberSite.Loopback with
-            {
-                Program = empty["concord-server"],
-            },
-            published["data"],
-            0
-        );
+        var site = MemberSite.Loopback with { Program = empty["concord-server"] };
+        await UseTrimmedLibrariesAsync(site);
+        await using var server = await ServerProcess.StartAsync(site, published["data"], 0);
 
         using var http = new HttpClient { BaseAddress = new(server.Address + "/console/") };
         var page = await http.GetStringAsync("", stop);
@@ -72,6 +68,33 @@ public sealed partial class PublishedFileTests
         };
         using var saved = await http.PostAsync("new", new FormUrlEncodedContent(form), stop);
         Assert.Contains("Publish 1 change", await saved.Content.ReadAsStringAsync(stop), StringComparison.Ordinal);
+    }
+
+    /// <summary>The project file trims three libraries that do not promise to work after that.</summary>
+    private static async Task UseTrimmedLibrariesAsync(MemberSite site)
+    {
+        var stop = TestContext.Current.CancellationToken;
+        using var folder = new TemporaryFolder();
+        var (key, settings) = (folder["key.pem"], folder["server.yaml"]);
+        var (exitCode, output) = await TestProcess.RunAsync("openssl", ["genpkey", "-algorithm=ed25519", "-out", key]);
+        Assert.True(exitCode == 0, output);
+        await File.WriteAllTextAsync(settings, $"auth-token: jwt,sign-method=EdDSA,priv-key={key}\n", stop);
+        await using var server = await ServerProcess.StartAsync(site, folder["data"], 0, "--config-file", settings);
+
+        using var http = new HttpClient { BaseAddress = new(server.Address) };
+        Assert.Contains(
+            "etcd_server_has_leader",
+            await http.GetStringAsync("/metrics", stop),
+            StringComparison.Ordinal
+        );
+
+        await using var nobody = new ConcordClient(server.Address);
+        await nobody.Users.AddUserAsync("root", "secret", cancellationToken: stop);
+        await nobody.Users.GrantRoleAsync("root", "root", stop);
+        await nobody.Users.EnableAsync(stop);
+        string[] put = ["kv", "put", "greeting", "hello", "--user", "root:secret", "--endpoints", server.Address];
+        (exitCode, output) = await TestProcess.RunAsync(Built.CommandLine, put);
+        Assert.True(exitCode == 0, output);
     }
 
     private static string Root
