@@ -73,6 +73,23 @@ public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<C
         Assert.Equal("", found.ToString());
     }
 
+    /// <summary>For pages that only a form or a lack of rights leads to. The journeys come by them.</summary>
+    internal static async Task CheckAsync(IPage page, string name)
+    {
+        foreach (var (width, scheme) in new[] { (320, ColorScheme.Dark), (1280, ColorScheme.Light) })
+        {
+            await page.SetViewportSizeAsync(width, 900);
+            await page.EmulateMediaAsync(new() { ColorScheme = scheme, ReducedMotion = ReducedMotion.Reduce });
+            await ShootAsync(page, name, width, scheme);
+            var found = (await page.RunAxe()).Violations;
+            Assert.True(
+                found.Length == 0,
+                string.Concat(found.Select(static one => $"{one.Help}: {one.Nodes[0].Html}\n"))
+            );
+            Assert.True(await page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= window.innerWidth"));
+        }
+    }
+
     private static async Task ShootAsync(IPage page, string place, int width, ColorScheme scheme)
     {
         if (Tour.Length > 0)

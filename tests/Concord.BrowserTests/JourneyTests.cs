@@ -24,6 +24,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await page.GotoAsync("apps/orders/dev/key?key=Pricing:Discount");
         await SetAsync(page, "7", "A slip of the pen");
         await Expect(page.Locator("#instances .reason")).ToContainTextAsync("Discount");
+        await AccessibilityTests.CheckAsync(page, "rejected");
         Assert.Equal(0.25, shop.Discount);
 
         await page.GetByRole(AriaRole.Link, new() { Name = "Undo this release…" }).ClickAsync();
@@ -48,6 +49,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
 
         // A new environment is announced first, because its name may be a slip.
         await Expect(page.Locator("main")).ToContainTextAsync("'stage' is a new environment");
+        await AccessibilityTests.CheckAsync(page, "saved");
         await page.GetByRole(AriaRole.Link, new() { Name = "Review and publish" }).ClickAsync();
         await page.Locator("#message").FillAsync("A first price");
         await page.GetByRole(AriaRole.Button, new() { Name = "Publish 1 change" }).ClickAsync();
@@ -81,9 +83,41 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
 
         await Expect(ann.Locator("fieldset")).ToContainTextAsync("bob");
         await Expect(ann.Locator("#text")).ToHaveValueAsync("a: ann\nb: 2\n");
+        await AccessibilityTests.CheckAsync(ann, "conflict");
         await ann.Locator("input[value=theirs]").CheckAsync();
         await ann.GetByRole(AriaRole.Button, new() { Name = "Save draft" }).ClickAsync();
         await Expect(ann.Locator("#text")).ToHaveValueAsync("a: bob\nb: 2\n");
+    }
+
+    [Fact]
+    public async Task Enter_saves_a_value_and_does_not_become_a_part_of_it()
+    {
+        var page = await console.Chromium.OpenAsync(console.Address);
+        await page.SetViewportSizeAsync(1280, 500);
+        await page.GotoAsync("apps/orders/default/key?key=Support:Contact");
+        await page.Locator("#value").FillAsync("help@example.test");
+
+        await page.Locator("#value").PressAsync("Enter");
+
+        await Expect(page.Locator(".diff ins")).ToHaveTextAsync("help@example.test");
+        await Expect(page.Locator("main")).ToBeFocusedAsync();
+        await Expect(page.Locator(".brand")).ToBeInViewportAsync();
+    }
+
+    [Fact]
+    public async Task The_browser_asks_before_it_closes_a_text_that_is_not_saved()
+    {
+        var page = await console.Chromium.OpenAsync(console.Address);
+        await page.GotoAsync("apps/closed/dev/documents/application/edit");
+        await page.Locator("#text").PressSequentiallyAsync("a: 1");
+        var asked = new TaskCompletionSource<IDialog>(TaskCreationOptions.RunContinuationsAsynchronously);
+        page.Dialog += (_, dialog) => asked.TrySetResult(dialog);
+
+        await page.CloseAsync(new() { RunBeforeUnload = true });
+
+        var question = await asked.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        await question.DismissAsync();
+        await Expect(page.Locator("#text")).ToHaveValueAsync("a: 1");
     }
 
     [Fact]
@@ -162,11 +196,11 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await Expect(page.GetByLabel("Change Pricing:Discount")).ToBeVisibleAsync();
         await PressAsync(page, "Change Pricing:Discount");
         await Expect(page.Locator("#value")).ToBeFocusedAsync();
-        await page.Keyboard.PressAsync("Control+A");
         await page.Keyboard.TypeAsync("0.33");
         await PressAsync(page, "Save draft");
         await Expect(page.Locator(".diff ins")).ToHaveTextAsync("0.33");
         await Expect(page.Locator("main")).ToBeFocusedAsync();
+        await Expect(page.Locator("main")).ToHaveCSSAsync("outline-style", "none");
         await PressAsync(page, "Publish 1 change");
         await Expect(page.GetByRole(AriaRole.Heading, new() { Level = 1 })).ToContainTextAsync("Release");
 

@@ -22,7 +22,7 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
         await page.Locator("#author").FillAsync("ann");
         await page.GetByRole(AriaRole.Button, new() { Name = "Save draft" }).ClickAsync();
         await page.Locator("#message").FillAsync("Autumn sale");
-        await ShootAsync(page, "changes", 640);
+        await ShootAsync(page, "changes", 750);
         await page.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
         await Expect(page.Locator("#instances")).ToContainTextAsync("all 2 instances up to date");
         await page.GotoAsync("apps/orders/dev");

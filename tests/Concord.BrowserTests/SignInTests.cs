@@ -76,13 +76,23 @@ public sealed partial class SignInTests : IAsyncLifetime
         await page.Context.ClearCookiesAsync(new() { NameRegex = Session() });
         await page.GetByRole(AriaRole.Button, new() { Name = "Save draft" }).ClickAsync();
         await Expect(page.Locator("main")).ToContainTextAsync("Your session has ended");
+        await AccessibilityTests.CheckAsync(page, "session-ended");
 
         await SignInAsync(page);
         await Expect(page.Locator("main")).ToContainTextAsync("Password: better");
+        await AccessibilityTests.CheckAsync(page, "kept");
         await page.GetByRole(AriaRole.Button, new() { Name = "Send it again" }).ClickAsync();
 
         await Expect(page.Locator("main")).ToContainTextAsync("Saved as a draft");
         await Expect(page.Locator("#text")).ToHaveValueAsync("Password: better\n");
+
+        // The server has the text, so the tab must not offer it again later.
+        await page.WaitForLoadStateAsync();
+        Assert.DoesNotContain(
+            "better",
+            await page.EvaluateAsync<string>("JSON.stringify(sessionStorage)"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -93,6 +103,7 @@ public sealed partial class SignInTests : IAsyncLifetime
         await Expect(page.GetByRole(AriaRole.Heading, new() { Level = 1 })).ToHaveTextAsync("You may not see this");
         await Expect(page.Locator("main")).ToContainTextAsync("This user can grant it: root");
         Assert.DoesNotContain("hunter2", await page.ContentAsync(), StringComparison.Ordinal);
+        await AccessibilityTests.CheckAsync(page, "not-allowed");
     }
 
     [Fact]

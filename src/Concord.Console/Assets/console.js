@@ -181,7 +181,7 @@
     else refresh();
   }
 
-  // No event announces a new measurement, such as the lag of a server.
+  // No event announces a new measurement, such as the lag of a server, or a change of the keys that programs write.
   const measureMs = 5000;
   setInterval(() => {
     if (document.visibilityState === "visible" && document.querySelector("[data-measured]")) changed();

@@ -22,8 +22,10 @@
   // Only the server can say that it has taken a form: it may be dead when the form is sent. It says so by a cookie with the form's number.
   document.addEventListener("submit", event => {
     const form = event.target;
+    // A form that the server gave back after a sign-in keeps its number.
+    if (!form.matches("[data-keep]")) return;
     form.querySelector("[name=_sent]")?.remove();
-    const kept = form.matches("[data-keep]") && readKept(keptAs(form));
+    const kept = readKept(keptAs(form));
     if (!kept) return;
     const number = Math.random().toString(36).slice(2, 12);
     form.append(Object.assign(document.createElement("input"), { type: "hidden", name: "_sent", value: number }));
@@ -39,6 +41,20 @@
     sessionStorage.removeItem(`concord sent ${number}`);
     document.cookie = "concord-taken=; path=/; max-age=0; samesite=strict";
   }
+
+  // What is kept ends with the tab, so the browser asks before it closes one with a text that is not saved.
+  window.addEventListener("beforeunload", event => {
+    if (document.querySelector("form[data-sending]")) return;
+    each("form[data-keep] textarea", field => readKept(keptAs(field.form)) && event.preventDefault());
+  });
+
+  // --- in a value of one line, Enter saves as in other fields: a line break would become a part of the value ------------------
+  document.addEventListener("keydown", event => {
+    const field = event.target;
+    if (event.key !== "Enter" || event.shiftKey || event.isComposing || !field.matches("[data-short]") || field.value.includes("\n")) return;
+    event.preventDefault();
+    field.form.requestSubmit();
+  });
 
   const button = (text, act, look = "") => {
     const made = Object.assign(document.createElement("button"), { type: "button", textContent: text, className: look });
@@ -137,7 +153,8 @@
     if (!hasActed || document.querySelector("[autofocus]")) return;
     const place = document.querySelector("main [role=alert], main [role=status].note:not(.offer)") ?? document.getElementById("main");
     place.tabIndex = -1;
-    place.focus();
+    // The top of a new page stays in sight: it says whether this is production.
+    place.focus({ preventScroll: place.id === "main" });
   }
 
   // --- colours change without leaving the page: somebody may be typing on it ---------------------------------------------------
@@ -156,6 +173,8 @@
     forgetTaken();
     each("form[data-keep]", offer);
     goToLine();
+    // Typing replaces a value of one line. Otherwise it would be put in front of the old one.
+    each("textarea[data-short][autofocus]", field => field.value.includes("\n") || field.select());
   }
 
   arrive();

@@ -55,6 +55,12 @@ public sealed record PageProblem(ProblemKind Kind, string Message, string Remedy
             _ => StatusCodes.Status500InternalServerError,
         };
 
+    /// <summary>A sentence to follow the remedy: who can grant the missing right. Empty for other problems.</summary>
+    internal string Grantors(Visit visit) =>
+        Kind == ProblemKind.NotAllowed && visit.Server.Administrators() is { Count: > 0 } people
+            ? $" {(people.Count == 1 ? "This user" : "These users")} can grant it: {string.Join(", ", people.Take(5))}."
+            : "";
+
     public static PageProblem Of(RpcException error)
     {
         var detail = error.Trailers.FirstOrDefault(static entry => entry.Key == ConcordHeaders.Error) is { } entry
@@ -73,11 +79,16 @@ public sealed record PageProblem(ProblemKind Kind, string Message, string Remedy
             or StatusCode.ResourceExhausted => ProblemKind.Refused,
             _ => ProblemKind.Failed,
         };
-        return new(
-            kind,
-            detail?.Message is { Length: > 0 } message ? message : error.Status.Detail,
-            detail?.Remedy ?? "",
-            detail
-        );
+        var message = detail?.Message is { Length: > 0 } told ? told : error.Status.Detail;
+        return new(kind, InWords(message), detail?.Remedy ?? "", detail);
     }
+
+    /// <summary>The errors of the etcd API begin with a name that readers of a page do not know.</summary>
+    private static string InWords(string message) =>
+        message.Split("etcdserver: ", 2) switch
+        {
+            ["", "permission denied"] => "None of your roles has a permission for these keys.",
+            ["", var rest] => $"The server answers: {rest}.",
+            _ => message,
+        };
 }

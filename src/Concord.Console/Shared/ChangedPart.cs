@@ -17,7 +17,8 @@ internal sealed record ChangedPart(string Before, string Text, string After, int
 
     private const int CharactersShown = 400;
 
-    public static ChangedPart Of(string value, string other)
+    /// <param name="isWhole">Nothing of the difference is left out.</param>
+    public static ChangedPart Of(string value, string other, bool isWhole)
     {
         if (value.Length <= ShortLength && other.Length <= ShortLength)
         {
@@ -36,7 +37,7 @@ internal sealed record ChangedPart(string Before, string Text, string After, int
         from = Whole(value, from);
         var to = value.Length - end;
         to += to < value.Length && char.IsLowSurrogate(value[to]) ? 1 : 0;
-        var shown = Whole(value, Math.Min(to, from + CharactersShown));
+        var shown = isWhole ? to : Whole(value, Math.Min(to, from + CharactersShown));
         var before = value[Whole(value, Math.Max(0, from - CharactersAround))..from];
         var after = value[to..Whole(value, Math.Min(value.Length, to + CharactersAround))];
         return new(

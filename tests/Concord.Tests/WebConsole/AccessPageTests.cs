@@ -52,6 +52,16 @@ public sealed class AccessPageTests
             .OfType<IHtmlAnchorElement>()
             .Single(static one => one.TextContent == "mine/");
         Assert.Contains("No key begins with 'mine/'", Text(await alice.OpenAsync(link.Href)), StringComparison.Ordinal);
+        Assert.Contains(
+            "None of your roles",
+            Text(await alice.OpenAsync("keys?prefix=other/")),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "Only the role root",
+            Text(await alice.OpenAsync("access", System.Net.HttpStatusCode.Forbidden)),
+            StringComparison.Ordinal
+        );
     }
 
     private static string Text(IHtmlDocument page) => page.QuerySelector("main")!.TextContent;

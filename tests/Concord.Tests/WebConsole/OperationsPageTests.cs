@@ -41,7 +41,18 @@ public sealed class OperationsPageTests(RestServer server) : IClassFixture<RestS
         page = await _visitor.SubmitAsync(page.Form("services/shop/instance"), "Put back into service");
         Assert.Contains("passing", Text(page), StringComparison.Ordinal);
 
-        page = await _visitor.SubmitAsync(page.Form("services/shop/instance"), "Remove instance");
+        page = await _visitor.SubmitAsync(
+            page.Form("services/shop/instance", "#confirm"),
+            "Remove instance",
+            HttpStatusCode.UnprocessableEntity,
+            ("confirm", "shop-1")
+        );
+        page = await _visitor.SubmitAsync(
+            page.Form("services/shop/instance", "#confirm"),
+            "Remove instance",
+            HttpStatusCode.OK,
+            ("confirm", "shop-2")
+        );
         Assert.Equal("/console/services/shop", _visitor.Place.AbsolutePath);
         Assert.Equal(["shop-1"], Column(page, 0));
         await _visitor.OpenAsync("services/shop/instance?id=shop-2", HttpStatusCode.NotFound);
@@ -126,7 +137,9 @@ public sealed class OperationsPageTests(RestServer server) : IClassFixture<RestS
     {
         await RegisterAsync("seen", "s-1");
         const string Place = "services/seen/instance";
+        var older = await _visitor.OpenAsync(Place + "?id=s-1");
         await TakeOutAsync("disks");
+        await _visitor.SubmitAsync(older.Form(Place), "Take out of service", HttpStatusCode.UnprocessableEntity);
         var old = await _visitor.OpenAsync(Place + "?id=s-1");
         await TakeOutAsync("fire");
 
@@ -143,6 +156,50 @@ public sealed class OperationsPageTests(RestServer server) : IClassFixture<RestS
                 HttpMethod.Put,
                 "/v1/services/seen/instances/s-1/maintenance",
                 $$"""{"reason": "{{reason}}"}"""
+            );
+    }
+
+    [Fact]
+    public async Task A_zone_is_put_back_only_by_who_has_seen_why_it_was_taken_out()
+    {
+        const string Place = "zones/north";
+        await server.OkAsync(
+            HttpMethod.Put,
+            "/v1/services/zoned/instances/z-1",
+            """{"endpoints": [{"scheme": "http", "host": "10.0.0.7", "port": 1}], "ttlSeconds": 600, "zone": "north"}"""
+        );
+        await PressAsync(await _visitor.OpenAsync(Place), "disks");
+        var old = await _visitor.OpenAsync(Place);
+        await PressAsync(old, "");
+        await PressAsync(await _visitor.OpenAsync(Place), "fire");
+
+        var page = await _visitor.SubmitAsync(old.Form(Place), null, HttpStatusCode.UnprocessableEntity);
+
+        Assert.Contains("out of service: fire", Text(page), StringComparison.Ordinal);
+        Assert.DoesNotContain("fire", Text(await PressAsync(page, "")), StringComparison.Ordinal);
+
+        Task<IHtmlDocument> PressAsync(IHtmlDocument shown, string reason) =>
+            _visitor.SubmitAsync(shown.Form(Place), null, HttpStatusCode.OK, ("reason", reason));
+    }
+
+    [Fact]
+    public async Task A_refused_value_does_not_hide_that_somebody_else_has_changed_the_key()
+    {
+        await PutAsync("heavy", "1");
+        var page = await _visitor.OpenAsync("keys/key?key=heavy");
+        await PutAsync("heavy", "2");
+        page = await SaveAsync(new('x', 1_700_000));
+
+        page = await SaveAsync("mine");
+
+        Assert.Contains("Somebody else has changed this key", Text(page), StringComparison.Ordinal);
+
+        Task<IHtmlDocument> SaveAsync(string value) =>
+            _visitor.SubmitAsync(
+                page.Form("keys/key", "textarea"),
+                "Save",
+                HttpStatusCode.UnprocessableEntity,
+                ("value", value)
             );
     }
 

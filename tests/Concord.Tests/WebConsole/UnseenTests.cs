@@ -1,6 +1,8 @@
 using System.Net;
 using AngleSharp.Html.Dom;
+using Concord.Protocol.V1;
 using Concord.Tests.Configs.Rest;
+using Concord.WebConsole.Pages.Configurations;
 
 namespace Concord.Tests.WebConsole;
 
@@ -190,6 +192,133 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
 
         await _visitor.SubmitAsync(page.Form(Place));
         Assert.Equal("a|2|removed", await ChangesAsync("cleared/dev"));
+    }
+
+    [Fact]
+    public async Task Removing_a_document_does_not_take_the_place_of_its_draft()
+    {
+        await server.ReleaseAsync("shared/dev", "yaml", "a: 1\n");
+        const string Place = "apps/shared/dev/documents/application";
+        var old = await _visitor.OpenAsync(Place);
+        await DraftAsync("shared/dev", "b", "2");
+
+        var page = await _visitor.SubmitAsync(old.Form(Place), null, HttpStatusCode.UnprocessableEntity);
+
+        Assert.Empty(page.QuerySelectorAll("main form"));
+        Assert.Empty((await _visitor.OpenAsync(Place)).QuerySelectorAll("main form"));
+        Assert.Equal("b|not set|2", await ChangesAsync("shared/dev"));
+    }
+
+    /// <summary>The page lists the drafts first and plans the release after that.</summary>
+    [Fact]
+    public void A_draft_that_is_saved_while_the_page_is_made_is_shown_with_the_others()
+    {
+        static ConfigurationId Id(string name) => new() { Name = name };
+        var head = new EnvironmentHead("a", "dev", [new() { Id = Id("listed"), HasDraft = true }], [], [], []);
+
+        var model = new ChangesModel(
+            head,
+            [new() { Id = Id("listed") }, new() { Id = Id("late") }],
+            [Id("commented")],
+            null,
+            null,
+            ""
+        );
+
+        Assert.Equal(["listed", "late", "commented"], model.Drafts.Select(static id => id.Name));
+    }
+
+    [Fact]
+    public async Task An_undo_names_the_later_releases_that_it_takes_back_too()
+    {
+        await server.ReleaseAsync("overtaken/dev", "yaml", "a: 1\n");
+        await server.ReleaseAsync("overtaken/dev", "yaml", "a: 2\n");
+        var page = await _visitor.OpenAsync("apps/overtaken/dev");
+        page = await _visitor.OpenAsync(page.QuerySelector("#state a")!.GetAttribute("href")!);
+        var undo = page.QuerySelector("#back a")!.GetAttribute("href")!;
+        await server.ReleaseAsync("overtaken/prod", "yaml", "c: 1\n");
+        Assert.StartsWith("Undo release", (await _visitor.OpenAsync(undo)).Title, StringComparison.Ordinal);
+
+        await server.ReleaseAsync("overtaken/dev", "yaml", "a: 2\nb: 1\n");
+        page = await _visitor.OpenAsync(undo);
+
+        Assert.StartsWith("Roll back to release", page.Title, StringComparison.Ordinal);
+        page = await _visitor.OpenAsync(Assert.Single(page.QuerySelectorAll("[role=alert] a")).GetAttribute("href")!);
+        Assert.Equal("b|not set|1", Cells(page));
+    }
+
+    [Fact]
+    public async Task A_rollback_of_defaults_is_marked_if_it_reaches_production()
+    {
+        await server.ReleaseAsync("layered/prod", "yaml", "b: 1\n");
+        await server.ReleaseAsync("layered/default", "yaml", "a: 1\n");
+        await server.ReleaseAsync("layered/default", "yaml", "a: 2\n");
+        var page = await _visitor.OpenAsync("apps/layered/default/history");
+
+        page = await _visitor.OpenAsync(page.QuerySelector("td.act a")!.GetAttribute("href")!);
+
+        Assert.Contains("production", page.Body!.ClassList);
+    }
+
+    [Fact]
+    public async Task A_key_that_a_draft_adds_is_among_the_values()
+    {
+        await server.ReleaseAsync("grown/dev", "yaml", "a: 1\n");
+        await DraftAsync("grown/dev", "fresh", "2");
+
+        Assert.Equal(["fresh", "a"], await KeysAsync(""));
+        Assert.Equal(["fresh"], await KeysAsync("fre"));
+        Assert.Equal(["a"], await KeysAsync("a"));
+
+        async Task<IEnumerable<string>> KeysAsync(string filter) =>
+            (await _visitor.OpenAsync($"apps/grown/dev?q={filter}"))
+                .QuerySelectorAll("td.key")
+                .Select(static one => one.TextContent.Trim());
+    }
+
+    [Theory]
+    [InlineData("after", "x ", "ends with a space")]
+    [InlineData("before", " x", "begins with a space")]
+    [InlineData("line", "x\\n", "ends with a line break")]
+    public async Task White_space_around_a_changed_value_is_named(string environment, string value, string words)
+    {
+        await server.ReleaseAsync($"spaced/{environment}", "yaml", "a: x\n");
+        await DraftAsync($"spaced/{environment}", "a", value);
+
+        var page = await _visitor.OpenAsync($"apps/spaced/{environment}/changes");
+
+        Assert.Equal(words, Assert.Single(page.QuerySelectorAll(".edge")).TextContent);
+    }
+
+    [Fact]
+    public async Task All_of_a_long_change_can_be_seen()
+    {
+        var value = new string('v', 1000) + "end";
+        await DraftAsync("lengthy/dev", "a", value);
+
+        var page = await _visitor.OpenAsync("apps/lengthy/dev/changes");
+        page = await _visitor.OpenAsync(page.QuerySelector("ins a")!.GetAttribute("href")!);
+
+        Assert.Equal(value, page.QuerySelector("ins")!.TextContent.Trim());
+    }
+
+    [Fact]
+    public async Task Long_values_that_collide_are_shown_where_they_differ()
+    {
+        const string Editor = "apps/alike/dev/documents/application/edit";
+        var start = new string('s', 700);
+        await server.ReleaseAsync("alike/dev", "yaml", $"a: {start}1\n");
+        var page = await _visitor.OpenAsync(Editor);
+        await DraftAsync("alike/dev", "a", start + "2");
+
+        page = await _visitor.SubmitAsync(
+            page.Form(Editor),
+            null,
+            HttpStatusCode.UnprocessableEntity,
+            ("text", $"a: {start}3\n")
+        );
+
+        Assert.Equal(["1", "2", "3"], page.QuerySelectorAll("fieldset mark").Select(static one => one.TextContent));
     }
 
     [Fact]

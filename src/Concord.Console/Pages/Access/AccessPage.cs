@@ -1,6 +1,7 @@
 using Concord.Protocol.Etcd;
 using Concord.WebConsole.Hosting;
 using Concord.WebConsole.Shared;
+using Grpc.Core;
 
 namespace Concord.WebConsole.Pages.Access;
 
@@ -42,8 +43,8 @@ internal static class AccessPage
     {
         var auth = new Auth.AuthClient(visit.Api);
         var filter = visit.Query("q");
-        var names = (await auth.UserListAsync(new(), cancellationToken: visit.Aborted))
-            .Users.Where(name => name.Contains(filter, StringComparison.OrdinalIgnoreCase))
+        var names = (await NamesAsync(auth, visit))
+            .Where(name => name.Contains(filter, StringComparison.OrdinalIgnoreCase))
             .Order(StringComparer.Ordinal)
             .ToList();
         var page = Paging.Clamp(visit.Number("page"), names.Count, AccessModel.RowsPerPage);
@@ -66,6 +67,19 @@ internal static class AccessPage
         await visit.ShowAsync<Access>(
             new AccessModel(filter, page, names.Count, users, roles, await JudgeAsync(auth, roles, visit))
         );
+    }
+
+    private static async Task<IReadOnlyList<string>> NamesAsync(Auth.AuthClient auth, Visit visit)
+    {
+        try
+        {
+            return (await auth.UserListAsync(new(), cancellationToken: visit.Aborted)).Users;
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.PermissionDenied)
+        {
+            // The API of etcd does not say which right is missing.
+            throw new RpcException(new(e.StatusCode, "Only the role root may see users and roles.", e));
+        }
     }
 
     private static async Task<Verdict?> JudgeAsync(Auth.AuthClient auth, IReadOnlyList<RoleRow> roles, Visit visit)

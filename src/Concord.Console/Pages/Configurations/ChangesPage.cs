@@ -17,6 +17,16 @@ public sealed record ChangesModel(
     string Message
 )
 {
+    /// <summary>
+    /// The documents to show. The changes are read after the head, so they may be of a draft that it does not have.
+    /// </summary>
+    public IEnumerable<ConfigurationId> Drafts =>
+        Head
+            .Configurations.Where(static one => one.HasDraft)
+            .Select(static one => one.Id)
+            .Union(Changes.Select(static change => change.Id))
+            .Union(TextOnly);
+
     /// <summary>The drafts are not those that the visitor wanted to publish.</summary>
     public bool HasMoved { get; init; }
 

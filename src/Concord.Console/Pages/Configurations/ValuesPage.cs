@@ -23,8 +23,25 @@ public sealed record ValuesModel(
 {
     public const int EntriesPerPage = 200;
 
+    /// <summary>The published values must stay in sight. The page of the changes has all new keys.</summary>
+    public const int AddedShown = 20;
+
     /// <summary>What the drafts of this environment change, by key, as far as they are for these labels.</summary>
     public ILookup<string, KeyChange>? Drafted { get; init; }
+
+    /// <summary>Keys that drafts add and that have no row yet. They stand on top of the first page.</summary>
+    public IReadOnlyList<KeyChange> Added =>
+        Drafted is null || Page > 1 || All == 0
+            ? []
+            : field ??= [
+                .. Drafted
+                    .SelectMany(static changes => changes)
+                    .Where(one => one.Kind == KeyChange.Types.Kind.Added && (Matches(one.Key) || Matches(one.NewValue)))
+                    .Where(one => !Entries.Any(entry => entry.Key.Equals(one.Key, StringComparison.OrdinalIgnoreCase)))
+                    .Take(AddedShown),
+            ];
+
+    private bool Matches(string text) => text.Contains(Filter.Trim(), StringComparison.OrdinalIgnoreCase);
 
     /// <summary>The names of the configurations. Lists of imports are left out, because they have no values.</summary>
     public IReadOnlyList<string> Names =>

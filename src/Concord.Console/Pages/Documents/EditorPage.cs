@@ -28,6 +28,9 @@ public sealed record EditorModel(EnvironmentHead Head, ConfigurationId Id, Forma
     /// <summary>A draft removes the document, and the text is what is still published.</summary>
     public bool IsRemoved { get; init; }
 
+    /// <summary>The draft that the text comes from, when the editor is opened.</summary>
+    public Draft? Continued { get; init; }
+
     /// <summary>Nobody has written the document yet, or it was removed.</summary>
     public bool IsNew => Etag == Missing;
 }
@@ -61,6 +64,7 @@ internal static class EditorPage
             )
             {
                 IsRemoved = found.Draft?.Removes is true,
+                Continued = found.Draft,
             }
         );
     }

@@ -34,7 +34,7 @@ internal static class NewPage
         pages.Get("new", static visit =>
             visit.ShowAsync<New>(
                 new NewModel(
-                    visit.Query("with") == "document" || visit.Query("app").Length > 0,
+                    visit.Query("with") == "document",
                     visit.Query("app"),
                     visit.Query("env"),
                     "",

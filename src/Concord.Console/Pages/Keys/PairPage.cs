@@ -26,6 +26,9 @@ public sealed record PairModel(
     /// <summary>The page shows only the beginning of larger values, and they cannot be edited here.</summary>
     public const int BytesShown = 64 << 10;
 
+    /// <summary>The revision that the writer had read, after a refusal that does not tell of a newer one.</summary>
+    public long? Seen { get; init; }
+
     /// <summary>The last part of its name.</summary>
     public IReadOnlyList<(string Name, string Prefix)> Levels => KeysPage.Levels(Pair.Key);
 
@@ -251,6 +254,7 @@ internal static class PairPage
                 {
                     Typed = typed,
                     Problem = problem,
+                    Seen = isDelete ? null : revision,
                 },
                 problem.Status
             );

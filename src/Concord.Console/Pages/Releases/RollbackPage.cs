@@ -21,16 +21,15 @@ public sealed record RollbackModel(
 )
 {
     /// <summary>An undo names the release that is undone, not the one before it.</summary>
-    public string Title => Of == To + 1 ? $"Undo release {Of}" : $"Roll back to release {To}";
+    public string Title => Of == To + 1 && Later.Count == 0 ? $"Undo release {Of}" : $"Roll back to release {To}";
+
+    /// <summary>The newest of the other releases that an undo would take back too.</summary>
+    public IReadOnlyList<Release> Later { get; init; } = [];
 
     /// <summary>Production, if the rollback changes it.</summary>
     public string Look =>
-        Environment.Length > 0
-            ? Environment
-            : Plan?.Reaches.Select(static place => place.Environment)
-                .OrderByDescending(Environments.IsProduction)
-                .FirstOrDefault()
-                ?? "";
+        Plan?.Reaches.Select(static place => place.Environment).FirstOrDefault(Environments.IsProduction)
+        ?? Environment;
 
     /// <summary>The visitor has tried to roll back.</summary>
     public bool WasSent { get; init; }
@@ -39,6 +38,9 @@ public sealed record RollbackModel(
 /// <summary>Shows what a rollback changes, then carries it out.</summary>
 internal static class RollbackPage
 {
+    /// <summary>Enough to warn. The changes below show the rest.</summary>
+    private const int LaterShown = 5;
+
     public static void Map(PageRoutes pages)
     {
         pages.Get("releases/{number:long}/rollback", static async visit =>
@@ -92,13 +94,36 @@ internal static class RollbackPage
         );
         try
         {
-            return model with { Plan = await visit.Configs.RollbackAsync(request, cancellationToken: visit.Aborted) };
+            // The plan comes first, so that it contains no release that is not named.
+            var plan = await visit.Configs.RollbackAsync(request, cancellationToken: visit.Aborted);
+            return model with { Plan = plan, Later = model.Of == model.To + 1 ? await LaterAsync(visit, request) : [] };
         }
         catch (RpcException e)
             when (PageProblem.Of(e) is { Kind: ProblemKind.Refused or ProblemKind.NotAllowed } problem)
         {
             return model with { Problem = problem };
         }
+    }
+
+    /// <summary>The releases that have changed the targets after the one that is undone, newest first.</summary>
+    private static async Task<IReadOnlyList<Release>> LaterAsync(Visit visit, RollbackRequest request)
+    {
+        var undone = request.ToRelease + 1;
+        var places = request.Targets.Select(static one => (one.Application, one.Environment)).ToHashSet();
+        var (later, asked) = (new List<Release>(), new ListReleasesRequest());
+        do
+        {
+            var found = await visit.Configs.ListReleasesAsync(asked, cancellationToken: visit.Aborted);
+            later.AddRange(
+                found.Releases.Where(one =>
+                    one.Number > undone
+                    && one.Items.Any(item => places.Contains((item.Id.Application, item.Id.Environment)))
+                )
+            );
+            asked.Before = found is { More: true, Releases: [.., var oldest] } ? oldest.Number : 0;
+        } while (asked.Before > undone && later.Count < LaterShown);
+
+        return [.. later.Take(LaterShown)];
     }
 
     private static async Task RollBackAsync(Visit visit)

@@ -56,9 +56,12 @@ internal static class InstancePage
         var client = Client(visit);
         try
         {
-            // Whoever puts an instance back must have seen why it is out of service now.
+            // Whoever puts an instance back, or replaces the reason, must have seen why it is out of service now.
             var present = await ReadAsync(visit, id);
-            if (visit.Form("do") == "back" && visit.Form("seen") != Mark(present.Instance))
+            if (
+                (visit.Form("do") == "back" || present.Instance.State == InstanceState.Maintenance)
+                && visit.Form("seen") != Mark(present.Instance)
+            )
             {
                 var moved = new PageProblem(
                     ProblemKind.Refused,
@@ -96,6 +99,14 @@ internal static class InstancePage
                         cancellationToken: visit.Aborted
                     );
                     break;
+                case "remove" when visit.Form("confirm").Trim() != id:
+                    var unsure = new PageProblem(
+                        ProblemKind.Refused,
+                        "The instance was not removed.",
+                        $"Type '{id}' into the field above the button."
+                    );
+                    await visit.ShowAsync<Instance>(present with { Problem = unsure }, unsure.Status);
+                    return;
                 case "remove":
                     await client.DeregisterAsync(
                         new() { Service = service, Id = id },

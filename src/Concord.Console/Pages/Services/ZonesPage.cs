@@ -22,6 +22,9 @@ internal static class ZonesPage
         pages.Post(Place, ActAsync);
     }
 
+    /// <summary>Identifies the state of a zone, with its reason, that a page has shown.</summary>
+    public static string Mark(ZoneSummary zone) => zone.Maintenance ? $"out {Uri.EscapeDataString(zone.Reason)}" : "in";
+
     private static async Task<IReadOnlyList<ZoneSummary>> ReadAsync(Visit visit) =>
         (await Client(visit).ListServicesAsync(new(), cancellationToken: visit.Aborted)).Zones;
 
@@ -37,6 +40,18 @@ internal static class ZonesPage
         var (zone, reason) = (visit.Route("zone"), visit.Form("reason").Trim());
         try
         {
+            // Whoever puts a zone back, or replaces the reason, must have seen why it is out of service now.
+            if (await ReadOneAsync(visit) is { Maintenance: true } present && visit.Form("seen") != Mark(present))
+            {
+                var moved = new PageProblem(
+                    ProblemKind.Refused,
+                    "Somebody has taken this zone out of service since you opened the page.",
+                    "Look at the reason below."
+                );
+                await visit.ShowAsync<Zone>(new ZoneModel(present, reason, moved), moved.Status);
+                return;
+            }
+
             await Client(visit)
                 .SetMaintenanceAsync(
                     new()
