@@ -37,7 +37,7 @@ internal sealed record ServerOptions
 
     public IReadOnlyList<Uri> ListenClientUrls { get; init; } = [new("http://localhost:2379")];
 
-    /// <summary>What clients are told to connect to; empty means the addresses that were bound.</summary>
+    /// <summary>The addresses that are advertised to clients; empty means the addresses that were bound.</summary>
     public IReadOnlyList<Uri> AdvertiseClientUrls { get; init; } = [];
 
     /// <summary>Origins of web pages that may use this server besides its own pages; "*" is all.</summary>
@@ -130,7 +130,7 @@ internal sealed record ServerOptions
     public long QuotaBackendBytes { get; init; } = 8L << 30;
 
     /// <summary>
-    /// Members without a vote that may be added; each takes the leader's bandwidth and is no help to a majority.
+    /// Members without a vote that may be added; each takes the leader's bandwidth and does not count for a majority.
     /// </summary>
     public int MaxLearners { get; init; } = 1;
 
@@ -164,9 +164,9 @@ internal sealed record ServerOptions
 
     /// <summary>
     /// The percentage of a service's instances that may become critical or be removed within 30 seconds because they do
-    /// not respond.
+    /// not respond. The default is a fifth, so one of five zones may fail at once. Eureka stops at 15 %.
     /// </summary>
-    public int RegistryExpiryShare { get; init; } = Registry.Expiry.ExpiryRules.SharePercentDefault;
+    public int RegistryExpiryShare { get; init; } = 20;
 
     /// <summary>
     /// Networks at private addresses that health checks may reach; others at public addresses are always allowed.
@@ -201,8 +201,8 @@ internal sealed record ServerOptions
     /// <summary>Where Redis clients read published configuration, as redis:// or rediss://; none: nowhere.</summary>
     public IReadOnlyList<Uri> ListenRedisUrls { get; init; } = [];
 
-    /// <summary>The environment of a key that names none.</summary>
-    public string RedisEnvironment { get; init; } = Configs.Model.ConfigNames.DefaultEnvironment;
+    /// <summary>The environment of a key that names none. "default" has the settings of all environments.</summary>
+    public string RedisEnvironment { get; init; } = "default";
 
     /// <summary>The separator between the parts of a setting's name, for Redis clients.</summary>
     public string RedisSeparator { get; init; } = ":";

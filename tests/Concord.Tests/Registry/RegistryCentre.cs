@@ -27,7 +27,7 @@ internal sealed class RegistryCentre : IAsyncDisposable
         Sweeper = new(
             Store,
             Signals,
-            rules ?? new(ExpiryRules.SharePercentDefault),
+            rules ?? new(new Concord.Server.Settings.ServerOptions().RegistryExpiryShare),
             Time,
             NullLogger<ExpirySweeper>.Instance,
             new(() => Hosts),

@@ -33,9 +33,33 @@ public sealed partial class ServerFloorsTests
         Assert.True(upwards.Count == 0, string.Join("\n", upwards));
     }
 
+    /// <summary>The compiler copies the values of constants, so the assembly does not show such a use.</summary>
+    [Fact]
+    public void The_source_of_a_folder_names_no_namespace_above_it()
+    {
+        var upwards =
+            from floor in FromTheTop.Index()
+            from file in Repository.SourceFiles($"src/Concord.Server/{floor.Item}")
+            from line in File.ReadLines(file)
+            where !line.TrimStart().StartsWith("//", StringComparison.Ordinal)
+            from name in QualifiedName().Matches(line)
+            where FromTheTop.Take(floor.Index).Contains(name.Groups["folder"].Value) && IsNamespace(name)
+            select $"{file}: {line.Trim()}";
+
+        Assert.Empty(upwards);
+
+        // A property may have the name of a folder. Then the next part is not in that folder.
+        static bool IsNamespace(Match name) =>
+            !name.Groups["part"].Success
+            || (
+                Repository.PathOf($"src/Concord.Server/{name.Groups["folder"]}/{name.Groups["part"]}") is var path
+                && (Directory.Exists(path) || File.Exists(path + ".cs"))
+            );
+    }
+
     /// <summary>All other folders use <c>IStore</c>, so that another store can order the changes.</summary>
     [Fact]
-    public void Only_what_speaks_of_members_and_disks_knows_that_the_store_is_replicated()
+    public void Only_the_listed_folders_use_the_replica_directly()
     {
         using var server = ModuleDefinition.ReadModule(Path.Combine(AppContext.BaseDirectory, "concord-server.dll"));
         var folders =
@@ -145,4 +169,8 @@ public sealed partial class ServerFloorsTests
     // | `src/Concord.Server/Etcd/` | what it is |
     [GeneratedRegex(@"^\|\s*`src/Concord\.Server/(?<folder>\w+)/`", RegexOptions.Multiline)]
     private static partial Regex Floor();
+
+    // Concord.Server.Registry, or Registry.Model.
+    [GeneratedRegex(@"Concord\.Server\.(?<folder>\w+)|(?<![\w.])(?<folder>\w+)\.(?<part>\w+)\.")]
+    private static partial Regex QualifiedName();
 }

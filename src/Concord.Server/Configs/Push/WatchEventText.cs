@@ -5,7 +5,6 @@ using System.Text.Json;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Views;
-using Concord.Server.Registry.Model;
 
 namespace Concord.Server.Configs.Push;
 

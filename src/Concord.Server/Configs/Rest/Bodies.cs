@@ -6,7 +6,6 @@ using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Rpc;
 using Concord.Server.Configs.Views;
-using Concord.Server.Registry.Model;
 
 namespace Concord.Server.Configs.Rest;
 
@@ -140,7 +139,7 @@ internal sealed record TargetBody(
         long? ExpectedRelease = null
 )
 {
-    /// <param name="field">Where it stands in the body.</param>
+    /// <param name="field">Its path in the body.</param>
     public ReleaseTarget ToTarget(string field) =>
         ReleaseTarget.From(
             Application ?? "",

@@ -1,7 +1,6 @@
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
 using Concord.Server.Errors;
-using Concord.Server.Registry.Model;
 using Concord.Store;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -94,7 +93,7 @@ internal static class RestErrors
             "internal",
             "The server failed to answer.",
             "",
-            "Look into the server's log for the trace of this problem, and report it."
+            "Find the trace id of this error in the server's log, and report the error."
         );
 
     private static int Status(ConfigError error) =>

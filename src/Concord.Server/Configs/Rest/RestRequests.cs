@@ -5,7 +5,6 @@ using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Edits;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Views;
-using Concord.Server.Registry.Model;
 using Microsoft.Extensions.Primitives;
 
 namespace Concord.Server.Configs.Rest;
@@ -13,7 +12,7 @@ namespace Concord.Server.Configs.Rest;
 /// <summary>Reads what a request carries; every error names the query parameter or the field.</summary>
 internal static class RestRequests
 {
-    /// <summary>Who edits or publishes. Where access is checked, the user counts too.</summary>
+    /// <summary>The author of an edit or a release. Where access is checked, the user counts too.</summary>
     public const string AuthorHeader = "Concord-Author";
 
     /// <summary>The name of the header in errors. Only errors with this name have the status 415.</summary>

@@ -4,7 +4,6 @@ using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Views;
-using Concord.Server.Registry.Model;
 
 namespace Concord.Server.Configs.Rpc;
 

@@ -7,9 +7,6 @@ namespace Concord.Server.Registry.Expiry;
 /// </param>
 internal sealed record ExpiryRules(int SharePercent)
 {
-    /// <summary>A fifth: one of five zones may fail at once. Eureka stops at 15 %.</summary>
-    public const int SharePercentDefault = 20;
-
     /// <summary>
     /// With the default share, a service that is really gone is critical after two minutes, which leaves time to react.
     /// </summary>
