@@ -53,7 +53,7 @@ public sealed class ClusterClient
             MemberId = response.Header.MemberId,
             ClusterId = response.Header.ClusterId,
             Version = response.Version,
-            ConcordVersion = call.GetTrailers().GetValue("concord-version"),
+            ConcordVersion = call.GetTrailers().GetValue(V1.ConcordHeaders.Version),
             LeaderId = response.Leader,
             IsLearner = response.IsLearner,
             Revision = response.Header.Revision,
@@ -121,7 +121,7 @@ public sealed class ClusterClient
             .ResponseAsync.ConfigureAwait(false);
 
     /// <summary>
-    /// Hands leadership to another voter. Only the leader can do this, so use a client with only its address.
+    /// Transfers leadership to another voter. Only the leader can do this, so use a client with only its address.
     /// </summary>
     /// <param name="target">The id of the new leader. 0: the best candidate.</param>
     public async Task MoveLeaderAsync(ulong target, CancellationToken cancellationToken = default) =>

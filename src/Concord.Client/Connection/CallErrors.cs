@@ -21,8 +21,6 @@ internal static class CallErrors
     /// <summary>RFC 9113, section 7.</summary>
     private const long ProtocolError = 1;
 
-    private const string DetailTrailer = "concord-error-bin";
-
     /// <param name="deadline">The deadline of the call, if it has one.</param>
     /// <param name="isKnown">True if the endpoint has answered before.</param>
     public static Exception From(
@@ -141,7 +139,7 @@ internal static class CallErrors
 
     private static ErrorDetail? DetailOf(Metadata trailers)
     {
-        if (trailers.GetValueBytes(DetailTrailer) is not { } bytes)
+        if (trailers.GetValueBytes(ConcordHeaders.Error) is not { } bytes)
         {
             return null;
         }
@@ -152,7 +150,7 @@ internal static class CallErrors
         }
         catch (InvalidProtocolBufferException)
         {
-            // A Concord server has not written this. The status and its text still describe the error.
+            // This trailer is not from a Concord server. The status and its text still describe the error.
             return null;
         }
     }

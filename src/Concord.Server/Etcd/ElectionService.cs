@@ -1,7 +1,6 @@
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
-using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Concord.Store;
 using Google.Protobuf;
@@ -13,7 +12,7 @@ namespace Concord.Server.Etcd;
 /// The Election service of etcd. The fencing token of a leader is the create revision of its key
 /// (<see cref="LeaderKey.Rev"/>).
 /// </summary>
-internal sealed class ElectionService(EtcdStore store, LeaderMonitor leader, IHostApplicationLifetime lifetime)
+internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHostApplicationLifetime lifetime)
     : Election.ElectionBase
 {
     public override async Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context)
@@ -101,30 +100,11 @@ internal sealed class ElectionService(EtcdStore store, LeaderMonitor leader, IHo
     )
     {
         var caller = store.Enter(context);
-        var leaderLost = EtcdStore.RequiresLeader(context) ? leader.Lost : CancellationToken.None;
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
-            context.CancellationToken,
-            leaderLost,
-            lifetime.ApplicationStopping
-        );
-        try
-        {
-            await ObserveAsync(caller, new LeaseQueue(store, request.Name.Memory), responseStream, ending.Token)
-                .ConfigureAwait(false);
-        }
-        catch (StoreException exception)
-        {
-            throw EtcdErrors.From(exception);
-        }
-        catch (IOException)
-        {
-            // The client has reset the stream. It gets no answer, and nothing must be logged as a fault of this server.
-        }
-        catch (OperationCanceledException)
-            when (!context.CancellationToken.IsCancellationRequested && ending.IsCancellationRequested)
-        {
-            throw leaderLost.IsCancellationRequested ? EtcdErrors.NoLeader() : EtcdErrors.Stopped();
-        }
+        await streams
+            .RunAsync(context, ending =>
+                ObserveAsync(caller, new LeaseQueue(store, request.Name.Memory), responseStream, ending.Token)
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>

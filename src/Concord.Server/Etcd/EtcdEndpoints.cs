@@ -12,6 +12,7 @@ internal static class EtcdEndpoints
     {
         services.AddSingleton<EtcdLimits>();
         services.AddSingleton<EtcdStore>();
+        services.AddSingleton<EtcdStreams>();
         services.AddSingleton<Downgrades>();
         services.AddSingleton<ManualAlarms>();
         services.AddHostedService(provider => provider.GetRequiredService<ManualAlarms>());

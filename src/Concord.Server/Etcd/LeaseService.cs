@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
-using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Concord.Store;
 using Google.Protobuf;
@@ -12,8 +11,7 @@ using Grpc.Core;
 namespace Concord.Server.Etcd;
 
 /// <summary>etcd's Lease service. Times are whole seconds.</summary>
-internal sealed class LeaseService(EtcdStore store, LeaderMonitor leader, IHostApplicationLifetime lifetime)
-    : Lease.LeaseBase
+internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease.LeaseBase
 {
     /// <summary>What TimeToLive answers for a lease that does not exist.</summary>
     private const long NoSuchLease = -1;
@@ -84,7 +82,7 @@ internal sealed class LeaseService(EtcdStore store, LeaderMonitor leader, IHostA
     }
 
     /// <summary>
-    /// Answers each request in order. A lease that is not there has 0 seconds and the stream goes on.
+    /// Answers each request in order. A missing lease gets 0 seconds, and the stream stays open.
     /// </summary>
     public override async Task LeaseKeepAlive(
         IAsyncStreamReader<LeaseKeepAliveRequest> requestStream,
@@ -93,13 +91,9 @@ internal sealed class LeaseService(EtcdStore store, LeaderMonitor leader, IHostA
     )
     {
         var caller = store.Enter(context);
-        var leaderLost = EtcdStore.RequiresLeader(context) ? leader.Lost : CancellationToken.None;
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
-            context.CancellationToken,
-            leaderLost,
-            lifetime.ApplicationStopping
-        );
-        try
+        await streams.RunAsync(context, RenewAsync).ConfigureAwait(false);
+
+        async Task RenewAsync(CancellationTokenSource ending)
         {
             while (await requestStream.MoveNext(ending.Token).ConfigureAwait(false))
             {
@@ -119,19 +113,6 @@ internal sealed class LeaseService(EtcdStore store, LeaderMonitor leader, IHostA
                     )
                     .ConfigureAwait(false);
             }
-        }
-        catch (StoreException exception)
-        {
-            throw EtcdErrors.From(exception);
-        }
-        catch (IOException)
-        {
-            // The client has reset the stream. It cannot get an answer, and there is no server error to log.
-        }
-        catch (OperationCanceledException)
-            when (!context.CancellationToken.IsCancellationRequested && ending.IsCancellationRequested)
-        {
-            throw leaderLost.IsCancellationRequested ? EtcdErrors.NoLeader() : EtcdErrors.Stopped();
         }
     }
 

@@ -60,9 +60,12 @@ internal sealed class WatchSession(
         var checking = CheckAgainAsync(ending.Token);
         try
         {
-            await await Task.WhenAny(reading, writing, checking).ConfigureAwait(false);
+            var ended = await Task.WhenAny(reading, writing, checking).ConfigureAwait(false);
+            await ended.ConfigureAwait(false);
+
             // The client sends no more requests. Its watches continue until it disconnects.
-            await await Task.WhenAny(writing, checking).ConfigureAwait(false);
+            ended = await Task.WhenAny(writing, checking).ConfigureAwait(false);
+            await ended.ConfigureAwait(false);
         }
         finally
         {

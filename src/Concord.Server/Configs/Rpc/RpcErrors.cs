@@ -21,19 +21,18 @@ internal static class RpcErrors
             StoreFailure.RequestTooLarge => StatusCode.InvalidArgument,
             _ => StatusCode.Unavailable,
         };
-        return Make(
-            status,
-            error.Message,
-            new()
-            {
-                Code = StoreErrorCode.Of(error.Failure),
-                Message = error.Message,
-                Remedy = StoreErrorCode.Remedy(error.Failure),
-            }
-        );
+        return Make(status, error.Message, Detail(error));
     }
 
-    private static RpcException Make(StatusCode status, string message, ErrorDetail detail) =>
+    public static ErrorDetail Detail(StoreException error) =>
+        new()
+        {
+            Code = StoreErrorCode.Of(error.Failure),
+            Message = error.Message,
+            Remedy = StoreErrorCode.Remedy(error.Failure),
+        };
+
+    public static RpcException Make(StatusCode status, string message, ErrorDetail detail) =>
         new(new Status(status, message), new Metadata { { ConcordHeaders.Error, detail.ToByteArray() } });
 
     private static StatusCode Status(ConfigErrorCode code) =>

@@ -1,5 +1,6 @@
 using Concord.Mvcc;
 using Concord.Protocol.V1;
+using Concord.Server.Configs.Rpc;
 using Concord.Server.Registry.Model;
 using Concord.Store;
 using Grpc.Core;
@@ -210,7 +211,7 @@ internal sealed class RegistrationSession(
             {
                 Service = service,
                 Id = id,
-                Refused = RegistryRpcErrors.Detail(e),
+                Refused = RpcErrors.Detail(e),
             };
         }
     }

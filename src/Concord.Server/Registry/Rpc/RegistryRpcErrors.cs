@@ -1,9 +1,6 @@
-using Concord.Protocol.V1;
-using Concord.Server.Configs;
 using Concord.Server.Configs.Rpc;
 using Concord.Server.Registry.Model;
 using Concord.Store;
-using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 
@@ -15,18 +12,7 @@ namespace Concord.Server.Registry.Rpc;
 internal static class RegistryRpcErrors
 {
     public static RpcException Of(RegistryError error) =>
-        new(
-            new Status(StatusOf(error.Code), error.Message),
-            new Metadata { { ConcordHeaders.Error, RegistryMessages.Error(error).ToByteArray() } }
-        );
-
-    public static ErrorDetail Detail(StoreException error) =>
-        new()
-        {
-            Code = StoreErrorCode.Of(error.Failure),
-            Message = error.Message,
-            Remedy = StoreErrorCode.Remedy(error.Failure),
-        };
+        RpcErrors.Make(StatusOf(error.Code), error.Message, RegistryMessages.Error(error));
 
     private static StatusCode StatusOf(RegistryErrorCode code) =>
         code switch

@@ -1,0 +1,42 @@
+using Concord.Server.Calls;
+using Concord.Server.Errors;
+using Concord.Store;
+using Grpc.Core;
+
+namespace Concord.Server.Etcd;
+
+/// <summary>
+/// Runs the long streams of etcd's API. A stream ends when its client disconnects or the server stops. If the client
+/// requires a leader, it also ends when the leader is lost.
+/// </summary>
+internal sealed class EtcdStreams(LeaderMonitor leader, IHostApplicationLifetime lifetime)
+{
+    /// <param name="serve">Serves the stream until the source is cancelled. It may cancel the source itself.</param>
+    /// <exception cref="RpcException">The reason for the end, in the words of etcd.</exception>
+    public async Task RunAsync(ServerCallContext context, Func<CancellationTokenSource, Task> serve)
+    {
+        var leaderLost = EtcdStore.RequiresLeader(context) ? leader.Lost : CancellationToken.None;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            context.CancellationToken,
+            leaderLost,
+            lifetime.ApplicationStopping
+        );
+        try
+        {
+            await serve(ending).ConfigureAwait(false);
+        }
+        catch (StoreException exception)
+        {
+            throw EtcdErrors.From(exception);
+        }
+        catch (IOException)
+        {
+            // The client has reset the stream. It cannot get an answer, and there is no server error to log.
+        }
+        catch (OperationCanceledException)
+            when (!context.CancellationToken.IsCancellationRequested && ending.IsCancellationRequested)
+        {
+            throw leaderLost.IsCancellationRequested ? EtcdErrors.NoLeader() : EtcdErrors.Stopped();
+        }
+    }
+}
