@@ -91,7 +91,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
 
             if (answer.StatusCode == HttpStatusCode.TooManyRequests)
             {
-                return new(CheckState.Warning, "HTTP 429: it has more to do than it can");
+                return new(CheckState.Warning, "HTTP 429: the instance is overloaded");
             }
 
             if (status is not (301 or 302 or 303 or 307 or 308) || answer.Headers.Location is not { } location)
@@ -154,8 +154,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
 
             // The message of .NET would contain the line that it could not read.
             HttpIOException { HttpRequestError: HttpRequestError.InvalidResponse }
-            or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } =>
-                "what answers there does not speak HTTP",
+            or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } => "the answer is not HTTP",
             _ => string.Concat(cause.Message.Select(static one => char.IsControl(one) ? ' ' : one)),
         };
         return text.Length <= ProbeResult.ReasonCharactersMax ? text : text[..ProbeResult.ReasonCharactersMax];

@@ -138,7 +138,7 @@ internal sealed class GlobalOptions
             throw new CommandException(
                 ExitCode.Usage,
                 "--insecure-skip-tls-verify makes --cacert useless.",
-                "Give one of them."
+                "Leave out one of them."
             );
         }
 

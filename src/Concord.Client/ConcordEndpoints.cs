@@ -70,7 +70,7 @@ public static class ConcordEndpoints
 
         if (endpoint.PathAndQuery is not ("" or "/") || endpoint.UserInfo.Length > 0)
         {
-            return $"Endpoint '{endpoint.Host}:{endpoint.Port}' carries more than scheme, host and port: "
+            return $"Endpoint '{endpoint.Host}:{endpoint.Port}' has more than scheme, host and port: "
                 + $"leave the rest out.";
         }
 

@@ -303,7 +303,7 @@ internal sealed class RedisStore : EngineStore
         {
             risks.Add(
                 new(
-                    $"{_address} throws keys away when its memory is full (maxmemory-policy {policy}). "
+                    $"{_address} evicts keys when its memory is full (maxmemory-policy {policy}). "
                         + $"Set maxmemory-policy to noeviction.",
                     IsRefused: true
                 )

@@ -93,7 +93,7 @@ internal static class RedisLogin
                 "OOM" => "Its memory is full, and nothing was changed. "
                     + "Make room or raise maxmemory. Concord tries again by itself.",
                 "MISCONF" => "It cannot save its data to disk, and nothing was changed. "
-                    + "Make room on its disk and look into its log. Concord tries again by itself.",
+                    + "Free space on its disk and check its log. Concord tries again by itself.",
                 "READONLY" => "This is a replica. Write the address of the master.",
                 "WRONGTYPE" =>
                     "There is something else under the same key. Choose another key, or remove it if nobody needs it.",

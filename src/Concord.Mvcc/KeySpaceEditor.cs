@@ -65,7 +65,7 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
         if (previous is null && (put.IgnoreValue || put.IgnoreLease))
         {
             throw new InvalidOperationException(
-                "A put that keeps value or lease was let through for a key that does not exist."
+                "A put that keeps the value or the lease was accepted for a key that does not exist."
             );
         }
 

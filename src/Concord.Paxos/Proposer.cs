@@ -48,8 +48,8 @@ public sealed class Proposer(ulong id, Quorums quorums)
     internal bool KeepsOwnAfterLoss { get; init; }
 
     /// <summary>
-    /// Takes what the caller knows without asking. If others have been at the register, the next change does not begin
-    /// with a request that must fail, and whose outcome would be unknown.
+    /// Tells the proposer what the caller already knows about the register. If other proposers have used it, the next
+    /// change then avoids a request that would fail with an unknown outcome.
     /// </summary>
     /// <param name="promised">A ballot that some acceptor has promised.</param>
     /// <param name="version">A version that the register has had.</param>
@@ -69,7 +69,7 @@ public sealed class Proposer(ulong id, Quorums quorums)
     {
         if (_request is not null)
         {
-            throw new InvalidOperationException("The change before has not ended.");
+            throw new InvalidOperationException("The previous change has not ended.");
         }
 
         _change = change;
@@ -113,7 +113,7 @@ public sealed class Proposer(ulong id, Quorums quorums)
     /// <summary>Ends the change because too few acceptors have answered.</summary>
     public ChangeResult GiveUp() =>
         _request is null
-            ? throw new InvalidOperationException("No change is under way.")
+            ? throw new InvalidOperationException("No change is in progress.")
             : End(new(_request is ProposerRequest.Prepare ? ChangeOutcome.Contended : ChangeOutcome.Unknown, default));
 
     private static bool IsAnswerTo(ProposerRequest request, AcceptorAnswer answer) =>

@@ -538,7 +538,7 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
             ),
             TransferResult.NotAVoter => new StoreException(
                 StoreFailure.BadTransferTarget,
-                "Leadership can only be handed to another member with a vote."
+                "Leadership can only be transferred to another member with a vote."
             ),
             _ => new StoreException(
                 StoreFailure.TimedOut,

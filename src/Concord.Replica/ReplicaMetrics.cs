@@ -35,7 +35,7 @@ internal sealed class ReplicaMetrics
         LogWrite = Seconds(
             meter,
             "etcd_disk_wal_write_duration_seconds",
-            "How long handing a batch of log entries to the operating system takes.",
+            "How long it takes to write a batch of log entries, without the flush.",
             Buckets(0.001, 14)
         );
         LogCommit = Seconds(

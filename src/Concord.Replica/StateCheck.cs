@@ -202,7 +202,7 @@ internal sealed class StateCheck(
             shared.Fail(
                 new StateDivergedException(
                     verdict
-                        + ". It stops serving so that nobody gets wrong answers. "
+                        + ". It stops serving so that clients get no wrong answers. "
                         + "Remove the member, empty its data directory and add it as a new one."
                 )
             );

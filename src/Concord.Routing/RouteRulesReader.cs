@@ -66,7 +66,7 @@ internal static class RouteRulesReader
                 reader.FaultOfWhole(
                     element,
                     $"'{element.Path}' has no 'percent'.",
-                    "Say which share of the callers it gets."
+                    "Set the percentage of the callers that it gets."
                 );
             }
 
@@ -184,7 +184,7 @@ internal static class RouteRulesReader
                 reader.Fault(
                     node,
                     $"'failover' names '{step}' twice.",
-                    "Keep it at the place where it should be tried."
+                    "List it only once. The steps are tried in their order."
                 );
             }
             else if (steps.Contains(FailoverStep.Any))

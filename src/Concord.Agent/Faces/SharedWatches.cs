@@ -28,7 +28,8 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     private static readonly TimeSpan Linger = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// The same interval as the servers', so that processes do not give the agent up while the servers are unreachable.
+    /// The same interval as the servers', so that processes do not treat the agent as dead while the servers are
+    /// unreachable.
     /// </summary>
     private static readonly TimeSpan SignOfLife = TimeSpan.FromSeconds(15);
 
@@ -271,7 +272,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         var refusal = Upstream.Translate(error);
         lock (_lock)
         {
-            // It may have been dropped for lack of followers, and been opened anew since.
+            // It may have been dropped for lack of followers, and been opened again since.
             if (_open.GetValueOrDefault(shared.Filter) == shared)
             {
                 _open.Remove(shared.Filter);
@@ -389,7 +390,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                         throw new RpcException(
                             new Status(
                                 StatusCode.Unavailable,
-                                "The servers are away, and the agent has only an older view."
+                                "The servers cannot be reached, and the agent has only older data."
                             )
                         );
                     }

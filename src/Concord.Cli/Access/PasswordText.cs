@@ -27,7 +27,7 @@ internal static class PasswordText
             ?? throw new CommandException(
                 ExitCode.Usage,
                 $"Standard input contains no {what}.",
-                "Write it there, ended by a line feed."
+                "Write it to standard input, followed by a newline."
             );
     }
 }

@@ -8,7 +8,7 @@ internal sealed class RoleDeleteCommand : CliCommand
     private readonly Argument<string> _name = new("ROLE") { Description = "The role" };
 
     public RoleDeleteCommand()
-        : base("delete", "Delete a role, and take it from its users.")
+        : base("delete", "Delete a role and remove it from all users.")
     {
         Add(_name);
         Add(OutputOption.TableOrJson());

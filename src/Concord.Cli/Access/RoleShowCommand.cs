@@ -7,7 +7,7 @@ internal sealed class RoleShowCommand : CliCommand
 {
     private readonly Argument<string> _role = new("ROLE")
     {
-        Description = "The role; everybody may ask about their own",
+        Description = "The role. Every user may see their own roles",
     };
 
     public RoleShowCommand()

@@ -41,7 +41,7 @@ internal sealed class UserAddCommand : CliCommand
             throw new CommandException(
                 ExitCode.Usage,
                 "A user with --no-password cannot have a password.",
-                "Give one of them."
+                "Leave out the password or --no-password."
             );
         }
 

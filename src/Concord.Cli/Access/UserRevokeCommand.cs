@@ -9,7 +9,7 @@ internal sealed class UserRevokeCommand : CliCommand
     private readonly Argument<string> _role = new("ROLE") { Description = "The role" };
 
     public UserRevokeCommand()
-        : base("revoke", "Take a role from a user.")
+        : base("revoke", "Remove a role from a user.")
     {
         Add(_user);
         Add(_role);

@@ -7,7 +7,7 @@ internal sealed class UserShowCommand : CliCommand
 {
     private readonly Argument<string> _user = new("NAME")
     {
-        Description = "The user; everybody may ask about themselves",
+        Description = "The user. Every user may see their own account",
     };
 
     public UserShowCommand()

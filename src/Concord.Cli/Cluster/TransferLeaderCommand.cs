@@ -15,7 +15,7 @@ internal sealed class TransferLeaderCommand : CliCommand
     public TransferLeaderCommand()
         : base(
             "transfer-leader",
-            "Hand leadership to another member, for instance before maintenance. "
+            "Transfer leadership to another member, for example before maintenance. "
                 + "Nothing is lost; writes wait for about one round trip."
         )
     {
@@ -59,7 +59,7 @@ internal sealed class TransferLeaderCommand : CliCommand
 
     private static async Task MoveAsync(Invocation call, Member leader, Member? target, CancellationToken stop)
     {
-        // Only the leader can give leadership away, so it is asked itself.
+        // Only the leader can transfer its leadership, so the request goes to it directly.
         await using var client = call.Connect([.. leader.ClientUrls.Select(url => new Uri(url))]);
         await client.Cluster.MoveLeaderAsync(target?.Id ?? 0, stop);
     }

@@ -42,7 +42,7 @@ internal static class DraftReport
         {
             call.ErrorScreen.Line(
                 new Ink("note: ", Palette.Warning),
-                $"The draft also holds changes by {Visible.Of(string.Join(", ", others))}; "
+                $"The draft also contains changes by {Visible.Of(string.Join(", ", others))}; "
                     + $"publishing it releases them too."
             );
         }

@@ -99,7 +99,7 @@ internal sealed class ExportCommand : CliCommand
                 ExitCode.NotFound,
                 $"Nothing is published at "
                     + $"{target.Application}/{target.Environment}{(target.Name is null ? "" : "/" + target.Name)}.",
-                $"See what there is: concord config list {target.Application}"
+                $"List the configurations: concord config list {target.Application}"
             );
     }
 

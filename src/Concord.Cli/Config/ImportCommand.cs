@@ -98,7 +98,7 @@ internal sealed class ImportCommand : CliCommand
                 ExitCode.Usage,
                 "--key, --separator and --dry-run are for stores.",
                 "Files become drafts: "
-                    + "look at them with 'concord config diff', and drop them with 'concord config discard'."
+                    + "review them with 'concord config diff', or delete them with 'concord config discard'."
             );
         }
 

@@ -23,7 +23,7 @@ internal sealed class PublishArguments
             var hasMessage = result.GetResult(_message)?.Tokens is [var text] && !string.IsNullOrWhiteSpace(text.Value);
             if (result.GetResult(_dryRun) is null && !hasMessage)
             {
-                result.AddError("give a reason with --message (-m), or look first with --dry-run");
+                result.AddError("give a reason with --message (-m), or preview the changes with --dry-run");
             }
         });
     }

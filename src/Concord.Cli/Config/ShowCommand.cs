@@ -25,7 +25,7 @@ internal sealed class ShowCommand : CliCommand
             ?? throw new CommandException(
                 ExitCode.NotFound,
                 $"There is no release {number}.",
-                "See them: concord config history"
+                "List the releases: concord config history"
             );
         if (call.WantsJson)
         {

@@ -42,7 +42,7 @@ internal sealed class StoreImport
         {
             throw new CommandException(
                 ExitCode.Usage,
-                "The source is not a store that settings can be taken from.",
+                "Settings cannot be imported from this source.",
                 $"{char.ToUpperInvariant(problem[0])}{problem[1..]}."
             );
         }
@@ -180,7 +180,7 @@ internal sealed class StoreImport
                 throw new CommandException(
                     ExitCode.Failure,
                     $"Two settings of the store would both be '{key}', and nothing was written.",
-                    "Take one of them out of the store, or name another --separator."
+                    "Remove one of them from the store, or use another --separator."
                 );
             }
         }
@@ -202,9 +202,9 @@ internal sealed class StoreImport
             {
                 throw new CommandException(
                     ExitCode.NotFound,
-                    $"Nothing is in '{key}' at {MirrorStores.Show(url)}.",
+                    $"There is no data in '{key}' at {MirrorStores.Show(url)}.",
                     "Name the hash, prefix or node with --key ('redis-cli --scan', "
-                        + "'etcdctl get --prefix --keys-only /' and 'zkCli.sh ls -R /' list what there is)."
+                        + "'etcdctl get --prefix --keys-only /' and 'zkCli.sh ls -R /' list the existing ones)."
                 );
             }
 

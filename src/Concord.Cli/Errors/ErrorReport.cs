@@ -59,7 +59,7 @@ internal sealed record ErrorReport
                 Code = "tls",
                 Message = exception.Message,
                 Remedy =
-                    "Name the authority of the servers' certificates with --cacert, "
+                    "Give the servers' certificate authority with --cacert, "
                     + "your own certificate with --cert and --key; write http:// for servers without TLS.",
             },
             ConcordUnavailableException => new()

@@ -50,7 +50,7 @@ internal static class ServerErrors
                 "Ask for a role that has the right ('concord user show', 'concord role show').",
             { Status: StatusCode.FailedPrecondition }
                 when exception.Message.Contains("root user does not", StringComparison.Ordinal) =>
-                "Let 'concord auth enable --root-password -' add it, or 'concord user add root --role root'.",
+                "Add it with 'concord auth enable --root-password -' or 'concord user add root --role root'.",
             { Status: StatusCode.Unimplemented } => "The server at this endpoint does not know this call. "
                 + "Check that it is a Concord server, and not older than this command.",
             _ => "",

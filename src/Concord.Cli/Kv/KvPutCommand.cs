@@ -104,7 +104,7 @@ internal sealed class KvPutCommand : CliCommand
             swap.Current is { } current
                 ? $"'{shown}' was last changed at revision {current.ModRevision}, not {revision}."
                 : $"'{shown}' does not exist; you expected it at revision {revision}.",
-            $"Look at the key and decide: concord kv get {shown}"
+            $"Read the current value first: concord kv get {shown}"
         );
     }
 

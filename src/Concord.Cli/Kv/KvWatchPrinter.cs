@@ -82,7 +82,7 @@ internal sealed class KvWatchPrinter(Invocation call, KvEncoding encoding)
         call.ErrorScreen.Line(
             new Ink("changes are lost: ", Palette.Warning),
             $"revisions below {relisted.CompactedRevision} are compacted. "
-                + $"This is everything there is at revision {relisted.Revision}:"
+                + $"These are all keys at revision {relisted.Revision}:"
         );
         foreach (var pair in relisted.Pairs)
         {

@@ -88,7 +88,7 @@ internal sealed class MirrorAddCommand : CliCommand
         {
             throw new CommandException(
                 ExitCode.Usage,
-                "URL is not a store that settings can be kept in.",
+                "URL is not the address of a supported store.",
                 $"{char.ToUpperInvariant(problem[0])}{problem[1..]}."
             );
         }

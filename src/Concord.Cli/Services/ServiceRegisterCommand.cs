@@ -136,7 +136,7 @@ internal sealed class ServiceRegisterCommand : CliCommand
         {
             throw new CommandException(
                 ExitCode.Unavailable,
-                $"No server could be told that {instance.Service}/{instance.Id} has ended. "
+                $"No server could be reached to deregister {instance.Service}/{instance.Id}. "
                     + $"It is removed when its time to live of {options.TimeToLive.TotalSeconds:0.#} s is over.",
                 $"If it is still there then, remove it: concord service deregister {instance.Service} {instance.Id}"
             );

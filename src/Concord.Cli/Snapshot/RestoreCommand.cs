@@ -31,7 +31,7 @@ internal sealed class RestoreCommand : CliCommand
     private readonly Option<bool?> _markCompacted = new("--mark-compacted")
     {
         Description =
-            "Whether clients that ask for earlier revisions are told to start again. false keeps the "
+            "Whether requests for earlier revisions get the error 'compacted'. false keeps the "
             + "history of the backup. Default: true; for an etcd database only with --bump-revision",
         HelpName = "true|false",
     };
@@ -125,8 +125,8 @@ internal sealed class RestoreCommand : CliCommand
     }
 
     /// <summary>
-    /// The history continues where it was, as with etcd's own tool. Whoever migrates stops all writes first, so what
-    /// the clients know is still true. Whoever goes back to an older backup sets --bump-revision.
+    /// The history continues where it was, as with etcd's own tool. A migration stops all writes first, so the
+    /// revisions that clients know stay valid. A return to an older backup needs --bump-revision.
     /// </summary>
     private KeySpaceView ReadEtcd(Invocation call, EtcdCopy copy, Progress progress, CancellationToken stop)
     {

@@ -43,7 +43,7 @@ internal sealed class SaveCommand : CliCommand
             ?? throw new CommandException(
                 ExitCode.Failure,
                 "The server's list of members cannot be read.",
-                "Use this command in the server's version."
+                "Use the same version of this command as the server has."
             );
         var metadata = new SnapshotMetadata(new(header.Index), new(header.Term), membership);
         using (

@@ -73,7 +73,7 @@ internal static class ConfigCacheFormat
 
         if (BinaryPrimitives.ReadInt32LittleEndian(file.AsSpan(12)) != file.Length - PayloadOffset)
         {
-            return "it is cut off";
+            return "it is truncated";
         }
 
         if (!HashOf(file).AsSpan().SequenceEqual(file.AsSpan(HashOffset, SHA256.HashSizeInBytes)))

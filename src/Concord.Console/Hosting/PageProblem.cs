@@ -42,7 +42,7 @@ public sealed record PageProblem(ProblemKind Kind, string Message, string Remedy
     /// <summary>The same for a release.</summary>
     public string ReleaseOutcome =>
         Kind is ProblemKind.NotKnown or ProblemKind.Failed
-            ? "It is not known whether a release was made. Look at the latest releases before you try again."
+            ? "It is not known whether a release was made. Check the latest releases before you try again."
             : "Nothing was published.";
 
     public int Status =>

@@ -7,7 +7,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Concord.WebConsole.Hosting;
 
 /// <summary>
-/// Who is signed in, by a cookie that only pages accept. A form that is sent after its session has ended is not lost.
+/// Identifies the signed-in user by a cookie that only pages accept. A form that is sent after its session has ended is
+/// not lost.
 /// </summary>
 internal static class Sessions
 {
@@ -18,7 +19,7 @@ internal static class Sessions
     private const string KeptPlace = "_kept";
 
     /// <summary>
-    /// A conflict in the largest documents has two fields for each key: the key's values, and which of them stands.
+    /// A conflict in the largest documents has two fields for each key: the key's values, and the writer's choice.
     /// </summary>
     private static readonly FormOptions FormLimits = new() { ValueCountLimit = 20_100 };
 
@@ -106,14 +107,14 @@ internal static class Sessions
     }
 
     /// <summary>
-    /// The form is from a page that is too old, or from another session. Its writer looks at it and sends it again.
+    /// The form is from a page that is too old, or from another session. Its writer can review it and send it again.
     /// </summary>
     public static Task AskAgainAsync(Visit visit) =>
         visit.Place.Text == SignInPlace
             ? visit.ShowAsync<SignInPage>(
                 Sent(visit) with
                 {
-                    Problem = "This page was open for too long. Sign in once more.",
+                    Problem = "This page was open for too long. Sign in again.",
                 },
                 StatusCodes.Status409Conflict
             )

@@ -51,7 +51,7 @@ public sealed class BoltReader
         if (meta.PageCount > (ulong)(length / meta.PageBytes))
         {
             throw new BoltFormatException(
-                $"The file is cut short: it says that it has {meta.PageCount} pages of "
+                $"The file is truncated: its header says that it has {meta.PageCount} pages of "
                     + $"{meta.PageBytes} bytes and ends after {length / meta.PageBytes}."
             );
         }
@@ -153,7 +153,7 @@ public sealed class BoltReader
         var inline = entry.Value[BoltFormat.BucketHeaderBytes..];
         if (inline.Length < BoltFormat.PageHeaderBytes)
         {
-            throw new BoltFormatException($"The page inside of bucket '{name}' is cut short.");
+            throw new BoltFormatException($"The page inside of bucket '{name}' is truncated.");
         }
 
         var page = new BoltPage(inline.ToArray(), $"The page inside of bucket '{name}'");

@@ -38,7 +38,7 @@ internal sealed class FrameReader(Stream stream)
         if (length < 0 || length > bytesMax)
         {
             throw new PeerProtocolException(
-                $"a frame has the impossible length {length}; does something else talk to the peer port?"
+                $"a frame has the impossible length {length}; does another program connect to the peer port?"
             );
         }
 

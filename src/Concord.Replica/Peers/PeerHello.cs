@@ -78,7 +78,7 @@ internal sealed record PeerHello(
         {
             throw new PeerProtocolException(
                 "the connection does not start with the handshake of a Concord member; "
-                    + "does something else talk to the peer port?"
+                    + "does another program connect to the peer port?"
             );
         }
 

@@ -30,7 +30,7 @@ internal sealed class Ed25519Key : AsymmetricSecurityKey
     public override PrivateKeyStatus PrivateKeyStatus =>
         Private is null ? PrivateKeyStatus.DoesNotExist : PrivateKeyStatus.Exists;
 
-    [Obsolete("The base class wants it; PrivateKeyStatus says the same.")]
+    [Obsolete("The base class requires it. Use PrivateKeyStatus instead.")]
     public override bool HasPrivateKey => Private is not null;
 
     /// <param name="pem">PKCS#8, as <c>openssl genpkey -algorithm ed25519</c> writes it.</param>

@@ -61,11 +61,11 @@ internal static class EtcdFlags
             "applies over 100 ms are counted: etcd_server_slow_apply_total"
         ),
         Ignored("warning-unary-request-duration", "TIME", "--metrics extensive measures how long calls take"),
-        Ignored("memory-mlock", "", "keep the host from swapping instead"),
-        Ignored("experimental-memory-mlock", "", "keep the host from swapping instead"),
+        Ignored("memory-mlock", "", "switch off swap on the host instead"),
+        Ignored("experimental-memory-mlock", "", "switch off swap on the host instead"),
         Ignored("socket-reuse-port", "", "only one server can use a port"),
         Ignored("socket-reuse-address", "", "addresses are always reused"),
-        Ignored("initial-election-tick-advance", "", "a member that starts alone always stands for election soon"),
+        Ignored("initial-election-tick-advance", "", "a member that starts alone always begins an election soon"),
         Ignored(
             "grpc-keepalive-min-time",
             "TIME",

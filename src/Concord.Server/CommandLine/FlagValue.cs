@@ -66,7 +66,7 @@ internal static class FlagValue
             || value > max
         )
         {
-            return $"'{text}' is out of bounds; use a whole number from {min} to {max}";
+            return $"'{text}' is out of range; use a whole number from {min} to {max}";
         }
 
         options = set(options, value);
@@ -183,7 +183,7 @@ internal static class FlagValue
         text.Split(',', StringSplitOptions.TrimEntries)
             .FirstOrDefault(item => item.StartsWith("https:", StringComparison.OrdinalIgnoreCase))
             is { } secure
-            ? $"'{secure}' asks for TLS, which these addresses do not speak; "
+            ? $"'{secure}' asks for TLS, which these addresses do not support; "
                 + $"write http://, or read metrics from an https:// address of --listen-client-urls"
             : ListenUrls(text, ref options, set);
 

@@ -93,7 +93,9 @@ internal static class OidcFlags
         {
             if (isGiven != oidc.Issuer is not null)
             {
-                yield return isGiven ? new(flag, "is given, but no provider; add --oidc-issuer") : new(flag, remedy);
+                yield return isGiven
+                    ? new(flag, "is set, but there is no provider; add --oidc-issuer")
+                    : new(flag, remedy);
             }
         }
 
@@ -110,8 +112,8 @@ internal static class OidcFlags
         FlagValue.NotEmpty(text, ref options, (o, v) => o with { Oidc = set(o.Oidc, v) });
 
     /// <summary>
-    /// Whoever can read or change this traffic can sign in as anybody. So without TLS, only addresses of this machine
-    /// are allowed.
+    /// An attacker who can read or change this traffic can sign in as anybody. So without TLS, only addresses of this
+    /// machine are allowed.
     /// </summary>
     private static string? Url(string text, ref ServerOptions options, Func<OidcOptions, Uri, OidcOptions> set)
     {

@@ -111,7 +111,7 @@ internal static class TlsCheck
             yield return isSecure
                 ? new(
                     flag,
-                    $"is set, so the members speak TLS, but {FlagValue.Show(other)} is not https; "
+                    $"is set, so the members use TLS, but {FlagValue.Show(other)} is not https; "
                         + $"write https in all peer addresses"
                 )
                 : new(

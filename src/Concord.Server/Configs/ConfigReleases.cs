@@ -301,8 +301,9 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
         };
     }
 
-    /// <summary>The plan is made anew for each attempt to write, so nothing can come between this check and the
-    /// release.</summary>
+    /// <summary>
+    /// The plan is made again for each attempt to write, so nothing can come between this check and the release.
+    /// </summary>
     private static ReleasePlan Seen(ReleasePlan plan, string seen) =>
         seen.Length == 0 || seen == plan.Mark
             ? plan
@@ -311,7 +312,7 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
                     ConfigErrorCode.Conflict,
                     "Somebody has saved or published something since these changes were shown.",
                     "if_plan",
-                    "Ask for the plan again (dry_run), and look at what it changes now."
+                    "Ask for the plan again (dry_run), and review its changes."
                 )
                 {
                     Path = plan.Paths[0],

@@ -9,13 +9,14 @@ using Concord.Server.Errors;
 namespace Concord.Server.Configs;
 
 /// <summary>
-/// What a caller may do with configurations. It follows from the rights on two kinds of keys. The right to read the key
-/// of a head allows to read what is published, and the right to write it allows to publish. The rights on the key of a
-/// draft are those to see and to edit the draft.
+/// The permissions of a caller for configurations. They follow from its permissions for two kinds of keys. For the key
+/// of a head, read permission shows the published settings, and write permission allows publishing. For the key of a
+/// draft, read permission shows the draft, and write permission allows editing.
 /// </summary>
-internal sealed class ConfigRights(AccessRights rights)
+/// <param name="user">The name for refusals.</param>
+internal sealed class ConfigRights(AccessRights rights, string user)
 {
-    public static ConfigRights Everything { get; } = new(AccessRights.Everything);
+    public static ConfigRights Everything { get; } = new(AccessRights.Everything, "");
 
     public bool MayRead(ConfigPath path) => rights.Allows(Access.Read, Head(path));
 
@@ -197,7 +198,7 @@ internal sealed class ConfigRights(AccessRights rights)
         );
     }
 
-    private static void Require(bool isAllowed, string verb, ConfigPath path, ConfigurationRight right)
+    private void Require(bool isAllowed, string verb, ConfigPath path, ConfigurationRight right)
     {
         if (!isAllowed)
         {
@@ -206,7 +207,7 @@ internal sealed class ConfigRights(AccessRights rights)
     }
 
     /// <param name="scope">What the missing right is for. Without an environment it is for all of them.</param>
-    private static ConfigException Denied(
+    private ConfigException Denied(
         string verb,
         string what,
         (string Application, string? Environment) scope,
@@ -215,7 +216,7 @@ internal sealed class ConfigRights(AccessRights rights)
         new(
             new ConfigError(
                 ConfigErrorCode.PermissionDenied,
-                $"The user may not {verb} {what}.",
+                $"Permission denied: user {user} may not {verb} {what}.",
                 "",
                 $"Ask for a role with this permission: 'concord role grant-config ROLE {right.Name} "
                     + $"{scope.Application}{(scope.Environment is null ? "" : $"/{scope.Environment}")}' grants it."

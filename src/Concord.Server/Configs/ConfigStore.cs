@@ -52,7 +52,7 @@ internal sealed class ConfigStore : CallerStore
     public ConfigRights Rights(KeySpaceView view) =>
         Identify(view, out var rights) is not StoreError.None and var error ? throw ConfigRights.Refused(error)
         : rights is null ? ConfigRights.Everything
-        : new(rights);
+        : new(rights, User);
 
     public ConfigState State() => State(View());
 

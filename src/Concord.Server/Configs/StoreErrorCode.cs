@@ -28,9 +28,9 @@ internal static class StoreErrorCode
             StoreFailure.Stopped => "Ask another member.",
             StoreFailure.TimedOut or StoreFailure.ConnectionLost or StoreFailure.LeaderFailed =>
                 "Check in the history whether it was written, then try again.",
-            StoreFailure.DiskFull => "Make room on the server's disk; no restart is needed.",
+            StoreFailure.DiskFull => "Free space on the server's disk; no restart is needed.",
             StoreFailure.NoSpace => "Raise the quota of the key space, or delete and compact.",
-            StoreFailure.RequestTooLarge => "Write less at once.",
+            StoreFailure.RequestTooLarge => "Split the change into smaller ones.",
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 }

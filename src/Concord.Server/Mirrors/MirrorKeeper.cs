@@ -26,8 +26,8 @@ internal sealed class MirrorKeeper(
 ) : BackgroundService
 {
     /// <summary>
-    /// How often a mirror is compared when nothing was published. Changes by others are mended after this time at the
-    /// latest.
+    /// How often a mirror is compared when nothing was published. Changes by others are corrected after this time at
+    /// the latest.
     /// </summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(15);
 
@@ -45,7 +45,7 @@ internal sealed class MirrorKeeper(
     private TaskCompletionSource _changed = New();
 
     /// <param name="Revision">The revision of the request for the mirror. When somebody adds the mirror again, the work
-    /// begins anew.</param>
+    /// starts again.</param>
     private sealed record Kept(long Revision, CancellationTokenSource Ending, Task Work);
 
     private bool Leads => keys.Status.Leads;
@@ -172,7 +172,7 @@ internal sealed class MirrorKeeper(
                 now = now with
                 {
                     Error = known?.Message ?? "The server failed to write it.",
-                    Remedy = known?.Remedy ?? "Look into the log of the member that leads.",
+                    Remedy = known?.Remedy ?? "See the leader's log for the reason.",
                     BehindSinceUnixMs = state?.BehindSinceUnixMs ?? WaitingSince(record, now.Revision),
                     HasYielded = now.HasYielded || writer is { HasYielded: true },
                 };
@@ -233,7 +233,7 @@ internal sealed class MirrorKeeper(
             if (made.Error != StoreError.None)
             {
                 throw new MirrorException(
-                    $"Concord itself takes no writes ({made.Error}), so the mirror cannot begin.",
+                    $"Concord refuses writes ({made.Error}), so the mirror cannot start.",
                     "See 'concord status'."
                 );
             }
@@ -241,7 +241,7 @@ internal sealed class MirrorKeeper(
     }
 
     /// <summary>
-    /// When the newest release was published, if the mirror does not hold it. The keeper looks after each release, so
+    /// When the newest release was published, if the mirror does not hold it. The keeper runs after each release, so
     /// this is the first one that is missing.
     /// </summary>
     private long? WaitingSince(MirrorRecord record, long revision)

@@ -29,7 +29,7 @@ internal static class MirrorTargets
         {
             throw new MirrorException(
                 $"Anybody who reaches {UrlText.Of(open)} can ask for mirrors, so the server connects to none.",
-                $"Check access ('concord auth enable'), "
+                $"Switch access control on ('concord auth enable'), "
                     + $"or start the servers with --mirror-targets {string.Join(',', hosts)}."
             );
         }

@@ -12,7 +12,7 @@ namespace Concord.Server.Mirrors;
 internal readonly record struct MirrorOutcome(long Revision, bool IsMended);
 
 /// <summary>Brings one mirror to the newest release, in one step and never to an older one.</summary>
-/// <param name="identity">Tells the mirrors of this Concord from those of others.</param>
+/// <param name="identity">Distinguishes the mirrors of this cluster from those of others.</param>
 internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRecord record, IMirrorStore mirror)
 {
     /// <summary>If another program writes there all the time, a person has to decide.</summary>
@@ -22,7 +22,7 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
     public bool HasYielded { get; private set; }
 
     /// <param name="hasWritten">The store has held a release since somebody added this mirror.</param>
-    /// <exception cref="MirrorException">It cannot be done; the store holds what it held.</exception>
+    /// <exception cref="MirrorException">The write is impossible, and the store is unchanged.</exception>
     /// <exception cref="Concord.Store.StoreException">This member does not know the newest state.</exception>
     public async Task<MirrorOutcome> WriteAsync(bool hasWritten, CancellationToken cancellation)
     {
@@ -66,7 +66,7 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
         if (view.Settings.Count == 0)
         {
             throw new MirrorException(
-                $"Nothing is published for {record.Application}/{record.Environment}; what the mirror holds stays.",
+                $"Nothing is published for {record.Application}/{record.Environment}; the mirror is not changed.",
                 $"Publish settings ('concord config publish {record.Application}/{record.Environment} -m REASON'), "
                     + $"or remove the mirror."
             );
@@ -96,7 +96,7 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
             {
                 // An empty name in a store means a whole document.
                 throw new MirrorException(
-                    "A setting at the top of the configuration has no name; what the mirror holds stays.",
+                    "A setting at the top of the configuration has no name; the mirror is not changed.",
                     "Give the setting a name, and publish it."
                 );
             }
@@ -104,7 +104,7 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
             if (!values.TryAdd(name, setting.Value))
             {
                 throw new MirrorException(
-                    $"Two settings would both be '{name}' there; what the mirror holds stays.",
+                    $"Two settings would both be '{name}' there; the mirror is not changed.",
                     "Add the mirror again with another --separator."
                 );
             }
@@ -115,13 +115,14 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
 
     /// <summary>
     /// What somebody else has written is replaced only if a person has said so. The same settings may be taken over
-    /// from anybody but another Concord, which would go on writing its releases.
+    /// from anybody but another Concord, which would keep writing its releases.
     /// </summary>
     private void RequireConsent(MirroredSettings found, MirroredSettings wanted, bool hasWritten)
     {
         var isOurs = found.Source.StartsWith(identity + "/", StringComparison.Ordinal);
 
-        // A mirror takes the place of another one only once. Otherwise two that may both replace would write in turns.
+        // A mirror takes the place of another one only once. Otherwise two that may both replace would overwrite each
+        // other forever.
         var mayReplace = record.Replaces && (!hasWritten || found.Source.Length == 0);
         if (mayReplace || (found.HasValuesOf(wanted) && (isOurs || found.Source.Length == 0)))
         {
@@ -133,7 +134,7 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
         throw found.Source.Length == 0
             ? new MirrorException(
                 $"'{record.Key}' holds {found.Values.Count} settings that Concord did not write.",
-                "Choose another --key. Or bring them over first if they are needed ('concord config import'), "
+                "Choose another --key. Or import them first if they are needed ('concord config import'), "
                     + "and add the mirror again with --replace."
             )
             : new MirrorException(

@@ -108,7 +108,7 @@ internal sealed class RedisCaller(CallerAuthenticator desk, string address, X509
 
         _allowed.Clear();
         _error = state.Identify(_caller, out var rights);
-        _rights = _error == StoreError.None ? new(rights!) : null;
+        _rights = _error == StoreError.None ? new(rights!, _caller?.User ?? "") : null;
         _state = state;
     }
 }

@@ -91,7 +91,7 @@ internal sealed class RedisListeners
     private static bool IsWelcome(RedisSession session, AuthState auth, out ConfigRights rights)
     {
         var isKnown = auth.Identify(session.Caller, out var found) == StoreError.None;
-        rights = isKnown ? new(found!) : ConfigRights.Everything;
+        rights = isKnown ? new(found!, session.Caller?.User ?? "") : ConfigRights.Everything;
         if (!isKnown)
         {
             session.Outbox.End();

@@ -14,15 +14,15 @@ internal readonly record struct GlobalChange(RegisterValue Value, bool HasChange
 internal sealed class RegionGroup : IDisposable
 {
     /// <summary>
-    /// How long a change may take. Then the caller is told that its outcome is unknown. The command line waits for 10
-    /// seconds, and must get this answer.
+    /// How long a change may take. Then the call fails with an unknown outcome. The command line waits for 10 seconds,
+    /// and must get this answer.
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
 
     /// <summary>For one phase, so that a lost answer does not take the whole time.</summary>
     private static readonly TimeSpan PhaseMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>The longest pause after two servers have hindered each other, at first. It doubles each time.</summary>
+    /// <summary>The longest pause after the first conflict between two servers. It doubles each time.</summary>
     private const int PauseMilliseconds = 40;
 
     private readonly Dictionary<string, (SemaphoreSlim Turn, Proposer Proposer)> _proposers = new(
@@ -222,7 +222,7 @@ internal sealed class RegionGroup : IDisposable
                     throw strangers == 0
                         ? new RegionsChangedException()
                         : new NoMajorityException(
-                            $"No majority of the regions takes part. {string.Join(' ', problems.OfType<string>())}"
+                            $"No majority of the regions is available. {string.Join(' ', problems.OfType<string>())}"
                         );
                 }
 

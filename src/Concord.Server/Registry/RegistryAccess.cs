@@ -26,7 +26,7 @@ internal sealed class RegistryAccess(RegistryStore store, TimeProvider time)
             Model.RegistryErrorCode.InvalidRequest,
             "This call is only for agents, and the request has no agent name.",
             ConcordHeaders.Node,
-            "Let concord-agent call it."
+            "Only concord-agent uses this method."
         );
 
     public RegistryReader Reader(HttpContext http) => new(Store(http));

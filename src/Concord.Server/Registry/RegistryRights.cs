@@ -8,13 +8,15 @@ using Concord.Server.Registry.Records;
 namespace Concord.Server.Registry;
 
 /// <summary>
-/// The permissions of a caller for services. They follow from its permissions for three ranges of keys. Who may read
-/// the keys of a service's instances sees them. Who may write the key of an instance may register it, renew it and
-/// report its health. Who may write the keys of maintenance may take it out of service.
+/// The permissions of a caller for services. They follow from its permissions for three ranges of keys. Read
+/// permission for the keys of a service's instances shows them. Write permission for the key of an instance allows
+/// registering it, renewing it and reporting its health. Write permission for a maintenance key allows taking the
+/// instance out of service.
 /// </summary>
-internal sealed class RegistryRights(AccessRights rights)
+/// <param name="user">The name for refusals.</param>
+internal sealed class RegistryRights(AccessRights rights, string user)
 {
-    public static RegistryRights Everything { get; } = new(AccessRights.Everything);
+    public static RegistryRights Everything { get; } = new(AccessRights.Everything, "");
 
     public bool MaySee(string service) => rights.Allows(Access.Read, RegistryKeys.Instances(service));
 
@@ -92,7 +94,7 @@ internal sealed class RegistryRights(AccessRights rights)
             var keys = $"{Encoding.UTF8.GetString(range.Start.Span)}{(range.IsSingle ? "" : " --prefix")}";
             throw new RegistryException(
                 RegistryErrorCode.PermissionDenied,
-                $"The user may not {what}.",
+                $"Permission denied: user {user} may not {what}.",
                 "",
                 $"Ask for a role with this permission: 'concord role grant ROLE {wanted} {keys}' grants it."
             );

@@ -53,7 +53,7 @@ internal sealed class RegistryStore : CallerStore
     public RegistryRights Rights(KeySpaceView view) =>
         Identify(view, out var rights) is not StoreError.None and var error ? throw RegistryRights.Refused(error)
         : rights is null ? RegistryRights.Everything
-        : new(rights);
+        : new(rights, User);
 
     public RegistryState State() => State(View());
 

@@ -72,7 +72,7 @@ internal static class ProcessInstruments
             "concord_call_memory_max_bytes",
             () => calls.Most,
             "By",
-            "Memory that open calls may take; beyond it, calls are refused."
+            "The memory limit for open calls. Above it, new calls are refused."
         );
 
         meter.CreateObservableGauge(

@@ -124,7 +124,7 @@ internal static class ReplicaInstruments
         Fact(
             meter,
             "etcd_cluster_version",
-            "The version that all members speak.",
+            "The version that all members support.",
             "cluster_version",
             ServerVersion.Answer.EtcdCluster[..ServerVersion.Answer.EtcdCluster.LastIndexOf('.')]
         );
@@ -163,19 +163,16 @@ internal static class ReplicaInstruments
             replica.View.CompactedRevision
         );
         Counter(meter, "etcd_debugging_lease_granted_total", "Leases granted.", () => replica.Applied.LeasesGranted);
-        Counter(
-            meter,
-            "etcd_debugging_lease_revoked_total",
-            "Leases that ended, by request or because their time ran out.",
-            () => replica.Applied.LeasesRevoked + replica.Applied.LeasesExpired
+        Counter(meter, "etcd_debugging_lease_revoked_total", "Leases that were revoked or have expired.", () =>
+            replica.Applied.LeasesRevoked + replica.Applied.LeasesExpired
         );
         Counter(
             meter,
             "etcd_debugging_lease_renewed_total",
-            "Renewals of leases that were asked for at this member.",
+            "Requests to renew a lease that this member has received.",
             () => metrics.LeasesRenewed.Value
         );
-        Counter(meter, "etcd_debugging_server_lease_expired_total", "Leases whose time ran out.", () =>
+        Counter(meter, "etcd_debugging_server_lease_expired_total", "Leases that have expired.", () =>
             replica.Applied.LeasesExpired
         );
     }

@@ -69,6 +69,11 @@ public sealed class AccessCommandTests
         await OkAsync(server, "kv", "put", "orders/x", "1", "--user", "orders:pw");
         var denied = await RunAsync(server, "config", "put", "orders/prod", "a=2", "--user", "orders:pw");
         Assert.Equal(6, denied.ExitCode);
+        Assert.Contains(
+            "Permission denied: user orders may not edit orders/prod",
+            denied.Error,
+            StringComparison.Ordinal
+        );
         Assert.Contains("concord role grant-config ROLE edit orders/prod", denied.Error, StringComparison.Ordinal);
         Assert.Equal(6, (await RunAsync(server, "kv", "get", "other", "--user", "orders:pw")).ExitCode);
         Assert.Equal(6, (await RunAsync(server, "user", "list", "--user", "orders:pw")).ExitCode);

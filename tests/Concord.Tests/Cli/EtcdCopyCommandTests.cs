@@ -105,7 +105,7 @@ public sealed class EtcdCopyCommandTests : CliTests
             JsonDocument.Parse(changed.Error).RootElement.GetProperty("error").GetProperty("code").GetString()
         );
         Assert.Contains("its hash is wrong", status.Error, StringComparison.Ordinal);
-        Assert.Contains("cut short", cut.Error, StringComparison.Ordinal);
+        Assert.Contains("truncated", cut.Error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(PathOf("x")));
     }
 

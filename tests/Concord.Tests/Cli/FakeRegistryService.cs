@@ -14,7 +14,7 @@ internal sealed class FakeRegistryService : Protocol.V1.Registry.RegistryBase
     [
         One("shop", "shop-1", "eu-1", "1", InstanceState.Passing, "", "blue"),
         One("shop", "shop-2", "eu-2", "2", InstanceState.Critical, "HTTP 500"),
-        One("shop-api", "api-1", "eu-1", "7", InstanceState.Warning, "HTTP 429: it has more to do than it can", "blue"),
+        One("shop-api", "api-1", "eu-1", "7", InstanceState.Warning, "HTTP 429: the instance is overloaded", "blue"),
         One("shop-api", "api-2", "eu-1", "7", InstanceState.Passing, ""),
     ];
 

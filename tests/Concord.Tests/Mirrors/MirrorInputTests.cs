@@ -40,7 +40,7 @@ public sealed class MirrorInputTests
         var store = concord.Url.GetLeftPart(UriPartial.Authority);
         await RefusesAsync(
             concord,
-            "Nothing is in 'nosuch'",
+            "There is no data in 'nosuch'",
             ["config", "import", store, "orders/dev", "--key", "nosuch"]
         );
     }

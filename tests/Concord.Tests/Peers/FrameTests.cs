@@ -53,7 +53,7 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void An_end_in_the_middle_of_a_frame_is_no_end()
+    public void A_stream_that_ends_inside_a_frame_is_a_protocol_error()
     {
         var frames = new FrameBuffer();
         Add(frames, Payload(40));
@@ -78,13 +78,13 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void Whoever_speaks_another_protocol_is_told_apart_by_the_length()
+    public void Another_protocol_is_recognised_by_its_impossible_frame_length()
     {
         var reader = new FrameReader(new MemoryStream("GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray()));
 
         var error = Assert.Throws<PeerProtocolException>(() => reader.TryRead(out _));
 
-        Assert.Contains("does something else talk to the peer port?", error.Message, StringComparison.Ordinal);
+        Assert.Contains("does another program connect to the peer port?", error.Message, StringComparison.Ordinal);
     }
 
     private static byte[] Payload(int size) => [.. Enumerable.Range(0, size).Select(i => (byte)(i * 31 + size))];

@@ -84,7 +84,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
         CheckState.Critical,
         "--check-redirect-hosts"
     )]
-    [InlineData("secret\r\n\r\n", CheckState.Critical, "does not speak HTTP")]
+    [InlineData("secret\r\n\r\n", CheckState.Critical, "is not HTTP")]
     public async Task What_an_http_answer_means(string answer, object state, string reason)
     {
         _answer = answer;

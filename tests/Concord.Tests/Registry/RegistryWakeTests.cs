@@ -165,6 +165,7 @@ public sealed class RegistryWakeTests : IAsyncDisposable
 
         var refused = await Assert.ThrowsAsync<RegistryException>(() => next.WaitAsync(Wait.Bound));
         Assert.Equal(RegistryErrorCode.PermissionDenied, refused.Error.Code);
+        Assert.Equal("Permission denied: user alice may not see the instances of orders.", refused.Error.Message);
         Assert.False(other.IsCompleted);
     }
 

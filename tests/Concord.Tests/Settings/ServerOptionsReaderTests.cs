@@ -134,20 +134,20 @@ public sealed class ServerOptionsReaderTests
     [InlineData("listen-client-urls", "http://127.0.0.1:1,http://127.0.0.1:1", "twice")]
     [InlineData("listen-client-urls", "127.0.0.1:2379", "is not a URL")]
     [InlineData("advertise-client-urls", "http://h:0", "nobody can connect to")]
-    [InlineData("max-request-bytes", "99999999999", "out of bounds")]
+    [InlineData("max-request-bytes", "99999999999", "out of range")]
     [InlineData("config-file", "/nowhere/at/all.yaml", "cannot read '/nowhere/at/all.yaml'")]
     [InlineData("name", "", "not a member name")]
     [InlineData("tls-min-version", "TLS1.1", "use TLS1.2 or TLS1.3")]
     [InlineData("cipher-suites", "TLS_RSA_WITH_NOTHING", "is not a cipher suite")]
     [InlineData("client-cert-allowed-hostname", " , ", "is empty")]
-    [InlineData("self-signed-cert-validity", "0", "out of bounds")]
+    [InlineData("self-signed-cert-validity", "0", "out of range")]
     [InlineData("auth-token", "cookie", "'cookie' is not a kind of token")]
     [InlineData(
         "auth-token",
         "jwt,sign-method=RS256,priv-key=/nowhere/key.pem",
         "the file of priv-key=/nowhere/key.pem cannot be used"
     )]
-    [InlineData("auth-token-ttl", "0", "out of bounds")]
+    [InlineData("auth-token-ttl", "0", "out of range")]
     [InlineData("bcrypt-cost", "3", "from 4 to 16")]
     public void A_wrong_setting_is_named_with_its_remedy(string flag, string value, string expected)
     {

@@ -39,7 +39,7 @@ public sealed class TelemetryOptionsTests
     [InlineData("otlp-endpoint", "collector:4317", "write http://HOST:PORT of the collector")]
     [InlineData("otlp-protocol", "http/json", "use grpc or http/protobuf")]
     [InlineData("metrics", "all", "use basic or extensive")]
-    [InlineData("listen-metrics-urls", "https://127.0.0.1:2381", "do not speak; write http://")]
+    [InlineData("listen-metrics-urls", "https://127.0.0.1:2381", "do not support; write http://")]
     public void A_wrong_value_is_refused_with_the_remedy(string flag, string value, string remedy)
     {
         var (_, problems) = ServerOptionsReader.Read(new Dictionary<string, string> { [flag] = value }, static _ =>

@@ -152,7 +152,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
         {
             throw new InvalidOperationException(
                 $"This process already follows {ServicesMax} services, so '{service}' is refused. "
-                    + $"Do the names of services come from outside?"
+                    + $"Check that the names of services do not come from untrusted input."
             );
         }
         // A name that no service can have has no rules and no instances.

@@ -231,7 +231,7 @@ internal static class PairPage
                     ProblemKind.Refused,
                     "Somebody else has changed this key meanwhile.",
                     isDelete
-                        ? "The key was not deleted. Look at its new value, and delete it again if you still want to."
+                        ? "The key was not deleted. Check its new value, and delete it again if you still want to."
                         : "The new value is shown first, and your text is still in the field. "
                             + "To replace the new value, save again."
                 );

@@ -166,7 +166,7 @@ internal static class RollbackPage
                     ? new(
                         ProblemKind.Refused,
                         "Somebody has published since you opened the page.",
-                        "The changes below are up to date. Look at them and try again."
+                        "The changes below are up to date. Review them and try again."
                     )
                     : problem,
             },

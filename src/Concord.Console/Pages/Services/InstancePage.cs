@@ -66,7 +66,7 @@ internal static class InstancePage
                 var moved = new PageProblem(
                     ProblemKind.Refused,
                     "Somebody has changed the state of this instance since you opened the page.",
-                    "Look at the reason above and try again."
+                    "Read the reason above and try again."
                 );
                 await visit.ShowAsync<Instance>(present with { Reason = reason, Problem = moved }, moved.Status);
                 return;

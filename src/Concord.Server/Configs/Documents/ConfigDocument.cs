@@ -65,7 +65,7 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
             // that.
             throw DocumentTree.Malformed(
                 $"The document cannot be read as {Format.Word()}.",
-                "Check its format, and remove what is unusual in it.",
+                "Check its format, and remove unusual syntax.",
                 1,
                 1,
                 e

@@ -123,8 +123,8 @@ internal sealed class XmlDocumentReader
             if (node == _tree.Root)
             {
                 throw DocumentTree.Malformed(
-                    "The top element holds a text of its own.",
-                    "Put settings into elements or attributes inside the top element.",
+                    "The root element contains text.",
+                    "Put settings into elements or attributes inside the root element.",
                     element.Line,
                     element.Column
                 );

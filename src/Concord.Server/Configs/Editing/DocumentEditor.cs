@@ -27,7 +27,7 @@ internal static class DocumentEditor
                     ConfigErrorCode.TooLarge,
                     $"{set.Count + remove.Count} keys in one edit; at most {ConfigLimits.KeysPerEdit} are allowed.",
                     "set",
-                    "Put the document as a whole."
+                    "Replace the whole document instead."
                 )
             );
         }

@@ -138,8 +138,8 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             : null;
 
     /// <summary>
-    /// The document to edit if the draft withdraws the configuration. Whoever sets a key wants the configuration to
-    /// stay, with all its other keys.
+    /// The document to edit if the draft withdraws the configuration. A writer who sets a key wants the configuration
+    /// to stay, with all its other keys.
     /// </summary>
     private ConfigDocument? StartAfterRemoval(string? match)
     {
@@ -154,7 +154,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     }
 
     /// <summary>
-    /// Single keys are set without a check. If somebody else had just drafted them, the writer is told.
+    /// Single keys are set without a check. If somebody else had just drafted them, the writer gets a note.
     /// </summary>
     private void NoteReplaced(ConfigDocument written)
     {
@@ -255,7 +255,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         if (found.IsSame)
         {
             _notes.Add(
-                $"This is what release {found.Release} had. "
+                $"This is the content of release {found.Release}. "
                     + $"It undoes what others have published since: {Keys(found.Undone)}."
             );
             return document;
@@ -294,7 +294,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         var merged = DocumentMerge.Merge(path, before, published, document);
         if (merged.Document is null)
         {
-            // Whoever writes a document wants it to stay, also if the release has withdrawn the configuration.
+            // A writer who puts a document wants it to stay, also if the release has withdrawn the configuration.
             var chosen = published is null
                 ? [""]
                 : merged
@@ -354,7 +354,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         var isWithdrawn = document is not null && merged.Document is null && settled?.Theirs.Contains("") is not true;
         if (merged.Collisions.Count > 0 || isWithdrawn)
         {
-            // Whoever writes a document wants it to stay, even if it is the same as before.
+            // A writer who puts a document wants it to stay, even if it is the same as before.
             throw Collision(
                 merged.Collisions.Count > 0 ? merged.Collisions : [Withdrawn(document!.Format)],
                 _read ?? _draft?.Record.BaseRelease ?? _head?.Release ?? 0,
@@ -448,7 +448,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         return mark.Release == 0 ? null : state.At(path, mark.Release).Document;
     }
 
-    /// <summary>The other people whose changes are in the new text. Whoever publishes it should know them.</summary>
+    /// <summary>The other people whose changes are in the new text. The publisher should know them.</summary>
     private IReadOnlyList<string> Contributors(ConfigDocument? written)
     {
         if (

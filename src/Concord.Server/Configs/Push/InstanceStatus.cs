@@ -19,7 +19,7 @@ internal sealed record InstanceStatus(
 )
 {
     /// <summary>Stands for a reason that the caller may not see.</summary>
-    public const string Hidden = "(only for those who may read the view)";
+    public const string Hidden = "(hidden: you may not read this configuration)";
 
     /// <param name="rights">The rights of the caller; null may see everything. The reason of a rejection may quote
     /// values, so only callers who may read these see it.</param>

@@ -87,7 +87,7 @@ internal sealed record ReleaseTarget(
                         "targets.expected_release",
                         actual == 0
                             ? "Expect 0 for the first release."
-                            : $"Look at what changed (diff from {expected} to {actual}), "
+                            : $"Review the changes (diff from {expected} to {actual}), "
                                 + $"then publish with expected release {actual}."
                     )
                     {

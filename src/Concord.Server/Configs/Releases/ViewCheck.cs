@@ -74,7 +74,7 @@ internal sealed class ViewCheck(
                 $"A configuration that the user may not read would get a problem from "
                     + $"this release{(names.Length == 0 ? "" : $"; it concerns {names}")}.",
                 "targets",
-                "Ask somebody to try the release who may read all applications that use these configurations. "
+                "Ask a user who may read all applications that use these configurations to try the release. "
                     + "Or keep the existing keys."
             )
         );

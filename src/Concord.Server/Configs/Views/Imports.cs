@@ -50,7 +50,7 @@ internal static class Imports
                 imports.Contains(import)
                     ? throw Malformed(
                         $"'{import}' is imported twice.",
-                        "Keep it at the place where it should win.",
+                        "List it only once. Later imports override earlier ones.",
                         line
                     )
                     : import

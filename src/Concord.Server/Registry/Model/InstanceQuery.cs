@@ -72,7 +72,7 @@ internal sealed class InstanceQuery : IEquatable<InstanceQuery>
                 RegistryErrorCode.InvalidRequest,
                 "Give a service or a prefix, not both.",
                 $"{at}prefix",
-                "Give one of them."
+                "Leave out one of them."
             );
         }
 
@@ -81,9 +81,9 @@ internal sealed class InstanceQuery : IEquatable<InstanceQuery>
         {
             throw new RegistryException(
                 RegistryErrorCode.InvalidRequest,
-                "'healthy' already selects the states.",
+                "'healthy' cannot be combined with a filter for states.",
                 $"{at}states",
-                "Give one of them."
+                "Leave out one of them."
             );
         }
 

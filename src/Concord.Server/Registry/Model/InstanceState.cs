@@ -70,7 +70,7 @@ internal static class InstanceStates
             ? state
             : throw new RegistryException(
                 RegistryErrorCode.InvalidRequest,
-                "Maintenance is switched by operators, not reported as a state.",
+                "An instance cannot report maintenance as its state. Only an operator can set it.",
                 field,
                 "Use the call for maintenance ('concord service maintenance')."
             );

@@ -86,7 +86,7 @@ internal static class RegistryNames
         : value >= min && value <= max ? value
         : throw new RegistryException(
             RegistryErrorCode.InvalidRequest,
-            $"{value} is out of bounds for '{field}'.",
+            $"{value} is out of range for '{field}'.",
             field,
             $"Use {min} to {max}."
         );

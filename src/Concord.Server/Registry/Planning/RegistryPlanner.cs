@@ -215,7 +215,7 @@ internal static class RegistryPlanner
                 RegistryErrorCode.InvalidRequest,
                 $"{service}/{id} was not registered through {node}.",
                 "id",
-                "Let the agent that it was registered through report, or register it again."
+                "Only the agent that registered the instance may report on it. Register it again."
             );
         }
 

@@ -276,7 +276,7 @@ internal sealed class RegistryHub : IDisposable
                 RegistryErrorCode.TooMany,
                 $"{RegistryLimits.WatchedViews} different views are followed here; more are not allowed.",
                 "filter",
-                "Follow whole services and choose among their instances."
+                "Watch whole services, and filter their instances in the client."
             );
         }
     }

@@ -69,7 +69,7 @@ internal static class RegistryRest
         v1.MapDelete("/services/{service}/instances/{id}/maintenance", EndMaintenanceAsync)
             .WithName("EndMaintenance")
             .ProducesWriteProblems()
-            .WithSummary("Takes an instance back into service");
+            .WithSummary("Puts an instance back into service");
         v1.MapPut("/services/{service}/settings", ConfigureAsync)
             .WithName("ConfigureService")
             .ProducesWriteProblems()
@@ -85,7 +85,7 @@ internal static class RegistryRest
         v1.MapDelete("/zones/{zone}/maintenance", EndZoneMaintenanceAsync)
             .WithName("EndZoneMaintenance")
             .ProducesWriteProblems()
-            .WithSummary("Takes a zone back into service");
+            .WithSummary("Puts a zone back into service");
         v1.MapGet("/prometheus/targets", PrometheusAsync)
             .WithName("PrometheusTargets")
             .WithSummary("For Prometheus' HTTP service discovery (http_sd_configs)")
@@ -447,7 +447,7 @@ internal static class RegistryRest
                 RegistryErrorCode.InvalidRequest,
                 "Only persistent instances can have a health check. An ephemeral instance sends heartbeats instead.",
                 "check",
-                "Leave the check out, or say \"persistent\": true."
+                "Leave the check out, or set \"persistent\": true."
             );
         }
 

@@ -18,7 +18,7 @@ internal static class RegistryRequests
                 RegistryErrorCode.InvalidRequest,
                 "'instance' is missing.",
                 "instance",
-                "Say what is registered: service, id and endpoints."
+                "Set the service, the id and the endpoints of the instance."
             );
         }
 

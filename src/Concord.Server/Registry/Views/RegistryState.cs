@@ -100,7 +100,7 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
             var user = RegistryKeys.NameOf(item, RegistryKeys.AgentsPrefix).Id;
             if (store.Auth.Identify(new(user, long.MaxValue), out var may) == StoreError.None)
             {
-                agents.Add(new(may!));
+                agents.Add(new(may!, user));
             }
         }
 
