@@ -85,6 +85,25 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// <summary>The same for the list from which an answer is written. It counts until the call ends.</summary>
     public bool TryHoldList(HttpContext http, long bytes) => EnsureShare(http).TryHoldList(bytes);
 
+    /// <summary>
+    /// Returns a function that counts what waits for the client of one connection. It returns false if there is no
+    /// room.
+    /// </summary>
+    public Func<long, bool> CountWaiting(string address)
+    {
+        var waiting = new KeptMemory(memory, address);
+        return bytes =>
+        {
+            if (waiting.TryResize(bytes))
+            {
+                return true;
+            }
+
+            _log.AnswerRefused(address, memory.Taken, memory.Most);
+            return false;
+        };
+    }
+
     private CallShare EnsureShare(HttpContext http)
     {
         if (http.Features.Get<CallShare>() is not { } share)

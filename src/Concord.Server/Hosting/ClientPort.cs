@@ -54,16 +54,12 @@ internal static class ClientPort
                 listen.UseTls(tls ?? throw new InvalidOperationException($"{url} has no certificate."));
             }
 
-            var memory = kestrel.ApplicationServices.GetRequiredService<CallMemory>();
-            listen.Use(next => connection => ChooseProtocolAsync(next, connection, memory));
+            var gate = kestrel.ApplicationServices.GetRequiredService<CallGate>();
+            listen.Use(next => connection => ChooseProtocolAsync(next, connection, gate));
         }
     }
 
-    private static async Task ChooseProtocolAsync(
-        ConnectionDelegate next,
-        ConnectionContext connection,
-        CallMemory memory
-    )
+    private static async Task ChooseProtocolAsync(ConnectionDelegate next, ConnectionContext connection, CallGate gate)
     {
         var negotiated = connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol ?? default;
         bool? isHttp2 = negotiated.Span.SequenceEqual(SslApplicationProtocol.Http2.Protocol.Span);
@@ -87,10 +83,10 @@ internal static class ClientPort
         }
 
         connection.Features.Get<ConnectionPlace>()?.Spoke();
-        await (isHttp2.Value ? ServeHttp2Async(next, connection, memory) : next(connection));
+        await (isHttp2.Value ? ServeHttp2Async(next, connection, gate) : next(connection));
     }
 
-    private static async Task ServeHttp2Async(ConnectionDelegate next, ConnectionContext connection, CallMemory memory)
+    private static async Task ServeHttp2Async(ConnectionDelegate next, ConnectionContext connection, CallGate gate)
     {
         var http2 = new KnownHttp2();
         connection.Features.Set<ITlsApplicationProtocolFeature>(http2);
@@ -99,11 +95,8 @@ internal static class ClientPort
             connection.Features.Set<ITlsConnectionFeature>(http2);
         }
 
-        var waiting = new KeptMemory(
-            memory,
-            ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address)
-        );
-        var output = new BypassOutput(connection, waiting.TryResize);
+        var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        var output = new BypassOutput(connection, gate.CountWaiting(address));
         var input = new Bypass(new AuthorityRepair(connection.Transport.Input), output, TimeProvider.System);
         connection.Features.Set(input);
         connection.Transport = new Http2Transport(input, output);

@@ -35,15 +35,21 @@ internal static class InlineSockets
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
         public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
         {
-            var result = await inner.ReadAsync(cancellationToken).ConfigureAwait(false);
-
             // The thread that cancels a read or ends a connection has other work, and it may hold a lock.
-            if (result.IsCanceled || result.IsCompleted || ++_reads % ReadsPerTurn == 0)
+            var yields = true;
+            try
             {
-                await Task.Yield();
+                var result = await inner.ReadAsync(cancellationToken).ConfigureAwait(false);
+                yields = result.IsCanceled || result.IsCompleted || ++_reads % ReadsPerTurn == 0;
+                return result;
             }
-
-            return result;
+            finally
+            {
+                if (yields)
+                {
+                    await Task.Yield();
+                }
+            }
         }
 
         public override void AdvanceTo(SequencePosition consumed) => inner.AdvanceTo(consumed);

@@ -2,13 +2,12 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using Concord.Protocol.Etcd;
-using Concord.Server.Calls;
 using Concord.Server.Hosting;
+using Concord.Server.Http.Grpc;
 using Concord.Server.Http.Http2;
 using Concord.Tests.Etcd;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using static Concord.Tests.Etcd.EtcdServer;
 using static Concord.Tests.Hosting.StrictHttp2Client;
@@ -182,15 +181,13 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         await client.ReadUntilAsync(() => client.Window == 0);
 
         // Clients that measure the bandwidth send a ping before the increment.
-        client.Write(Ping, FrameOptions.None, 0, new byte[8]);
-        await client.SendAsync();
+        await client.PingAsync();
         for (; !call.IsOver; await client.ReadUntilAsync(() => client.Window == 0 || call.IsOver))
         {
             client.Allow(null, 7_000);
         }
 
         Assert.Equal(new string('y', 100_000), call.Answer(RangeResponse.Parser).Kvs.Single().Value.ToStringUtf8());
-        Assert.Equal(1, client.Pongs);
     }
 
     [Fact]
@@ -207,25 +204,20 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
-    public async Task An_answer_that_waits_for_its_window_is_counted_until_it_is_sent_or_cancelled()
+    public async Task An_answer_waits_for_its_window_until_it_is_sent_or_cancelled()
     {
         await server.PutAsync("waits/a", new string('x', 40_000));
-        var memory = server.Services.GetRequiredService<CallMemory>();
         using var client = await ConnectAsync(streamWindow: 100);
         await client.CallAsync(Range, Get("waits/none"));
         var cancelled = client.Write(Range, Get("waits/a"));
         await client.PingAsync();
         Assert.True(cancelled.HasBypassed);
-        Assert.InRange(memory.Taken, 39_900, 40_100);
 
         client.Write(FrameType.Reset, FrameOptions.None, cancelled.Stream, Number(8));
-        await client.PingAsync();
-        Assert.Equal(0, memory.Taken);
-
         var sent = client.Write(Range, Get("waits/a"));
         client.RaiseStreamWindow(50_000);
         await client.ReadUntilAsync(() => sent.IsOver);
-        Assert.Equal((true, 0, 100), (sent.HasBypassed, memory.Taken, cancelled.Data.Count));
+        Assert.Equal((true, 100), (sent.HasBypassed, cancelled.Data.Count));
         Assert.Empty(client.GoAways);
     }
 
@@ -296,6 +288,28 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         Assert.EndsWith("the last answer", Encoding.ASCII.GetString(sent.Buffer), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Long_answers_that_wait_are_counted_and_one_without_room_ends_only_its_stream()
+    {
+        var wire = new Wire { Room = 50_000 };
+        wire.Output.ApplySettings(streamWindow: 0);
+        wire.Call(1);
+        wire.Bypass.Learn(1, wire);
+        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        Assert.False(wire.Call(3) || wire.Call(5));
+
+        var answer = new PutRequest { Value = ByteString.CopyFrom(new byte[100_000]) };
+        wire.Output.Answer<PutRequest, MessageWriter<PutRequest>>(3, answer, answer.CalculateSize());
+        wire.Output.Answer<PutRequest, MessageWriter<PutRequest>>(5, answer, answer.CalculateSize());
+        Assert.Equal(Framed(answer).Length - 65_536, wire.Held);
+        wire.Output.Cancel(3);
+        Assert.Equal(0, wire.Held);
+
+        await wire.Output.EndAsync(Patience);
+        Assert.True(wire.ToClient.Reader.TryRead(out var sent));
+        Assert.Equal([0, 0, 4, (byte)FrameType.Reset, 0, .. Number(5), .. Number(2)], sent.Buffer.ToArray()[^13..]);
+    }
+
     /// <summary>Kestrel closes a connection on which it sees no requests.</summary>
     [Fact]
     public async Task Kestrel_gets_a_call_every_ten_seconds()
@@ -343,7 +357,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     {
         if (client.Window == 0)
         {
-            client.Write(Ping, FrameOptions.None, 0, new byte[8]);
+            client.Write(FrameType.Ping, FrameOptions.None, 0, new byte[8]);
             client.Allow(null, random.Next(1, 200_000));
         }
 
@@ -363,10 +377,16 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
 
         public Wire()
         {
-            Output = new(new DefaultConnectionContext { Transport = this }, static _ => true);
+            Output = new(new DefaultConnectionContext { Transport = this }, bytes =>
+                bytes <= Room && (Held = bytes) >= 0
+            );
             Bypass = new(_fromClient.Reader, Output, Time);
             _fromClient.Writer.Write(new byte[Frame.PrefaceBytes]);
         }
+
+        public long Room { get; init; }
+
+        public long Held { get; private set; }
 
         public Pipe ToClient { get; } = new();
 

@@ -13,14 +13,15 @@ namespace Concord.Tests.Hosting;
 /// </summary>
 internal sealed class StrictHttp2Client : IDisposable
 {
-    public const FrameType Ping = (FrameType)6;
-
     private const int FirstWindow = 65_535;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private readonly TcpClient _tcp = new() { NoDelay = true };
     private readonly PooledBytes _unsent = new();
     private readonly Dictionary<int, Call> _calls = [];
+
+    /// <summary>Windows for streams that the server has not acknowledged yet. It may not use them before.</summary>
+    private readonly Queue<int> _settings = [];
     private int _streamWindow;
     private int _lastStream = -1;
 
@@ -41,6 +42,7 @@ internal sealed class StrictHttp2Client : IDisposable
         await client._tcp.ConnectAsync(IPAddress.Parse(server.Host), server.Port);
         client._unsent.Add("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8);
         client.Write(FrameType.Settings, FrameOptions.None, 0, [0, 1, .. Number(0), 0, 4, .. Number(streamWindow)]);
+        client._settings.Enqueue(streamWindow);
         return client;
     }
 
@@ -101,7 +103,7 @@ internal sealed class StrictHttp2Client : IDisposable
 
     public void RaiseStreamWindow(int bytes)
     {
-        _streamWindow = bytes;
+        _settings.Enqueue(bytes);
         Write(FrameType.Settings, FrameOptions.None, 0, [0, 4, .. Number(bytes)]);
     }
 
@@ -139,7 +141,7 @@ internal sealed class StrictHttp2Client : IDisposable
     public Task PingAsync()
     {
         var before = Pongs;
-        Write(Ping, FrameOptions.None, 0, new byte[8]);
+        Write(FrameType.Ping, FrameOptions.None, 0, new byte[8]);
         return ReadUntilAsync(() => Pongs > before);
     }
 
@@ -168,7 +170,10 @@ internal sealed class StrictHttp2Client : IDisposable
             case FrameType.GoAway:
                 GoAways.Add((Frame.ReadNumber(payload), Frame.ReadNumber(payload.AsSpan(4))));
                 break;
-            case Ping:
+            case FrameType.Settings when frame.Flags != FrameOptions.None:
+                _streamWindow = _settings.Dequeue();
+                break;
+            case FrameType.Ping:
                 Pongs++;
                 break;
         }

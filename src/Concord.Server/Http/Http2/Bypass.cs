@@ -203,7 +203,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         {
             case { Type: FrameType.Headers }:
                 return KeepsHeaders(frame, payload);
-            case { Type: FrameType.Settings, Stream: 0 }:
+            case { Type: FrameType.Settings, Stream: 0 } when !frame.Flags.HasFlag(FrameOptions.EndStream):
                 ReadSettings(payload);
                 return false;
             case { Type: FrameType.WindowUpdate, Stream: 0, Length: sizeof(int) } when Frame.ReadNumber(payload) > 0:
@@ -349,12 +349,13 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
 
     private void ReadSettings(ReadOnlySpan<byte> settings)
     {
+        int? streamWindow = null;
         for (; settings.Length >= SettingBytes; settings = settings[SettingBytes..])
         {
             switch (BinaryPrimitives.ReadUInt16BigEndian(settings))
             {
                 case InitialWindowSize:
-                    output.SetStreamWindow(Frame.ReadNumber(settings[sizeof(ushort)..]));
+                    streamWindow = Frame.ReadNumber(settings[sizeof(ushort)..]);
                     break;
                 case HeaderTableSize:
                     // The next answer may have to confirm the new size, and only Kestrel knows the old one.
@@ -363,6 +364,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
             }
         }
 
+        output.ApplySettings(streamWindow);
         _hasSettings = true;
     }
 

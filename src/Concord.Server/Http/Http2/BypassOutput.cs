@@ -26,6 +26,12 @@ internal sealed class BypassOutput : PipeWriter
     /// </summary>
     private const int OpenMax = 512;
 
+    /// <summary>So many bytes may wait without being counted, as in the buffer of the socket.</summary>
+    private const int UncountedBytes = 64 << 10;
+
+    /// <summary>The error code with which Kestrel resets a stream whose answer has no room.</summary>
+    private const int InternalError = 2;
+
     private readonly ConnectionContext _connection;
     private readonly Func<long, bool> _hold;
     private readonly Lock _lock = new();
@@ -44,6 +50,12 @@ internal sealed class BypassOutput : PipeWriter
     private long _window = FirstWindow;
     private int _streamWindow = FirstWindow;
 
+    /// <summary>
+    /// The newest setting of the client. A larger one applies only after Kestrel has acknowledged it.
+    /// </summary>
+    private int _nextStreamWindow = FirstWindow;
+    private int _unacknowledgedSettings;
+
     /// <summary>The part of the window that answers have used and that Kestrel still counts on.</summary>
     private long _debt;
 
@@ -55,7 +67,7 @@ internal sealed class BypassOutput : PipeWriter
     private TaskCompletionSource? _allAnswered;
 
     /// <param name="hold">Is told how many bytes wait for the client's windows. It returns false if there is no room
-    /// for them, and the connection is closed then.</param>
+    /// for them.</param>
     public BypassOutput(ConnectionContext connection, Func<long, bool> hold)
     {
         (_connection, _hold) = (connection, hold);
@@ -112,21 +124,27 @@ internal sealed class BypassOutput : PipeWriter
         {
             if (_credit.Remove(stream, out var credit))
             {
-                GrpcFrames.WriteHeaders(Outgoing, stream);
                 if (length <= Allowed(credit) && !_sender.IsFull)
                 {
+                    GrpcFrames.WriteHeaders(Outgoing, stream);
                     new Frame(length, FrameType.Data, FrameOptions.None, stream).WriteTo(Outgoing);
                     GrpcFrames.WriteMessage<TAnswer, TWriter>(Outgoing, answer, size);
                     GrpcFrames.WriteTrailers(Outgoing, stream);
                     (_window, _debt) = (_window - length, _debt + length);
                 }
-                else
+                else if (TryHold(_held + length))
                 {
                     var rest = new PooledBytes();
+                    GrpcFrames.WriteHeaders(Outgoing, stream);
                     GrpcFrames.WriteMessage<TAnswer, TWriter>(rest, answer, size);
                     _credit.Add(stream, credit);
                     _waiting.Add((stream, rest));
                     WriteWaiting();
+                }
+                else
+                {
+                    // A status such as "too many requests" would say that a write was not applied.
+                    Frame.Write(Outgoing, FrameType.Reset, stream, InternalError);
                 }
             }
         }
@@ -184,13 +202,16 @@ internal sealed class BypassOutput : PipeWriter
         }
     }
 
-    /// <summary>The client has set the window that each stream begins with. It applies to open streams too.</summary>
-    public void SetStreamWindow(int bytes)
+    /// <summary>The client has sent settings, which Kestrel will acknowledge.</summary>
+    /// <param name="streamWindow">The window that each stream begins with, if they have it. It applies to open streams
+    /// too.</param>
+    public void ApplySettings(int? streamWindow)
     {
         lock (_lock)
         {
-            _streamWindow = bytes;
-            WriteWaiting();
+            _unacknowledgedSettings++;
+            _nextStreamWindow = streamWindow ?? _nextStreamWindow;
+            _streamWindow = Math.Min(_streamWindow, _nextStreamWindow);
         }
     }
 
@@ -274,7 +295,7 @@ internal sealed class BypassOutput : PipeWriter
                 WriteKestrels(_written);
             }
 
-            _heldBack.Add(_written.Span);
+            HoldBack(_written.Span);
             _written.Clear();
             WriteWaiting();
         }
@@ -353,12 +374,33 @@ internal sealed class BypassOutput : PipeWriter
         }
 
         _waiting.RemoveAll(static answer => answer.Unsent.IsEmpty);
-        if (held != _held && !_hold(held))
+        if (!TryHold(held))
         {
+            // Only frames of Kestrel can have been added. They cannot be dropped.
             Abort("The answers that wait for clients take too much memory.");
         }
+    }
 
-        _held = held;
+    private bool TryHold(long bytes)
+    {
+        if (Math.Max(bytes, _held) > UncountedBytes && !_hold(Math.Max(0, bytes - UncountedBytes)))
+        {
+            return false;
+        }
+
+        _held = bytes;
+        return true;
+    }
+
+    /// <summary>Pings and increments do not wait, because the client would take the connection for dead.</summary>
+    private void HoldBack(ReadOnlySpan<byte> frames)
+    {
+        while (!frames.IsEmpty)
+        {
+            var frame = Frame.Read(frames);
+            (frame.Type is FrameType.Ping or FrameType.WindowUpdate ? Outgoing : _heldBack).Add(frames[..frame.Size]);
+            frames = frames[frame.Size..];
+        }
     }
 
     private void WriteRest(int stream, PooledBytes rest)
@@ -380,19 +422,15 @@ internal sealed class BypassOutput : PipeWriter
 
     /// <summary>
     /// Takes frames from the front until the window is used up. No answer can get into a header block of several
-    /// frames, because Kestrel flushes a block as a whole.
+    /// frames, because Kestrel flushes only whole frames and blocks.
     /// </summary>
     private void WriteKestrels(PooledBytes frames)
     {
         var bytes = frames.Span;
         var end = 0;
-        while (bytes.Length - end >= Frame.HeaderBytes && Frame.Read(bytes[end..]) is var frame)
+        while (end < bytes.Length)
         {
-            if (bytes.Length - end < frame.Size)
-            {
-                break;
-            }
-
+            var frame = Frame.Read(bytes[end..]);
             if (frame.Type == FrameType.Data && frame.Length > _window)
             {
                 Outgoing.Add(bytes[..end]);
@@ -439,6 +477,9 @@ internal sealed class BypassOutput : PipeWriter
                 break;
             case FrameType.Headers:
                 _hasKestrelAnswered = true;
+                break;
+            case FrameType.Settings when frame.Flags.HasFlag(FrameOptions.EndStream) && --_unacknowledgedSettings == 0:
+                _streamWindow = _nextStreamWindow;
                 break;
             case FrameType.GoAway:
                 // The client repeats the calls after the stream that is named here. A write would be applied twice.

@@ -8,6 +8,7 @@ internal enum FrameType : byte
     Headers = 1,
     Reset = 3,
     Settings = 4,
+    Ping = 6,
     GoAway = 7,
     WindowUpdate = 8,
     Continuation = 9,
@@ -17,6 +18,8 @@ internal enum FrameType : byte
 internal enum FrameOptions : byte
 {
     None = 0,
+
+    /// <summary>In a frame of settings, the same bit marks the acknowledgement.</summary>
     EndStream = 1,
     EndHeaders = 4,
     Padded = 8,
