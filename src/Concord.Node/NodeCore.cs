@@ -18,6 +18,12 @@ namespace Concord.Node;
 /// </remarks>
 public sealed class NodeCore
 {
+    /// <summary>
+    /// The most reads that wait until this replica has applied their entry. On a full disk that can take days. A host
+    /// has at most half as many calls in progress, so the callers of the oldest ones have given up.
+    /// </summary>
+    internal const int WaitingReadsMax = 20_000;
+
     private readonly NodeOptions _options;
     private readonly RaftCore _raft;
     private readonly PendingCommands _pending;
@@ -305,6 +311,7 @@ public sealed class NodeCore
         _raft.Tick();
         _state.Tick();
         _late.Tick();
+        RenewBeforeApplying();
         ProposeExpiry();
         _members.Tick();
         if (IsLeading)
@@ -525,13 +532,24 @@ public sealed class NodeCore
     private void Take(in ReadResult read, NodeEffects effects)
     {
         var token = new RequestToken((long)read.ReadId);
-        if (read.Outcome == ReadOutcome.Ready)
+        if (read.Outcome != ReadOutcome.Ready)
         {
-            _waitingReads.Add((token, read.Index));
+            var outcome = read.Outcome == ReadOutcome.Overloaded ? RequestOutcome.Overloaded : RequestOutcome.NotLeader;
+            RefuseRead(token, outcome, effects);
             return;
         }
 
-        var outcome = read.Outcome == ReadOutcome.Overloaded ? RequestOutcome.Overloaded : RequestOutcome.NotLeader;
+        if (_waitingReads.Count == WaitingReadsMax)
+        {
+            RefuseRead(_waitingReads[0].Token, RequestOutcome.Overloaded, effects);
+            _waitingReads.RemoveAt(0);
+        }
+
+        _waitingReads.Add((token, read.Index));
+    }
+
+    private void RefuseRead(RequestToken token, RequestOutcome outcome, NodeEffects effects)
+    {
         if (_leaseCalls.Remove(token))
         {
             effects.Leases.Add(new(token, outcome, null));
@@ -587,6 +605,33 @@ public sealed class NodeCore
         }
 
         _waitingReads.RemoveRange(kept, _waitingReads.Count - kept);
+    }
+
+    /// <summary>
+    /// Answers confirmed renewals that only wait for this leader's disk. The followers can commit without that disk,
+    /// also the end of a lease, so a slow flush would end leases that were renewed in time. A lease that lives in the
+    /// applied state still lives after the other entries, unless one of them ends it.
+    /// </summary>
+    private void RenewBeforeApplying()
+    {
+        if (_raft.Role != RaftRole.Leader || _leaseCalls.Count == 0 || _waitingReads.Count == 0)
+        {
+            return;
+        }
+
+        var revoked = RevokedUnderWay();
+        var renewals = _waitingReads.FindAll(IsRenewalOfLivingLease);
+        _waitingReads.RemoveAll(IsRenewalOfLivingLease);
+        foreach (var (token, _) in renewals)
+        {
+            AnswerRead(token, _next);
+        }
+
+        bool IsRenewalOfLivingLease((RequestToken Token, LogIndex Index) read) =>
+            _leaseCalls.TryGetValue(read.Token, out var call)
+            && call.Renew
+            && _state.IsRenewable(call.Lease)
+            && !revoked.Contains(call.Lease);
     }
 
     private void ProposeExpiry()

@@ -50,13 +50,18 @@ internal sealed class LeaderCalls
         _network = network;
     }
 
+    /// <summary>How many calls wait for a leader.</summary>
+    public int Postponed => _postponed.Count;
+
     /// <summary>The leader, if it is another member; otherwise none.</summary>
     private MemberId OtherLeader => _node.Leader == _node.Id ? MemberId.None : _node.Leader;
 
     public void Begin(long number, ReplicaRequest request)
     {
-        if (_node.Role == RaftRole.Leader && _node.TransferTarget.IsNone)
+        if (_node.Role == RaftRole.Leader)
         {
+            // During a transfer of leadership the node refuses commands, which then wait here. Renewals must not wait,
+            // because the leases are still counted down.
             ExecuteHere(number, request);
         }
         else if (OtherLeader.IsNone || !TryForward(OtherLeader, number, request))
@@ -256,6 +261,11 @@ internal sealed class LeaderCalls
             {
                 EndWithoutAnswer(number, StoreFailures.LeaderFailed());
             }
+        }
+
+        while (_postponed.TryPeek(out var oldest) && _calls.Find(oldest) is null)
+        {
+            _postponed.Dequeue();
         }
 
         if (_sent.Count > _calls.Count)

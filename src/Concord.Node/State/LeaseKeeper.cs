@@ -16,6 +16,9 @@ internal sealed class LeaseKeeper(NodeOptions options)
 
     public void Tick() => _clock.Tick();
 
+    /// <summary>This replica counts the lease down, and has not proposed its expiry.</summary>
+    public bool IsRenewable(LeaseId lease) => _clock.Find(lease) is { IsExpiring: false };
+
     public void KeepAlive(RequestToken token, LeaseId lease, StateEffects effects)
     {
         if (!IsActive)

@@ -119,6 +119,9 @@ public sealed class StateMachine
     /// <summary>Another replica counts the leases down from now on.</summary>
     public void EndLeases(StateEffects effects) => _leases.Stop(effects);
 
+    /// <inheritdoc cref="LeaseKeeper.IsRenewable"/>
+    internal bool IsRenewable(LeaseId lease) => _leases.IsRenewable(lease);
+
     /// <summary>Gives a lease its full time again.</summary>
     public void KeepAlive(RequestToken token, LeaseId lease, StateEffects effects) =>
         _leases.KeepAlive(token, lease, effects);

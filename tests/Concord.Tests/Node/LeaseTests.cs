@@ -66,6 +66,72 @@ public sealed class LeaseTests
         Assert.Equal(new LeaseAnswer(token, RequestOutcome.NotLeader, null), Assert.Single(group.MemberOf(1).Leases));
     }
 
+    /// <summary>The followers commit without the leader's disk, so they would also commit the expiry.</summary>
+    [Fact]
+    public void A_lease_that_is_renewed_outlives_a_slow_flush_of_the_leader()
+    {
+        var group = WithSlowLeader();
+        group.Propose(1, NodeDriver.Put("a", "1"));
+        group.Settle();
+        Assert.True(group[1].CommitIndex > group[1].AppliedIndex);
+
+        for (var i = 0; i < 6; i++)
+        {
+            group[1].KeepAlive(group.NextToken(), Lease);
+            group.TickAll(6);
+        }
+
+        Assert.NotNull(group[2].View.LeaseTtl(Lease));
+        Assert.Equal(6, group.MemberOf(1).Leases.Count(answer => answer.Seconds == 2));
+    }
+
+    /// <summary>A follower has applied these commands and may have acknowledged them.</summary>
+    [Theory]
+    [InlineData("revoked", null)]
+    [InlineData("expired and granted again", 60L)]
+    [InlineData("granted", 60L)]
+    public void A_renewal_waits_for_a_slow_flush_of_commands_about_its_lease(string what, long? seconds)
+    {
+        var group = WithSlowLeader();
+        var lease = what == "granted" ? new LeaseId(78) : Lease;
+        group.TickAll(what == "expired and granted again" ? 21 : 0);
+        group.Propose(1, seconds is { } ttl ? new LeaseGrantCommand(lease, ttl) : new LeaseRevokeCommand(lease));
+        group.Settle();
+
+        group[1].KeepAlive(group.NextToken(), lease);
+        group.TickAll(3);
+        Assert.Empty(group.MemberOf(1).Leases);
+
+        group.MemberOf(1).HoldsFlushes = false;
+        group.Settle();
+        Assert.Equal(seconds, Assert.Single(group.MemberOf(1).Leases).Seconds);
+    }
+
+    [Fact]
+    public void A_leader_that_was_deposed_during_an_expiry_ends_leases_when_it_leads_again()
+    {
+        var group = new NodeGroup(1, 2, 3);
+        group.Elect(1);
+        group.Propose(1, new LeaseGrantCommand(Lease, 1));
+        group.Settle();
+        group.TickAll(10);
+        group.CutOff.Add(1);
+        while (!group[2].IsLeading && !group[3].IsLeading)
+        {
+            group.TickAll();
+        }
+
+        group.CutOff.Clear();
+        group.TickAll(2);
+        group[group[2].IsLeading ? 2UL : 3UL].TransferLeadership(new(1));
+        group.Settle();
+        Assert.True(group[1].IsLeading);
+        Assert.NotNull(group[1].View.LeaseTtl(Lease));
+
+        group.TickAll(21);
+        Assert.Null(group[1].View.LeaseTtl(Lease));
+    }
+
     [Fact]
     public void Renewing_an_unknown_lease_is_answered_with_nothing()
     {
@@ -207,4 +273,15 @@ public sealed class LeaseTests
                     Assert.Equal(naive.Count, clock.Count);
                 }
             });
+
+    /// <summary>Member 1 leads, has granted a lease of two seconds, and flushes nothing more.</summary>
+    private static NodeGroup WithSlowLeader()
+    {
+        var group = new NodeGroup(1, 2, 3);
+        group.Elect(1);
+        group.Propose(1, new LeaseGrantCommand(Lease, 2));
+        group.Settle();
+        group.MemberOf(1).HoldsFlushes = true;
+        return group;
+    }
 }

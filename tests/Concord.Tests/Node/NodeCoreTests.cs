@@ -61,6 +61,35 @@ public sealed class NodeCoreTests
 
     /// <summary>A learner acknowledges writes too, so reads must go through the loop if there is one.</summary>
     [Fact]
+    public void Reads_do_not_pile_up_at_a_member_that_cannot_write()
+    {
+        var group = new NodeGroup(1, 2, 3);
+        group.Elect(1);
+        group.MemberOf(2).HoldsFlushes = true;
+        group.Propose(1, NodeDriver.Put("a", "1"));
+        group.Settle();
+
+        var oldest = group.NextToken();
+        group[2].Read(oldest);
+        for (var reads = 1; reads <= NodeCore.WaitingReadsMax; reads++)
+        {
+            group[2].Read(group.NextToken());
+            if (reads % 1000 == 0)
+            {
+                group.Settle();
+            }
+        }
+
+        Assert.Equal(new ReadAnswer(oldest, RequestOutcome.Overloaded), Assert.Single(group.MemberOf(2).Reads));
+        group.MemberOf(2).HoldsFlushes = false;
+        group.Settle();
+        Assert.Equal(
+            NodeCore.WaitingReadsMax,
+            group.MemberOf(2).Reads.Count(one => one.Outcome == RequestOutcome.Done)
+        );
+    }
+
+    [Fact]
     public void A_sole_voter_with_a_learner_is_not_alone()
     {
         var group = new NodeGroup(1);

@@ -178,11 +178,15 @@ internal sealed class NodeGroup
     internal sealed class Member(NodeCore core, RecoveredState recovered)
     {
         private readonly List<LogEntry> _log = [.. recovered.Entries.Span];
+        private readonly Queue<LogWrite> _unflushed = new();
         private HardState _hardState = recovered.HardState;
 
         public NodeCore Core { get; } = core;
 
         public bool IsBusy { get; set; }
+
+        /// <summary>While it is set, no write becomes durable.</summary>
+        public bool HoldsFlushes { get; set; }
 
         /// <summary>The data on its disk. It does not store snapshots.</summary>
         public RecoveredState Recovered => new(_hardState, recovered.Snapshot, _log.ToArray());
@@ -192,6 +196,8 @@ internal sealed class NodeGroup
         public List<MembershipAnswer> Changes { get; } = [];
 
         public List<LeaseAnswer> Leases { get; } = [];
+
+        public List<ReadAnswer> Reads { get; } = [];
 
         public List<Membership> Memberships { get; } = [];
 
@@ -204,31 +210,39 @@ internal sealed class NodeGroup
         public void Perform(Queue<RaftMessage> network)
         {
             IsBusy = false;
+            Flush(network);
             for (var effects = Core.TakeEffects(); !effects.IsEmpty; effects = Core.TakeEffects())
             {
                 Commands.AddRange(effects.Commands);
                 Changes.AddRange(effects.Changes);
                 Leases.AddRange(effects.Leases);
+                Reads.AddRange(effects.Reads);
                 if (effects.Membership is { } membership)
                 {
                     Memberships.Add(membership);
                 }
 
                 effects.SendNow.ForEach(network.Enqueue);
-                foreach (var write in effects.Writes)
-                {
-                    _hardState = write.HardState ?? _hardState;
-                    if (!write.Entries.IsEmpty)
-                    {
-                        _log.RemoveAll(entry => entry.Index >= write.Entries.Span[0].Index);
-                        _log.AddRange(write.Entries.Span);
-                    }
+                effects.Writes.ForEach(_unflushed.Enqueue);
+                Flush(network);
+            }
+        }
 
-                    Core.Persisted(write.Sequence);
-                    foreach (var message in write.SendAfter)
-                    {
-                        network.Enqueue(message);
-                    }
+        private void Flush(Queue<RaftMessage> network)
+        {
+            while (!HoldsFlushes && _unflushed.TryDequeue(out var write))
+            {
+                _hardState = write.HardState ?? _hardState;
+                if (!write.Entries.IsEmpty)
+                {
+                    _log.RemoveAll(entry => entry.Index >= write.Entries.Span[0].Index);
+                    _log.AddRange(write.Entries.Span);
+                }
+
+                Core.Persisted(write.Sequence);
+                foreach (var message in write.SendAfter)
+                {
+                    network.Enqueue(message);
                 }
             }
         }

@@ -4,6 +4,7 @@ using Concord.Raft;
 using Concord.Replica;
 using Concord.Replica.Peers;
 using Concord.Store;
+using Concord.Tests.Node;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Replica;
@@ -130,6 +131,44 @@ public sealed class LeaderCallsTests : IDisposable
 
         var sent = Assert.Single(_network.Messages.OfType<PeerMessage.Change>());
         Assert.Equal(isNew ? new MemberInfo("", [], ["http://here:2"]) : announced, sent.Info[new(1)]);
+    }
+
+    [Fact]
+    public void Without_a_leader_calls_that_have_timed_out_are_forgotten()
+    {
+        _node.ReportConnectionRefused(Leader);
+        foreach (var deadline in (long[])[1, 2, 3])
+        {
+            var read = ReplicaRequest<KeySpaceView>.Rent(RequestKind.Read, default, default);
+            read.Deadline = deadline;
+            Begin(read);
+        }
+
+        _calls.TimeOut(now: 2, StoreFailures.NoLeaderInTime);
+        _leader.Tick();
+
+        Assert.Equal(1, _leader.Postponed);
+    }
+
+    /// <summary>If the transfer fails, this leader ends the leases whose time has run out meanwhile.</summary>
+    [Fact]
+    public void A_leader_renews_leases_while_it_transfers_its_leadership()
+    {
+        var group = new NodeGroup(1, 2, 3);
+        group.Elect(1);
+        group.Propose(1, new LeaseGrantCommand(new(7), 1));
+        group.Settle();
+        group.TickAll(5);
+        group.CutOff.Add(3);
+        Assert.Equal(TransferResult.Started, group[1].TransferLeadership(new(3)));
+
+        var renewal = ReplicaRequest<long?>.Rent(RequestKind.KeepAlive, default, new LeaseId(7));
+        new LeaderCalls(group[1], _calls, _network, Patience).Begin(_calls.Add(renewal), renewal);
+        group.Settle();
+        group.TickAll(10);
+
+        Assert.True(group[1].TransferTarget.IsNone);
+        Assert.NotNull(group[1].View.LeaseTtl(new(7)));
     }
 
     private void Begin(ReplicaRequest request) => _leader.Begin(_calls.Add(request), request);
