@@ -48,6 +48,19 @@ public sealed class AgentMemoryTests : IDisposable
     }
 
     [Fact]
+    public void An_answer_that_was_on_its_way_when_a_right_was_taken_away_is_not_remembered()
+    {
+        var store = Store();
+        var question = new GetEffectiveRequest();
+        var asked = store.Era;
+        store.Forbid("Explain", question);
+
+        store.Remember("GetEffective", question, new EffectiveConfiguration { Version = "v1" }, asked);
+
+        Assert.Null(store.Recall("GetEffective", question, EffectiveConfiguration.Parser));
+    }
+
+    [Fact]
     public void A_file_that_a_crash_or_a_disk_has_damaged_is_no_answer()
     {
         var store = Store();

@@ -164,6 +164,26 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         Assert.Equal(["application"], now.Select(static one => one.Path.Name));
     }
 
+    [Fact]
+    public async Task A_rollback_needs_the_right_to_publish_each_configuration_that_it_changes()
+    {
+        await PublishAsync(Root, "orders/prod", "b=4");
+        await PublishAsync(Root, "orders/prod/limits", "c=5");
+        await GrantAsync(KeyAccess.Read, Heads + "orders/");
+        await GrantAsync(KeyAccess.Write, Heads + "orders/prod/limits");
+
+        foreach (var isDryRun in (bool[])[true, false])
+        {
+            await DeniedAsync(() =>
+                Alice.Configs.RollbackAsync(
+                    2,
+                    [new ReleaseTarget("orders", "prod")],
+                    new() { Author = "x", DryRun = isDryRun }
+                )
+            );
+        }
+    }
+
     /// <summary>A user who may publish one configuration must not find out the content of another.</summary>
     [Fact]
     public async Task What_a_publisher_may_not_read_shows_in_no_error()

@@ -188,6 +188,18 @@ public sealed class ClusterCommandTests : CliTests
     }
 
     [Fact]
+    public async Task Of_two_voters_the_status_needs_both()
+    {
+        Server.Administration.Members.RemoveAt(2);
+        Server.Administration.Members[0].ClientUrls[0] = Server.Endpoint;
+        Server.Administration.Members[1].ClientUrls.Clear();
+
+        var run = await RunAsync("cluster", "status");
+
+        Assert.Contains("2 are needed: nothing can be written\n", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Without_a_leader_the_status_still_asks_the_members_that_somebody_knows()
     {
         Server.Administration.Refusal = FakeConcord.Refusal(

@@ -38,6 +38,21 @@ public sealed class BackendTests
         );
     }
 
+    [Theory]
+    [InlineData(Permission.Types.Type.Read)]
+    [InlineData(Permission.Types.Type.Write)]
+    [InlineData(Permission.Types.Type.Readwrite)]
+    public void A_permission_leaves_for_etcd_as_it_came(Permission.Types.Type type)
+    {
+        var permission = new Permission { PermType = type, Key = ByteString.CopyFromUtf8("a") };
+        var role = new Role { Name = ByteString.CopyFromUtf8("r"), KeyPermission = { permission } };
+        var space = new KeySpace();
+
+        new BackendAuth(IsEnabled: false, 1, [], [role]).ApplyTo(space);
+
+        Assert.Contains(role, BackendRights.Of(space.Publish().Auth).Roles);
+    }
+
     [Fact]
     public void What_Concord_writes_has_members_users_and_roles()
     {

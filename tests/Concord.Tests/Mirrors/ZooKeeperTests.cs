@@ -182,6 +182,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
     [Theory]
     [InlineData("zookeeper://a:1,[::1]:2,c/config/", "zookeeper://a:1,[::1]:2,c:2181/config")]
     [InlineData("zookeepers://ann:p%40ss@a", "zookeepers://a:2181")]
+    [InlineData("zookeeper://ann:p@x,y@a", "zookeeper://a:2181")]
     [InlineData("zookeeper://ann@a", "USER:PASSWORD@")]
     [InlineData("zookeeper://a,", "write zookeeper://HOST:PORT")]
     [InlineData("zookeeper://a/x//y", "may be empty")]

@@ -204,6 +204,17 @@ public sealed class NodeMembershipTests
     }
 
     [Fact]
+    public void A_member_that_has_just_ended_does_not_count_for_the_majority_after_a_change()
+    {
+        var group = new NodeGroup(1, 2, 3);
+        group.Elect(1);
+        group.CutOff.Add(3);
+        group[1].ReportConnectionRefused(new(3));
+
+        Assert.Equal(RequestOutcome.NotEnoughStarted, group.Change(1, [new(MemberChangeKind.Remove, new(2))]).Outcome);
+    }
+
+    [Fact]
     public void Two_members_cannot_have_one_address_but_one_may_inherit_it()
     {
         var group = new NodeGroup(1, 2, 3);

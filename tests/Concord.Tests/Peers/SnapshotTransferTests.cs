@@ -210,6 +210,29 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
+    public void A_snapshot_whose_checksum_is_not_the_senders_is_not_kept()
+    {
+        using var source = Open(1);
+        using var target = Open(2);
+        Write(source, keys: 10);
+        var intake = new SnapshotIntake(
+            target.Snapshots,
+            static () => LogIndex.Zero,
+            message => _received.Writer.TryWrite(message),
+            Log
+        );
+        using var file = source.Snapshots.Open(new(Metadata.Index, Metadata.Term));
+        Assert.True(file.TryReadChunk(out var body));
+        intake.Begin(Message);
+        intake.Add(body.Span);
+
+        Assert.Throws<PeerProtocolException>(() => intake.Complete(body.Length, Crc32C.Compute(body.Span) ^ 1));
+
+        Assert.Empty(target.Snapshots.List());
+        Assert.False(_received.Reader.TryRead(out _));
+    }
+
+    [Fact]
     public async Task What_a_transfer_has_left_is_deleted_when_the_log_has_overtaken_it()
     {
         using var storage = Open(1);

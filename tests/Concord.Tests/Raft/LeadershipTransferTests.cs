@@ -72,6 +72,19 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
+    public void A_transfer_that_replaces_another_has_its_whole_time()
+    {
+        var core = Of(3).BecomeSettledLeader();
+        core.Core.TransferLeadership(Peer(2));
+        core.Tick(5);
+        core.Core.TransferLeadership(Peer(3));
+
+        core.Tick(6);
+
+        Assert.Equal(Peer(3), core.Core.TransferTarget);
+    }
+
+    [Fact]
     public void A_lost_word_is_said_again_when_the_target_answers_a_heartbeat()
     {
         var core = Of(3).BecomeSettledLeader();

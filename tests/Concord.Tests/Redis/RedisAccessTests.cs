@@ -110,6 +110,24 @@ public sealed class RedisAccessTests
         Assert.Equal(">2\r\n$10\r\ninvalidate\r\n*1\r\n$11\r\norders/prod\r\n", await client.ReadAsync());
     }
 
+    [Fact]
+    public async Task A_broadcast_names_no_key_that_its_listener_may_not_read()
+    {
+        await using var server = await StartAsync();
+        await using var root = server.Client("root", "root");
+        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/")));
+        using var client = await RawRedisClient.ConnectAsync(server.Server.RedisUrls[0]);
+        await client.AskAsync("HELLO 3 AUTH alice alice");
+        await client.AskAsync("CLIENT TRACKING on BCAST");
+
+        await PublishAsync(root, "billing/prod", "secret=4");
+        await PublishAsync(root, "orders/prod", "b=3");
+
+        var told = await client.ReadAsync();
+        Assert.Contains("orders/prod", told, StringComparison.Ordinal);
+        Assert.DoesNotContain("billing", told, StringComparison.Ordinal);
+    }
+
     /// <summary>
     /// A client that learns which keys were released also learns what the owner of the keys has read.
     /// </summary>

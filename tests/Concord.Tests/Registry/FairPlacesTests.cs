@@ -36,7 +36,7 @@ public sealed class FairPlacesTests
 
         places.Leave();
 
-        await places.EnterAsync("a", default);
+        Assert.True(places.EnterAsync("a", default).IsCompletedSuccessfully);
         Assert.False(places.EnterAsync("b", default).IsCompleted);
     }
 }

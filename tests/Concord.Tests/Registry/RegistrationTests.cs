@@ -254,6 +254,23 @@ public sealed class RegistrationTests : IAsyncDisposable
         Assert.Equal("a b c", _centre.Ids(RegistryCentre.Query("orders")));
     }
 
+    /// <summary>Followers with equal queries get the same instances.</summary>
+    [Fact]
+    public void Queries_that_differ_in_one_condition_are_not_equal() =>
+        Assert.Distinct(
+            new[]
+            {
+                RegistryCentre.Query(),
+                RegistryCentre.Query("a"),
+                RegistryCentre.Query(prefix: "a"),
+                RegistryCentre.Query(tag: "a"),
+                RegistryCentre.Query(zone: "a"),
+                RegistryCentre.Query(version: "a"),
+                RegistryCentre.Query(healthy: true),
+                RegistryCentre.Query(states: InstanceState.Critical),
+            }
+        );
+
     [Fact]
     public async Task When_too_few_are_healthy_all_are_returned_with_the_panic_flag()
     {

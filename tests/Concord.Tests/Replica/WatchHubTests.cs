@@ -75,6 +75,27 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
+    public void A_compaction_that_is_faster_than_the_hub_takes_no_event_from_a_watch()
+    {
+        using var hub = WatchHub.Stepped(_space.View, _time, TimeSpan.FromMinutes(10), 10, skipsOnCatchUp: false);
+        using var stream = hub.OpenStream();
+        stream.Create(new(KeyRange.All));
+        for (var i = 0; i < 3; i++)
+        {
+            _space.Apply(new WriteCommand(new PutOperation("a"u8.ToArray(), "b"u8.ToArray())));
+        }
+
+        hub.Notify(_space.Publish());
+        _space.Apply(new CompactCommand(_space.Revision));
+        hub.Notify(_space.Publish());
+        while (hub.Step()) { }
+
+        List<WatchNotice> notices = [];
+        stream.TryRead(notices, max: 10);
+        Assert.Equal([2L, 3, 4], notices.OfType<WatchNotice.Events>().Select(events => events.Revision));
+    }
+
+    [Fact]
     public async Task A_reader_that_falls_behind_gets_everything_from_history_and_then_goes_on_live()
     {
         using var stream = _hub.OpenStream();

@@ -14,6 +14,8 @@ public sealed class GlobPatternTests
     [InlineData("h[ae]llo", "hallo", true)]
     [InlineData("h[^e]llo", "hello", false)]
     [InlineData("h[a-c]llo", "hbllo", true)]
+    [InlineData("[a-c][a-c]", "ac", true)]
+    [InlineData("[a-c]", "d", false)]
     [InlineData("h[c-a]llo", "hbllo", true)]
     [InlineData(@"a\*b", "a*b", true)]
     [InlineData(@"a\*b", "axb", false)]

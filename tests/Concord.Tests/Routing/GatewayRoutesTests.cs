@@ -132,6 +132,7 @@ public sealed class GatewayRoutesTests
     [Theory]
     [InlineData(true, "match:hosts=a.example.com,b.example.com", "match:hosts=b.example.com,c.example.com")]
     [InlineData(true, "match:hosts=*.example.com", "match:hosts=*.shop.example.com")]
+    [InlineData(true, "match:hosts=*.shop.example.com", "match:hosts=*.example.com")]
     [InlineData(true, "match:methods=GET,PUT", "match:methods=POST,PUT")]
     [InlineData(true, "match:headers:x=1", "match:headers:y=1")]
     [InlineData(false, "match:hosts=a.example.com", "match:hosts=*.example.com")]

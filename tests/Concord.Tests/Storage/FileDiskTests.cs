@@ -48,6 +48,21 @@ public sealed class FileDiskTests : IDisposable
         Assert.Equal(1 << 20, new FileInfo(Path.Combine(_root, "log", disk.List("log")[0])).Length);
     }
 
+    /// <summary>A backup has every value, and may lie in a directory that all users can read.</summary>
+    [Fact]
+    public void Only_the_owner_may_read_a_new_file()
+    {
+        new FileDisk(_root).Create("backup").Dispose();
+
+        if (!OperatingSystem.IsWindows())
+        {
+            Assert.Equal(
+                UnixFileMode.UserRead | UnixFileMode.UserWrite,
+                File.GetUnixFileMode(Path.Combine(_root, "backup"))
+            );
+        }
+    }
+
     [Fact]
     public void A_second_owner_is_refused_with_the_remedy()
     {

@@ -46,6 +46,38 @@ public sealed class StoreFollowerTests : IDisposable
     }
 
     [Fact]
+    public async Task After_a_compaction_of_what_it_has_not_read_it_begins_again()
+    {
+        var again = new TaskCompletionSource();
+        var beginnings = 0;
+        var following = _follower.FollowAsync([new(KeyRange.All)], FallBehindOnce, Stop);
+
+        Assert.Same(again.Task, await Task.WhenAny(again.Task, following));
+
+        void FallBehindOnce(WatchNotice notice)
+        {
+            if (notice is not WatchNotice.Created)
+            {
+                return;
+            }
+
+            if (++beginnings > 1)
+            {
+                again.TrySetResult();
+                return;
+            }
+
+            while (_store.Watches.State.Behind == 0)
+            {
+                Put("a/1");
+            }
+
+            Put("a/1");
+            _store.Apply(new CompactCommand(_store.Keys.Revision));
+        }
+    }
+
+    [Fact]
     public async Task It_ends_with_the_server_and_with_the_store()
     {
         using var server = CancellationTokenSource.CreateLinkedTokenSource(Stop);

@@ -1,6 +1,7 @@
 using System.Net;
 using AngleSharp.Html.Dom;
 using Concord.Tests.Auth;
+using Concord.Tests.Tls;
 
 namespace Concord.Tests.WebConsole;
 
@@ -48,6 +49,51 @@ public sealed class SignInTests
             using var answer = await http.SendAsync(request, _cancellation);
             Assert.Equal((name, HttpStatusCode.Unauthorized), (name, answer.StatusCode));
         }
+    }
+
+    [Fact]
+    public async Task A_sign_in_leads_to_no_place_outside_of_the_console()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+        using var visitor = new Visitor(server.Server);
+        var form = (await visitor.OpenAsync("signin")).Form("signin");
+
+        await visitor.SubmitAsync(
+            form,
+            "Sign in",
+            HttpStatusCode.OK,
+            ("user", "root"),
+            ("password", "root"),
+            ("back", "../version")
+        );
+
+        Assert.Equal(visitor.Root, visitor.Place);
+    }
+
+    [Fact]
+    public async Task A_session_that_began_over_https_is_not_sent_in_clear_text()
+    {
+        using var authority = new TestAuthority();
+        var issued = authority.Issue("server");
+        await using var server = await AuthServer.EnabledAsync(options =>
+            options with
+            {
+                ListenClientUrls = [.. options.ListenClientUrls, new("https://127.0.0.1:0")],
+                ClientTls = new() { CertFile = issued.File, KeyFile = issued.KeyFile },
+            }
+        );
+        using var visitor = new Visitor(
+            server.Server.ClientUrls.Single(url => url.Scheme == "https"),
+            TlsServer.Trust(authority)
+        );
+
+        var form = (await visitor.OpenAsync("signin")).Form("signin");
+        await visitor.SubmitAsync(form, "Sign in", HttpStatusCode.OK, ("user", "root"), ("password", "root"));
+
+        var session = Assert.Single(visitor.Cookies.GetAllCookies(), one =>
+            one.Name.Contains("session", StringComparison.Ordinal)
+        );
+        Assert.True(session.Secure);
     }
 
     [Fact]

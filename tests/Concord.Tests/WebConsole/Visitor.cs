@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using AngleSharp;
 using AngleSharp.Html.Dom;
 using Concord.Server.Hosting;
@@ -13,8 +14,10 @@ internal sealed class Visitor : IDisposable
     private readonly HttpClient _http;
     private readonly IBrowsingContext _context = BrowsingContext.New();
 
-    public Visitor(Uri server) =>
-        _http = new(new SocketsHttpHandler { CookieContainer = Cookies, UseCookies = true })
+    public Visitor(Uri server, X509ChainPolicy? trust = null) =>
+        _http = new(
+            new SocketsHttpHandler { CookieContainer = Cookies, SslOptions = { CertificateChainPolicy = trust } }
+        )
         {
             BaseAddress = new(server, "console/"),
         };

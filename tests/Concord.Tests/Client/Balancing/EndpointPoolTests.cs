@@ -232,6 +232,19 @@ public sealed class EndpointPoolTests : IDisposable
     }
 
     [Fact]
+    public void Failed_connections_with_answers_between_them_eject_nobody()
+    {
+        var pool = Pool();
+        pool.Update(Fleet.View(Fleet.Instances(3)));
+
+        for (var i = 0; i < 3; i++)
+        {
+            pool.Fail("i001", CallOutcome.ConnectionFailure);
+            Assert.True(pool.Count(100).ContainsKey("i001"));
+        }
+    }
+
+    [Fact]
     public void Calls_that_were_given_up_count_when_they_had_lasted()
     {
         var pool = Pool();

@@ -102,6 +102,48 @@ public sealed class CountersTests(EtcdServer server) : IClassFixture<EtcdServer>
         Assert.Equal(0, (await _client.Counters.GetAsync(name, Stop)).Value);
     }
 
+    [Fact]
+    public async Task An_attempt_that_arrives_after_it_was_given_up_adds_nothing()
+    {
+        await using var watches = new WatchStream((FailoverInvoker)_client.Invoker, _client.Options);
+        var kv = new KvClient(_client.Invoker.Intercept(new DelaysOneAttempt()), watches);
+        var counters = new CountersClient(new((FailoverInvoker)_client.Invoker, kv, _client.Leases, _client.Options));
+
+        Assert.Equal(1, (await counters.AddAsync("n/late", cancellationToken: Stop)).Value);
+
+        Assert.Equal(1, (await _client.Counters.GetAsync("n/late", Stop)).Value);
+    }
+
+    /// <summary>The first transaction that writes gets no answer, and arrives just before the second one.</summary>
+    private sealed class DelaysOneAttempt : Interceptor
+    {
+        private Func<Task>? _late;
+        private int _attempts;
+
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            TRequest request,
+            ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation
+        )
+        {
+            return request is not TxnRequest { Compare.Count: > 0 } || ++_attempts > 2
+                ? continuation(request, context)
+                : new(DelayAsync(), Task.FromResult(new Metadata()), () => Status.DefaultSuccess, () => [], () => { });
+
+            async Task<TResponse> DelayAsync()
+            {
+                if (_late is null)
+                {
+                    _late = () => continuation(request, context).ResponseAsync;
+                    throw new ConcordUnavailableException("No answer came.");
+                }
+
+                await _late();
+                return await continuation(request, context);
+            }
+        }
+    }
+
     /// <summary>
     /// The first transaction that writes ends without an answer, whether it was applied or not. Then another client may
     /// write in between.

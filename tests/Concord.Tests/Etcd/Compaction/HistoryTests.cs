@@ -2,6 +2,7 @@ using Concord.Server.CommandLine;
 using Concord.Server.Etcd.Compaction;
 using Concord.Server.Hosting;
 using Concord.Server.Settings;
+using Concord.Tests.Auth;
 
 namespace Concord.Tests.Etcd.Compaction;
 
@@ -64,6 +65,19 @@ public sealed class HistoryTests
 
         Assert.Equal(5, server.Replica.View.KeyCount);
         Assert.InRange(server.Replica.View.CompactedRevision, 10, last);
+    }
+
+    [Fact]
+    public async Task Old_history_is_forgotten_while_access_is_checked_too()
+    {
+        await using var server = await AuthServer.EnabledAsync(options => options with { HistoryRetention = "1s" });
+        var kv = server.Kv(await server.AsAsync("root"));
+        using var patience = new CancellationTokenSource(EtcdServer.Patience);
+
+        while (server.Server.Replica.View.CompactedRevision < 2)
+        {
+            await kv.PutAsync(new() { Key = EtcdServer.Bytes("k") }, cancellationToken: patience.Token);
+        }
     }
 
     [Fact]
