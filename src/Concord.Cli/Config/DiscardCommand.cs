@@ -1,7 +1,5 @@
 using System.CommandLine;
-using Concord.Cli.Errors;
 using Concord.Cli.Output;
-using Concord.Client;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.Config;
@@ -17,6 +15,7 @@ internal sealed class DiscardCommand : CliCommand
         : base("discard", "Delete drafts.")
     {
         Add(_targets);
+        Add(Question.YesOption("Do not ask before drafts by others are deleted"));
         Add(OutputOption.TableOrJson());
     }
 
@@ -27,21 +26,43 @@ internal sealed class DiscardCommand : CliCommand
     {
         // A target that does not exist stops the command before any draft is discarded.
         var configs = call.Client.Configs;
-        var found = new List<(ConfigurationPath Path, bool IsNamed)>();
+        var canAsk = Question.CanAsk(call);
+        var found = new List<(ConfigurationPath Path, string Whose, string? ETag)>();
         foreach (var target in call.Get(_targets))
         {
             foreach (var path in await TargetsWithDrafts.PathsAsync(configs, target, stop))
             {
-                found.Add((path, target.Name is not null));
+                // Whoever names an environment may not know whose drafts are in it.
+                var state =
+                    canAsk || (target.Name is null && !call.WantsJson)
+                        ? await ReplacedDocument.FindAsync(call, path, stop)
+                        : null;
+                found.Add((path, OthersOf(call, state?.Draft), state?.ETag));
             }
         }
 
-        var discarded = new List<ConfigurationPath>();
-        foreach (var (path, isNamed) in found)
+        var others = found
+            .Where(static one => one.Whose.Length > 0)
+            .Select(static one => one.Path + one.Whose)
+            .ToList();
+        if (
+            canAsk
+            && others.Count > 0
+            && !await Question.AskAsync(call, $"Delete the work of others too: {string.Join("; ", others)}?", stop)
+        )
         {
-            // Whoever names an environment may not know whose drafts are in it.
-            var whose = isNamed || call.WantsJson ? "" : await OthersOfAsync(call, path, stop);
-            if (await configs.DiscardDraftAsync(path, stop))
+            throw new CommandException(
+                ExitCode.Conflict,
+                "Nothing is discarded.",
+                "See what they have drafted: concord config diff"
+            );
+        }
+
+        var discarded = new List<ConfigurationPath>();
+        foreach (var (path, whose, tag) in found.DistinctBy(static one => one.Path))
+        {
+            // An answer covers only the draft that was there when the question was asked.
+            if (await configs.DiscardDraftIfMatchAsync(path, canAsk ? tag ?? "" : "", stop))
             {
                 discarded.Add(path);
                 if (!call.WantsJson)
@@ -69,22 +90,11 @@ internal sealed class DiscardCommand : CliCommand
     }
 
     /// <summary>The other authors of a draft, as a part of a sentence.</summary>
-    private static async Task<string> OthersOfAsync(Invocation call, ConfigurationPath path, CancellationToken stop)
+    private static string OthersOf(Invocation call, ConfigurationDraft? draft)
     {
-        ConfigurationDraft? draft;
-        try
-        {
-            draft = (await call.Client.Configs.GetConfigurationAsync(path, cancellationToken: stop))?.Draft;
-        }
-        catch (ConcordServerException exception) when (ServerErrors.ExitCodeOf(exception) is ExitCode.NotPermitted)
-        {
-            // Users may have the right to edit drafts without the right to read them.
-            return "";
-        }
-
         var others = new[] { draft?.Author }
             .Concat(draft?.Others ?? [])
-            .Where(author => !string.IsNullOrEmpty(author) && author != call.Author)
+            .Where(author => !string.IsNullOrEmpty(author) && author.Split(" (as ")[0] != call.Author)
             .Distinct()
             .ToList();
         return others.Count == 0 ? "" : $", edited by {Visible.Of(string.Join(", ", others))}";

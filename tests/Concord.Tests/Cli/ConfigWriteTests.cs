@@ -260,6 +260,7 @@ public sealed class ConfigWriteTests : CliTests
     [Fact]
     public async Task Nothing_is_discarded_when_one_of_the_targets_is_not_there()
     {
+        Server.Configs.On<GetConfigurationRequest>(_ => new GetConfigurationResponse());
         Server.Configs.On<ListConfigurationsRequest>(request =>
             request.Application == "orders"
                 ? new ListConfigurationsResponse

@@ -49,6 +49,21 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
         Assert.Equal(value, await PublishedAsync());
     }
 
+    [Theory]
+    [InlineData("y\n", 0)]
+    [InlineData("\n", 3)]
+    public async Task Drafts_of_others_are_discarded_only_after_a_yes(string answer, int exitCode)
+    {
+        await DraftAsBobAsync("fresh=2");
+
+        var run = await Person(answer).RunAsync("config", "discard", _path);
+
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Contains($"edited by bob? {Prompt}", run.Error, StringComparison.Ordinal);
+        var drafts = await Script.RunAsync("config", "drafts");
+        Assert.Equal(exitCode != 0, drafts.Out.Contains(_path, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_yes_covers_only_what_was_shown()
     {
@@ -91,6 +106,8 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
     {
         using var directory = new TemporaryDirectory();
 
+        await Person("").RunAsync("config", "put", _path, "b=1");
+        Assert.Equal(0, (await Person("").RunAsync("config", "discard", _path)).ExitCode);
         await Person("").RunAsync("config", "put", _path, "--file", directory.Write("a.yaml", "a: 1\n"));
         await Person("").RunAsync("config", "put", _path, "--file", directory.Write("b.yaml", "a: 2\n"));
         await Person("").RunAsync("config", "publish", _path, "-m", "x");
