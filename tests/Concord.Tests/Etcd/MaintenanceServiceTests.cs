@@ -2,6 +2,7 @@ using Concord.EtcdBackend;
 using Concord.Protocol.Etcd;
 using Concord.Server.Hosting;
 using Concord.Server.Settings;
+using Concord.Tests.Administration;
 using Grpc.Core;
 using static Concord.Tests.Etcd.EtcdServer;
 
@@ -89,6 +90,30 @@ public sealed class MaintenanceServiceTests(EtcdServer server) : IClassFixture<E
     {
         Assert.Null((await server.Maintenance.DefragmentAsync(new DefragmentRequest())).Header);
         Assert.Empty((await server.Maintenance.AlarmAsync(new AlarmRequest())).Alarms);
+    }
+
+    [Fact]
+    public async Task Every_member_reports_an_alarm_that_was_raised_by_hand_at_another()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        await cluster.LeaderAsync();
+        var request = new AlarmRequest
+        {
+            Action = AlarmRequest.Types.AlarmAction.Activate,
+            MemberID = cluster.Id(0),
+            Alarm = AlarmType.Nospace,
+        };
+        AlarmMember[] alarm = [new() { MemberID = cluster.Id(0), Alarm = AlarmType.Nospace }];
+
+        await cluster.Maintenance(0).AlarmAsync(request);
+
+        Assert.Equal(alarm, (await cluster.Maintenance(1).AlarmAsync(new AlarmRequest())).Alarms);
+        Assert.Equal(alarm, (await cluster.Maintenance(2).AlarmAsync(new AlarmRequest())).Alarms);
+
+        request.Action = AlarmRequest.Types.AlarmAction.Deactivate;
+        await cluster.Maintenance(1).AlarmAsync(request);
+
+        Assert.Empty((await cluster.Maintenance(0).AlarmAsync(new AlarmRequest())).Alarms);
     }
 
     [Fact]
