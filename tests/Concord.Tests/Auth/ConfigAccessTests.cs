@@ -257,6 +257,33 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         Assert.Contains("among the keys that the user may read", error.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>The key of web2 covers the hidden one, but not for services that read only web.</summary>
+    [Theory]
+    [InlineData("wrong")]
+    [InlineData("hunter2")]
+    public async Task The_check_for_lost_keys_does_not_depend_on_a_hidden_value(string guess)
+    {
+        await PublishAsync(Root, "shop/prod", "password=hunter2");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/prod/web");
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/web");
+        await PutAsync(Alice, "shop/prod/web", "a=${guess-${password}}");
+        await PutAsync(Alice, "shop/prod/web2", "password=x\nguess-x=1");
+        await PublishAsync(Alice, "shop/prod/web@zone=eu", $"guess-{guess}=1");
+
+        await PublishAsync(Alice, "shop/prod/web@zone=eu", "other=1");
+    }
+
+    [Fact]
+    public async Task Another_spelling_of_its_group_does_not_make_a_reference_new()
+    {
+        await PublishAsync(Root, "shop/prod/db", "password=hunter2");
+        await PublishAsync(Root, "shop/prod/web", "Db.Url=${password}");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/prod/web");
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/web");
+
+        await PublishAsync(Alice, "shop/prod/web2", "db.pool=5");
+    }
+
     [Fact]
     public async Task Publishing_an_import_needs_reading_it()
     {

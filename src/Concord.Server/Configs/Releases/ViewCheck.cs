@@ -127,20 +127,25 @@ internal sealed class ViewCheck(
     /// Refuses the release if a setting was filled in before it and is not afterwards. Documents of the release itself
     /// may refer to other configurations: their writer was told so at the upload.
     /// </summary>
+    /// <remarks>
+    /// References to hidden keys do not count as filled in. Otherwise the refusal would tell whether a nested reference
+    /// had found its key, and so what the hidden value is.
+    /// </remarks>
     private ResolvedView CheckLost(ViewKey key)
     {
         var view = ResolvedView.Of(after, key);
-        var broken = view
+        var seen = Seen(view);
+        var broken = seen
             .Problems.Where(problem =>
-                problem.Layer >= 0 && !steps.Any(step => step.Path.Equals(view.Layers.Layers[problem.Layer].Head.Path))
+                problem.Layer >= 0 && !steps.Any(step => step.Path.Equals(seen.Layers.Layers[problem.Layer].Head.Path))
             )
             .ToList();
         if (broken.Count > 0)
         {
-            var old = ResolvedView.Of(before, key);
+            var old = ResolvedView.Of(before, key, sight.MaySee);
             var worked = old.Settings.Select(static setting => setting.Key).ToHashSet(KeyText.Identity);
             worked.ExceptWith(old.Problems.Select(static problem => problem.Key));
-            RefuseAny(view, Seen(view), broken.FindAll(problem => worked.Contains(problem.Key)));
+            RefuseAny(view, seen, broken.FindAll(problem => worked.Contains(problem.Key)));
         }
 
         return view;
@@ -236,7 +241,10 @@ internal sealed class ViewCheck(
         }
 
         HashSet<string> FailedBefore(Func<ConfigPath, bool>? maySee) =>
-            [.. ResolvedView.Of(before, seen.Key, maySee).Problems.Select(static problem => problem.Key)];
+            ResolvedView
+                .Of(before, seen.Key, maySee)
+                .Problems.Select(static problem => problem.Key)
+                .ToHashSet(KeyText.Identity);
     }
 
     /// <summary>
