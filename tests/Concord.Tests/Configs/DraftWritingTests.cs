@@ -521,6 +521,8 @@ public sealed class DraftWritingTests
     [Theory]
     [InlineData("orders/prod", "logging:\n#  level: debug\n", "'logging' is a single value here", "'logging:format'")]
     [InlineData("orders/prod@zone=eu", "http: {client: 5s}\n", "'http:client' is", "'http:client:timeout'")]
+    [InlineData("orders/prod", "list: {1: 5}\n", "below 'list' replace the whole list", "'list:0'")]
+    [InlineData("orders/prod", "list: {0: 5}\n", null, null)]
     [InlineData("orders/prod", "logging: {}\nhttp: {client: {timeout: 5s}}\nlist: []\n", null, null)]
     public async Task A_note_warns_when_a_value_hides_a_group_of_the_defaults(
         string path,

@@ -7,6 +7,7 @@ namespace Concord.Server.Configs.Editing;
 /// <summary>
 /// Finds places where a document has a single value and a lower layer has a group of settings. There the value replaces
 /// the whole group. This happens easily by mistake: a YAML key is null if all settings below it are commented out.
+/// Likewise <c>servers:0:port</c> replaces a whole list, although it changes only that one value in .NET's own sources.
 /// </summary>
 internal static class HiddenGroups
 {
@@ -15,11 +16,15 @@ internal static class HiddenGroups
     {
         foreach (var lower in Below(state, path))
         {
-            if (Find(tree, Tree(state, lower), null) is var (key, hidden))
+            if (Find(tree, Tree(state, lower), null) is var (key, hidden, isList))
             {
-                yield return $"'{ConfigNames.Shorten(key)}' is a single value here, and a group in {lower.Path}. "
-                    + $"Services will lose the group, such as '{ConfigNames.Shorten(hidden)}'. "
-                    + $"To keep it, leave '{ConfigNames.Shorten(key)}' out.";
+                yield return isList
+                    ? $"The keys below '{ConfigNames.Shorten(key)}' replace the whole list of {lower.Path}. "
+                        + $"Services will lose the rest of it, such as '{ConfigNames.Shorten(hidden)}'. "
+                        + "To keep it, write the whole list here."
+                    : $"'{ConfigNames.Shorten(key)}' is a single value here, and a group in {lower.Path}. "
+                        + $"Services will lose the group, such as '{ConfigNames.Shorten(hidden)}'. "
+                        + $"To keep it, leave '{ConfigNames.Shorten(key)}' out.";
             }
         }
     }
@@ -51,19 +56,29 @@ internal static class HiddenGroups
     }
 
     /// <summary>The first such place, and one setting that would be lost.</summary>
-    private static (string Key, string Hidden)? Find(ConfigNode upper, ConfigNode lower, string? key)
+    private static (string Key, string Hidden, bool IsList)? Find(ConfigNode upper, ConfigNode lower, string? key)
     {
         foreach (var child in upper.Children)
         {
-            if (!lower.TryGet(child.Name, out var below) || below.IsList || below.Children.Count == 0)
+            if (!lower.TryGet(child.Name, out var below) || below.Children.Count == 0)
             {
                 continue;
             }
 
             var place = KeyText.Join(key, child.Name);
+            if (below.IsList)
+            {
+                if (child is { IsList: false, Children.Count: > 0 } && Missing(child, below) is { } missing)
+                {
+                    return (place, KeyText.Join(place, missing), true);
+                }
+
+                continue;
+            }
+
             if (child is { Value: not null, Children.Count: 0 } && below.Value is null)
             {
-                return (place, KeyText.Join(place, FlatSettings.Of(below)[0].Key));
+                return (place, KeyText.Join(place, FlatSettings.Of(below)[0].Key), false);
             }
 
             if (!child.IsList && Find(child, below, place) is { } found)
@@ -74,4 +89,11 @@ internal static class HiddenGroups
 
         return null;
     }
+
+    private static string? Missing(ConfigNode upper, ConfigNode lower) =>
+        FlatSettings
+            .Of(lower)
+            .Select(static setting => setting.Key)
+            .Except(FlatSettings.Of(upper).Select(static setting => setting.Key), KeyText.Identity)
+            .FirstOrDefault();
 }
