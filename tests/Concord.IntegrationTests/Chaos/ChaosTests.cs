@@ -36,7 +36,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
             usage.Take();
             try
             {
-                await RunAsync(new Faults(world), world, releases, callers, usage);
+                await RunAsync(new Faults(world, releases), world, releases, callers, usage);
             }
             catch
             {
@@ -71,7 +71,9 @@ public sealed class ChaosTests(ITestOutputHelper output)
         var seed = Environment.TickCount;
         var random = new Random(seed);
         output.WriteLine($"seed {seed}");
-        var begun = Stopwatch.GetTimestamp();
+
+        // The long form compares the last round with the first one, so it needs two of them on a slow machine too.
+        var (begun, rounds) = (Stopwatch.GetTimestamp(), 0);
         do
         {
             var round = Built.Long ? faults.All.ToArray() : [.. faults.Some];
@@ -108,6 +110,6 @@ public sealed class ChaosTests(ITestOutputHelper output)
             }
 
             usage.Take();
-        } while (Built.Long && Stopwatch.GetElapsedTime(begun) < Length);
+        } while (Built.Long && (++rounds < 2 || Stopwatch.GetElapsedTime(begun) < Length));
     }
 }

@@ -14,9 +14,14 @@ internal sealed record Fault(string Name, Func<Random, Task<ChaosHost?>> BeginAs
 /// <summary>
 /// What happens to servers and hosts. One thing at a time, so there is always somebody who could do the work.
 /// </summary>
-internal sealed class Faults(ChaosWorld world)
+internal sealed class Faults(ChaosWorld world, Releases releases)
 {
     private const string Filler = "filler/";
+
+    /// <summary>
+    /// The first host is frozen and cut off, but never restarted. So a leak in an agent or a service adds up there.
+    /// </summary>
+    private const int LastingHosts = 1;
 
     private readonly ClusterProcesses _cluster = world.Cluster;
     private int _restored;
@@ -67,7 +72,7 @@ internal sealed class Faults(ChaosWorld world)
             ),
             OfServer("the leading server is cut off", world.Network.UnplugAsync, world.Network.PlugAsync),
             OfServer("the leading server is restarted", _cluster.TerminateAsync, _cluster.StartAsync),
-            OfHost("a host is killed", host => host.KillAsync(), host => host.StartAsync()),
+            OfHost("a host is killed", host => host.KillAsync(), host => host.StartAsync(), spared: LastingHosts),
             OfHost(
                 "a host is cut off",
                 host => world.Network.UnplugAsync(NumberOf(host)),
@@ -113,6 +118,20 @@ internal sealed class Faults(ChaosWorld world)
                 {
                     await PatientAsync(AddRootAsync);
                     await PatientAsync(() => world.Client.Users.EnableAsync());
+                    return null;
+                },
+                () => PatientAsync(() => world.Client.Users.DisableAsync())
+            ),
+            new(
+                "everybody is signed out",
+                async _ =>
+                {
+                    await PatientAsync(AddRootAsync);
+                    await PatientAsync(() => world.Client.Users.EnableAsync());
+
+                    // Whoever has this release has a token. A change of the password makes all tokens void.
+                    await releases.PublishAsync();
+                    await PatientAsync(() => world.Client.Users.ChangePasswordAsync("root", "root"));
                     return null;
                 },
                 () => PatientAsync(() => world.Client.Users.DisableAsync())
@@ -189,12 +208,12 @@ internal sealed class Faults(ChaosWorld world)
             () => end(_server)
         );
 
-    private Fault OfHost(string name, Func<ChaosHost, Task> begin, Func<ChaosHost, Task> end) =>
+    private Fault OfHost(string name, Func<ChaosHost, Task> begin, Func<ChaosHost, Task> end, int spared = 0) =>
         new(
             name,
             async random =>
             {
-                _host = world.AllHosts[random.Next(world.AllHosts.Count)];
+                _host = world.AllHosts[random.Next(spared, world.AllHosts.Count)];
                 await begin(_host);
                 await Chaos.UntilAsync(
                     async () => await world.CallableAsync(_host) == 0,
@@ -210,7 +229,7 @@ internal sealed class Faults(ChaosWorld world)
             name,
             async random =>
             {
-                await act(world.AllHosts[random.Next(world.AllHosts.Count)]);
+                await act(world.AllHosts[random.Next(LastingHosts, world.AllHosts.Count)]);
                 return null;
             },
             () => Task.CompletedTask
