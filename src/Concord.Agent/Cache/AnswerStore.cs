@@ -40,18 +40,7 @@ internal sealed class AnswerStore
     {
         _folder = Path.Combine(options.DataDir, "answers");
         _log = log;
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(_folder);
-        }
-        else
-        {
-            Directory.CreateDirectory(
-                _folder,
-                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
-            );
-        }
-
+        CreateFolder();
         _files = Directory.EnumerateFiles(_folder).Count();
     }
 
@@ -79,6 +68,7 @@ internal sealed class AnswerStore
                     return;
                 }
 
+                RestoreFolder();
                 _forbidden.Remove(path);
                 if (_written.TryGetValue(path, out var before) && before.AsSpan().SequenceEqual(hash))
                 {
@@ -154,6 +144,7 @@ internal sealed class AnswerStore
         lock (_lock)
         {
             _era++;
+            RestoreFolder();
             foreach (var file in Directory.EnumerateFiles(_folder))
             {
                 Delete(file);
@@ -213,6 +204,32 @@ internal sealed class AnswerStore
         }
 
         return _files < FilesMax;
+    }
+
+    /// <summary>Somebody may delete the folder to clear the answers while the agent runs.</summary>
+    private void RestoreFolder()
+    {
+        if (!Directory.Exists(_folder))
+        {
+            CreateFolder();
+            _written.Clear();
+            _files = 0;
+        }
+    }
+
+    private void CreateFolder()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            Directory.CreateDirectory(_folder);
+        }
+        else
+        {
+            Directory.CreateDirectory(
+                _folder,
+                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+            );
+        }
     }
 
     private void Delete(string path)

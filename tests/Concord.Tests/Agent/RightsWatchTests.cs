@@ -1,0 +1,48 @@
+using System.Net;
+using Concord.Agent;
+using Concord.Agent.Cache;
+using Concord.Client.Kv;
+using Concord.Client.Users;
+using Concord.Protocol.V1;
+using Concord.Tests.Auth;
+using Concord.Tests.Client;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Concord.Tests.Agent;
+
+public sealed class RightsWatchTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("concord-agent-");
+
+    private static CancellationToken Patience => new CancellationTokenSource(Wait.Bound).Token;
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task A_lost_right_does_not_end_an_agent_whose_answers_were_deleted_by_hand()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+        await using var root = server.Client("root", "root");
+        await using var alice = server.Client("alice", "alice");
+        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix("/concord/")), Patience);
+        var options = new AgentOptions
+        {
+            Name = "a",
+            Endpoints = [],
+            Listen = new(IPAddress.Loopback, 0),
+            GossipListen = new(IPAddress.Loopback, 0),
+            DataDir = _folder.FullName,
+        };
+        var store = new AnswerStore(options, new(NullLogger.Instance));
+        using var rights = new RightsWatch(alice, store, TimeProvider.System);
+        await rights.LookAsync(Patience);
+        Directory.Delete(Path.Combine(_folder.FullName, "answers"), recursive: true);
+        await root.Users.RevokeRoleAsync("alice", "r", Patience);
+
+        await rights.LookAsync(Patience);
+
+        Assert.Equal(1, store.Era);
+        store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
+        Assert.NotNull(store.Recall("ConfigView", new ViewId(), EffectiveConfiguration.Parser));
+    }
+}
