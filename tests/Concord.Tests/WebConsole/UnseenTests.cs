@@ -64,6 +64,51 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
     }
 
     [Fact]
+    public async Task A_value_that_is_saved_keeps_the_comments_that_somebody_has_drafted_meanwhile()
+    {
+        const string Place = "apps/remarked/dev/key";
+        const string Editor = "apps/remarked/dev/documents/application/edit";
+        await server.ReleaseAsync("remarked/dev", "yaml", "a: 1\nb: 1\n");
+        var (key, editor) = (await _visitor.OpenAsync(Place + "?key=b"), await _visitor.OpenAsync(Editor));
+        await _visitor.SubmitAsync(editor.Form(Editor), null, HttpStatusCode.OK, ("text", "# why\na: 2\nb: 1\n"));
+
+        await _visitor.SubmitAsync(key.Form(Place), "Save draft", HttpStatusCode.OK, ("value", "3"));
+
+        Assert.Equal("a|1|2 b|1|3", await ChangesAsync("remarked/dev"));
+        editor = await _visitor.OpenAsync(Editor);
+        Assert.Contains("# why", editor.QuerySelector("textarea")!.TextContent, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Comments_that_a_merge_leaves_out_are_shown_to_the_second_writer()
+    {
+        const string Editor = "apps/twice/dev/documents/application/edit";
+        await server.ReleaseAsync("twice/dev", "yaml", "a: 1\n");
+        var (first, second) = (await _visitor.OpenAsync(Editor), await _visitor.OpenAsync(Editor));
+
+        first = await _visitor.SubmitAsync(first.Form(Editor), null, HttpStatusCode.OK, ("text", "# one\na: 1\n"));
+        second = await _visitor.SubmitAsync(second.Form(Editor), null, HttpStatusCode.OK, ("text", "# two\na: 2\n"));
+
+        Assert.Null(first.QuerySelector(".beside"));
+        Assert.Contains("# one", second.QuerySelector(".beside")!.TextContent, StringComparison.Ordinal);
+        Assert.Contains("# two", second.QuerySelector("textarea")!.TextContent, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_removed_key_does_not_take_drafted_keys_below_it_along()
+    {
+        const string Place = "apps/grouped/dev/key";
+        await server.ReleaseAsync("grouped/dev", "properties", "log=file\n");
+        await DraftAsync("grouped/dev", "log.layout", "short");
+
+        var page = await _visitor.OpenAsync(Place + "?key=log");
+        page = await _visitor.SubmitAsync(page.Form(Place), "Remove key", HttpStatusCode.UnprocessableEntity);
+
+        Assert.Contains("would also remove 'log:layout'", Alert(page), StringComparison.Ordinal);
+        Assert.Equal("log:layout|not set|short", await ChangesAsync("grouped/dev"));
+    }
+
+    [Fact]
     public async Task Two_who_write_the_first_keys_of_an_environment_lose_neither()
     {
         await server.ReleaseAsync("both/default", "yaml", "z: 1\n");

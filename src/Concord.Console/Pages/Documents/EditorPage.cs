@@ -19,7 +19,7 @@ public sealed record EditorModel(EnvironmentHead Head, ConfigurationId Id, Forma
     /// <summary>Keys that two people changed to different values. The writer chooses.</summary>
     public IReadOnlyList<ErrorDetail.Types.Collision> Collisions { get; init; } = [];
 
-    /// <summary>The other person's text, where the two texts cannot be compared by keys.</summary>
+    /// <summary>The other person's text, where the two texts cannot be merged, or were merged by keys only.</summary>
     public string? Theirs { get; init; }
 
     /// <summary>Set after saving: what the writer should know.</summary>
@@ -90,7 +90,11 @@ internal static class EditorPage
         try
         {
             await CollisionChoices.TakeAsync(visit, request);
+            var present = await FindAsync(visit, id);
             var draft = await visit.Configs.PutDraftAsync(request, cancellationToken: visit.Aborted);
+
+            // A merge keeps the comments of one text only, and this is the last sight of the other one.
+            var theirs = present.Etag == model.Etag ? null : Written(present)?.Content;
             await visit.ShowAsync<Editor>(
                 model with
                 {
@@ -101,6 +105,7 @@ internal static class EditorPage
                     IsRemoved = draft.Removes,
                     Etag = draft.Etag,
                     Notes = draft.Notes,
+                    Theirs = theirs == draft.Document?.Content ? null : theirs,
                 }
             );
         }

@@ -31,7 +31,7 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
 
         var published = await PublishedAsync(visit, id, key);
         var own = published is not null && IsSame(published.Source.Id, id) ? published.RawValue : null;
-        return (hasDraft ? await ChangeAsync(visit, id, key) : null) switch
+        return (hasDraft ? await ChangeAsync(visit, id, one => Names(key, one.Key)) : null) switch
         {
             null => new(etag, published, own, IsRemoved: false),
             { Kind: KeyChange.Types.Kind.Removed } => new(etag, published, null, IsRemoved: true),
@@ -59,8 +59,29 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
             request.IfMatch = present.Etag;
         }
 
+        // The server removes a key with all keys below it, and the page has not shown those.
+        if (
+            request.Remove.Count > 0
+            && await ChangeAsync(visit, request.Id, one =>
+                one.Kind != KeyChange.Types.Kind.Removed && Holds(key, one.Key)
+            )
+                is { } below
+        )
+        {
+            throw new RpcException(
+                new(
+                    StatusCode.FailedPrecondition,
+                    $"Removing '{key}' would also remove '{below.Key}', which a draft has set. "
+                        + "Remove that key first, or edit the document."
+                )
+            );
+        }
+
         return await visit.Configs.EditDraftAsync(request, cancellationToken: visit.Aborted);
     }
+
+    private static bool Holds(string typed, string key) =>
+        key.Length > typed.Length && key[typed.Length] == ':' && Names(typed, key[..typed.Length]);
 
     /// <summary>The server takes <c>Pricing.Discount</c> for <c>Pricing:Discount</c>.</summary>
     private static bool Names(string typed, string key) =>
@@ -115,8 +136,8 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
         }
     }
 
-    /// <summary>What the draft does to the key; null if it does nothing to it.</summary>
-    private static async Task<KeyChange?> ChangeAsync(Visit visit, ConfigurationId id, string key)
+    /// <summary>The first such change of the draft; null if it has none.</summary>
+    private static async Task<KeyChange?> ChangeAsync(Visit visit, ConfigurationId id, Func<KeyChange, bool> isWanted)
     {
         var target = new Target
         {
@@ -128,7 +149,7 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
         {
             return (
                 await visit.Configs.DiffAsync(new() { Targets = { target } }, cancellationToken: visit.Aborted)
-            ).Changes.FirstOrDefault(one => Names(key, one.Key));
+            ).Changes.FirstOrDefault(isWanted);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.PermissionDenied)
         {

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Editing;
 using Concord.Server.Configs.Model;
@@ -7,9 +8,10 @@ namespace Concord.Server.Configs.Edits;
 
 /// <summary>
 /// Merges two edits of one text, key by key. A list is one value: nobody wrote a list that is half of one edit and half
-/// of the other. The result is the text of the second writer, with the first writer's keys set in it.
+/// of the other. The result is the text of the second writer, with the first writer's keys set in it. If only
+/// the first writer has changed comments, it is the other way round.
 /// </summary>
-internal static class DocumentMerge
+internal static partial class DocumentMerge
 {
     /// <param name="Document">Null if the configuration stays withdrawn.</param>
     /// <param name="Kept">The keys that were taken over from the other person.</param>
@@ -84,9 +86,13 @@ internal static class DocumentMerge
         }
 
         var kept = different.Intersect(theirChanges.Concat(GivenUp(settled, different)), KeyText.Identity).ToList();
-        var merged = Apply(path, settings, yours, theirs, kept)
-            ?? Apply(path, settings, theirs, yours, different.Except(kept, KeyText.Identity).ToList());
+        var merged = OnlyTheyCommented(before, theirs, yours) ? InTheirs() ?? InYours() : InYours() ?? InTheirs();
         return merged is null ? new(null, [], different.ConvertAll(Collision)) : new(merged, kept, []);
+
+        ConfigDocument? InYours() => Apply(path, settings, yours, theirs, kept);
+
+        ConfigDocument? InTheirs() =>
+            Apply(path, settings, theirs, yours, different.Except(kept, KeyText.Identity).ToList());
 
         KeyCollision Collision(string key) =>
             new(
@@ -111,6 +117,22 @@ internal static class DocumentMerge
     /// </summary>
     private static IEnumerable<string> GivenUp(ConflictResolution settled, List<string> keys) =>
         Colliding(settled.Theirs, keys).Except(Colliding(settled.Mine, keys), KeyText.Identity).Concat(settled.Theirs);
+
+    private static bool OnlyTheyCommented(ConfigDocument? before, ConfigDocument theirs, ConfigDocument yours) =>
+        theirs.Format == yours.Format
+        && theirs.KeepsReferences == yours.KeepsReferences
+        && !Comments(theirs).SequenceEqual(Comments(before))
+        && Comments(yours).SequenceEqual(Comments(before));
+
+    private static IEnumerable<string> Comments(ConfigDocument? document) =>
+        Comment().Matches(document?.Text ?? "").Select(static found => found.Value.Trim());
+
+    /// <summary>
+    /// What looks like a comment in any format. A value that looks like one does no harm: the keys of the result are
+    /// the same in both texts.
+    /// </summary>
+    [GeneratedRegex(@"(?<!\S)(?:[#;!]|//|/\*|<!--).*")]
+    private static partial Regex Comment();
 
     private static string? Whole(ConfigDocument? document) => document is null ? null : $"({document.Format.Word()})";
 
