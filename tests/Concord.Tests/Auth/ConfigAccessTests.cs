@@ -274,6 +274,21 @@ public sealed class ConfigAccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_key_cannot_be_taken_from_a_hidden_setting_that_also_refers_to_hidden_keys()
+    {
+        await PublishAsync(Root, "shop/default", "password=hunter2");
+        await PublishAsync(Root, "shop/prod/jobs", "host=other");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/prod/application");
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/application");
+        await PublishAsync(Root, "shop/prod", "host=db");
+        await PublishAsync(Root, "shop/prod/web", "url=${host}/${password}");
+
+        var error = await Assert.ThrowsAsync<ConcordServerException>(() => PublishAsync(Alice, "shop/prod", "a=1"));
+
+        Assert.Contains("it concerns 'host'", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Another_spelling_of_its_group_does_not_make_a_reference_new()
     {
         await PublishAsync(Root, "shop/prod/db", "password=hunter2");

@@ -570,6 +570,23 @@ public sealed class ReleaseTests
     }
 
     [Fact]
+    public async Task An_overlay_of_an_importer_is_checked_in_the_environments_that_only_defaults_serve()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/default", "db=x\n");
+        await centre.PutAsync("shop/default/imports", ConfigFormat.Text, "shared\n");
+        await centre.ReleaseAsync("shop/default", "a=1\n");
+        await centre.ReleaseAsync("shop/prod", "db=y\n");
+        await centre.ReleaseAsync("shop/default/application@zone=eu", "url=${db}\n");
+
+        await ConfigErrors.Of(
+            () => centre.ReleaseAsync("shared/default", "other=1\n"),
+            ConfigErrorCode.UnresolvedReference,
+            "targets"
+        );
+    }
+
+    [Fact]
     public async Task An_importer_is_checked_in_the_environments_that_only_defaults_serve()
     {
         await using var centre = new ConfigCentre();

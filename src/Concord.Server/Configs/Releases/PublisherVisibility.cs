@@ -19,5 +19,8 @@ internal sealed class PublisherVisibility(ConfigRights rights, IReadOnlyList<Rel
 
     public bool MaySee(ConfigPath path) => _drafted.Contains(path) ? rights.MayReadDraft(path) : rights.MayRead(path);
 
+    /// <summary>True if the publisher can neither read this configuration nor put a reference into it.</summary>
+    public bool IsForeign(ConfigPath path) => !MaySee(path) && !rights.MayPublish(path);
+
     public bool MaySeeAll(ResolvedView view) => view.Layers.Layers.All(layer => MaySee(layer.Head.Path));
 }

@@ -44,21 +44,31 @@ internal sealed class ViewCheck(
     public void CheckDefaults(string importer)
     {
         var key = ViewKey.OfAll(after, importer, ConfigNames.DefaultEnvironment);
-        if (key.Names.Count > 0 && ResolvedView.Of(before, key).Problems.Count == 0)
+        if (key.Names.Count > 0)
         {
-            var view = ResolvedView.Of(after, key);
+            CheckWithOverlays(key, CheckImporter);
+        }
+
+        CheckApart(new(importer, ConfigNames.DefaultEnvironment));
+    }
+
+    private ResolvedView CheckImporter(ViewKey key)
+    {
+        var view = ResolvedView.Of(after, key);
+        if (view.Problems.Count > 0 && ResolvedView.Of(before, key).Problems.Count == 0)
+        {
             RefuseAny(
                 view,
                 Seen(view),
                 [
                     .. view.Problems.Where(problem =>
-                        problem.Layer < 0 || view.Layers.Layers[problem.Layer].Head.Path.Application == importer
+                        problem.Layer < 0 || view.Layers.Layers[problem.Layer].Head.Path.Application == key.Application
                     ),
                 ]
             );
         }
 
-        CheckApart(new(importer, ConfigNames.DefaultEnvironment));
+        return view;
     }
 
     /// <summary>
@@ -129,12 +139,13 @@ internal sealed class ViewCheck(
     /// </summary>
     /// <remarks>
     /// References to hidden keys do not count as filled in. Otherwise the refusal would tell whether a nested reference
-    /// had found its key, and so what the hidden value is.
+    /// had found its key, and so what the hidden value is. Those of foreign configurations do count, because the
+    /// publisher cannot have written them.
     /// </remarks>
     private ResolvedView CheckLost(ViewKey key)
     {
         var view = ResolvedView.Of(after, key);
-        var seen = Seen(view);
+        var seen = sight.MaySeeAll(view) ? view : ResolvedView.Of(after, key, sight.MaySee, sight.IsForeign);
         var broken = seen
             .Problems.Where(problem =>
                 problem.Layer >= 0 && !steps.Any(step => step.Path.Equals(seen.Layers.Layers[problem.Layer].Head.Path))
@@ -142,7 +153,7 @@ internal sealed class ViewCheck(
             .ToList();
         if (broken.Count > 0)
         {
-            var old = ResolvedView.Of(before, key, sight.MaySee);
+            var old = ResolvedView.Of(before, key, sight.MaySee, sight.IsForeign);
             var worked = old.Settings.Select(static setting => setting.Key).ToHashSet(KeyText.Identity);
             worked.ExceptWith(old.Problems.Select(static problem => problem.Key));
             RefuseAny(view, seen, broken.FindAll(problem => worked.Contains(problem.Key)));

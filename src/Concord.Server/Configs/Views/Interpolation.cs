@@ -28,6 +28,7 @@ internal sealed class Interpolation
 
     private readonly IReadOnlyList<FlatSetting> _settings;
     private readonly IReadOnlyList<bool> _hiddenLayers;
+    private readonly IReadOnlyList<bool> _foreignLayers;
     private readonly Dictionary<string, int> _index;
     private readonly State[] _states;
     private readonly string[] _values;
@@ -35,10 +36,15 @@ internal sealed class Interpolation
     private readonly List<Frame> _frames = [];
     private long _copied;
 
-    private Interpolation(IReadOnlyList<FlatSetting> settings, IReadOnlyList<bool> hiddenLayers)
+    private Interpolation(
+        IReadOnlyList<FlatSetting> settings,
+        IReadOnlyList<bool> hiddenLayers,
+        IReadOnlyList<bool> foreignLayers
+    )
     {
         _settings = settings;
         _hiddenLayers = hiddenLayers;
+        _foreignLayers = foreignLayers;
         _states = new State[settings.Count];
         _values = new string[settings.Count];
         _index = new(settings.Count, KeyText.Identity);
@@ -72,12 +78,14 @@ internal sealed class Interpolation
     /// <summary>Fills in all references. The values are in the order of the settings.</summary>
     /// <param name="hiddenLayers">Layers that other layers may not refer to, as if they had no keys. Empty for
     /// none.</param>
+    /// <param name="foreignLayers">Layers that may refer to hidden ones all the same.</param>
     public static (string[] Values, List<ViewProblem> Problems) Resolve(
         IReadOnlyList<FlatSetting> settings,
-        IReadOnlyList<bool>? hiddenLayers = null
+        IReadOnlyList<bool>? hiddenLayers = null,
+        IReadOnlyList<bool>? foreignLayers = null
     )
     {
-        var interpolation = new Interpolation(settings, hiddenLayers ?? []);
+        var interpolation = new Interpolation(settings, hiddenLayers ?? [], foreignLayers ?? []);
         for (var i = 0; i < settings.Count; i++)
         {
             interpolation.Visit(i);
@@ -294,7 +302,10 @@ internal sealed class Interpolation
     private bool MayReferTo(int from, int to)
     {
         var (own, other) = (_settings[from].Value.Layer, _settings[to].Value.Layer);
-        return own == other || other >= _hiddenLayers.Count || !_hiddenLayers[other];
+        return own == other
+            || other >= _hiddenLayers.Count
+            || !_hiddenLayers[other]
+            || (own < _foreignLayers.Count && _foreignLayers[own]);
     }
 
     /// <summary>The size is checked before anything is copied.</summary>

@@ -83,7 +83,13 @@ internal sealed class ResolvedView
 
     /// <param name="maySee">Says whether other configurations may refer to this one; null if all may. It shows a view
     /// as a publisher may see it, and is not used for services.</param>
-    public static ResolvedView Of(ConfigState state, ViewKey key, Func<ConfigPath, bool>? maySee = null)
+    /// <param name="isForeign">Says whether this configuration may refer to all others all the same.</param>
+    public static ResolvedView Of(
+        ConfigState state,
+        ViewKey key,
+        Func<ConfigPath, bool>? maySee = null,
+        Func<ConfigPath, bool>? isForeign = null
+    )
     {
         state = state.After(key.Release);
         var layers = ViewLayers.Of(state, key);
@@ -124,7 +130,8 @@ internal sealed class ResolvedView
 
         var (values, unresolved) = Interpolation.Resolve(
             flat,
-            maySee is null ? null : layers.Layers.Select(layer => !maySee(layer.Head.Path)).ToList()
+            maySee is null ? null : layers.Layers.Select(layer => !maySee(layer.Head.Path)).ToList(),
+            isForeign is null ? null : layers.Layers.Select(layer => isForeign(layer.Head.Path)).ToList()
         );
         problems.AddRange(unresolved);
         var settings = new ResolvedSetting[flat.Count];
