@@ -119,7 +119,8 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                     match
                 );
             },
-            cancellation
+            cancellation,
+            keys: [.. set.Select(static pair => KeyText.Normalise(pair.Key.Trim()))]
         );
     }
 
@@ -195,13 +196,15 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
     /// made again.
     /// </summary>
     /// <param name="wasAsked">As in <see cref="DraftReferences.Notes"/>.</param>
+    /// <param name="keys">The keys that are set one by one. Null for a whole document.</param>
     private async Task<StoredDraft> WriteAsync(
         ConfigPath path,
         string author,
         bool wasAsked,
         Func<ConfigState, DraftWriter, DraftRecord> make,
         CancellationToken cancellation,
-        bool isTried = false
+        bool isTried = false,
+        IReadOnlyList<string>? keys = null
     )
     {
         ReleaseOrigin.CheckLength(author, ConfigLimits.AuthorCharacters, "author");
@@ -238,7 +241,9 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                     Notes =
                     [
                         .. writer.Notes,
-                        .. draft.Document is { } document ? DraftNotes.Of(state, path, document, wasAsked) : [],
+                        .. draft.Document is { } document
+                            ? DraftNotes.Of(state, path, document, wasAsked, keys ?? [])
+                            : [],
                     ],
                 };
             }

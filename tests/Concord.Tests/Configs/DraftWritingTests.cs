@@ -523,6 +523,7 @@ public sealed class DraftWritingTests
     [InlineData("orders/prod@zone=eu", "http: {client: 5s}\n", "'http:client' is", "'http:client:timeout'")]
     [InlineData("orders/prod", "list: {1: 5}\n", "below 'list' replace the whole list", "'list:0'")]
     [InlineData("orders/prod", "list: {0: 5}\n", null, null)]
+    [InlineData("orders/prod", "logging.level: debug\n", "'logging.level' does not replace", "'logging:level'")]
     [InlineData("orders/prod", "logging: {}\nhttp: {client: {timeout: 5s}}\nlist: []\n", null, null)]
     public async Task A_note_warns_when_a_value_hides_a_group_of_the_defaults(
         string path,
@@ -550,6 +551,27 @@ public sealed class DraftWritingTests
             Assert.Contains(place!, note, StringComparison.Ordinal);
             Assert.Contains(lost!, note, StringComparison.Ordinal);
         });
+    }
+
+    [Theory]
+    [InlineData(ConfigFormat.Properties)]
+    [InlineData(ConfigFormat.Json)]
+    [InlineData(ConfigFormat.Yaml)]
+    public async Task A_note_warns_when_a_key_that_is_set_replaces_a_list_of_the_defaults(ConfigFormat format)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/default", "servers[0].host=a\nservers[0].port=1\n");
+
+        var draft = await centre.Drafts.EditAsync(
+            ConfigCentre.Path("orders/prod"),
+            [KeyValuePair.Create("servers.0.port", "2")],
+            [],
+            format,
+            "ann",
+            default
+        );
+
+        Assert.Contains(draft.Notes, static note => note.Contains("'servers:0:host'", StringComparison.Ordinal));
     }
 
     /// <summary>.NET and Java take it for a part of the value, and so does the server.</summary>

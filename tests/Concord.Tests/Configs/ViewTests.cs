@@ -329,6 +329,19 @@ public sealed class ViewTests
         ConfigErrors.Of(() => ViewRenderer.Render(view, ConfigFormat.Toml), ConfigErrorCode.UnknownFormat, "render");
     }
 
+    [Fact]
+    public async Task Of_two_keys_that_are_one_for_Java_the_higher_layer_comes_last()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/default", "a\\.b=low\nc.d=low\n");
+        await centre.ReleaseAsync("orders/prod", "a.b=high\nc\\.d=high\n");
+
+        Assert.Equal(
+            "a\\.b=low\na.b=high\nc.d=low\nc\\.d=high\n",
+            ViewRenderer.Render(centre.View("orders", "prod"), ConfigFormat.Properties)
+        );
+    }
+
     [Theory]
     [InlineData(ConfigFormat.Json)]
     [InlineData(ConfigFormat.Yaml)]

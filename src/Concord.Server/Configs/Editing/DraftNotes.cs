@@ -8,7 +8,14 @@ namespace Concord.Server.Configs.Editing;
 internal static class DraftNotes
 {
     /// <param name="wasAsked">As in <see cref="DraftReferences.Notes"/>.</param>
-    public static IReadOnlyList<string> Of(ConfigState state, ConfigPath path, ConfigDocument document, bool wasAsked)
+    /// <param name="keys">As in <see cref="HiddenGroups.Notes"/>.</param>
+    public static IReadOnlyList<string> Of(
+        ConfigState state,
+        ConfigPath path,
+        ConfigDocument document,
+        bool wasAsked,
+        IReadOnlyList<string> keys
+    )
     {
         var notes = DraftReferences.Notes(state, path, document, wasAsked).ToList();
         if (path.IsImports)
@@ -54,7 +61,7 @@ internal static class DraftNotes
             );
         }
 
-        notes.AddRange(HiddenGroups.Notes(state, path, tree));
+        notes.AddRange(HiddenGroups.Notes(state, path, tree, keys));
         return notes;
     }
 

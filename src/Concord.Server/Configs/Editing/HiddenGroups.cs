@@ -12,11 +12,26 @@ namespace Concord.Server.Configs.Editing;
 internal static class HiddenGroups
 {
     /// <param name="tree">The document that is put.</param>
-    public static IEnumerable<string> Notes(ConfigState state, ConfigPath path, ConfigNode tree)
+    /// <param name="keys">The keys that are set one by one. The editors write a list for them, but their writer has
+    /// not written a whole list.</param>
+    public static IEnumerable<string> Notes(
+        ConfigState state,
+        ConfigPath path,
+        ConfigNode tree,
+        IReadOnlyList<string> keys
+    )
     {
         foreach (var lower in Below(state, path))
         {
-            if (Find(tree, Tree(state, lower), null) is var (key, hidden, isList))
+            var below = Tree(state, lower);
+            if (OtherSpelling(tree, below) is var (own, other))
+            {
+                yield return $"'{ConfigNames.Shorten(own)}' does not replace '{ConfigNames.Shorten(other)}' of "
+                    + $"{lower.Path}, because a dot belongs to a name there or here. Services will get both keys. "
+                    + "Write the key in the same way in both documents.";
+            }
+
+            if (Find(tree, below, null, keys) is var (key, hidden, isList))
             {
                 yield return isList
                     ? $"The keys below '{ConfigNames.Shorten(key)}' replace the whole list of {lower.Path}. "
@@ -56,7 +71,12 @@ internal static class HiddenGroups
     }
 
     /// <summary>The first such place, and one setting that would be lost.</summary>
-    private static (string Key, string Hidden, bool IsList)? Find(ConfigNode upper, ConfigNode lower, string? key)
+    private static (string Key, string Hidden, bool IsList)? Find(
+        ConfigNode upper,
+        ConfigNode lower,
+        string? key,
+        IReadOnlyList<string> keys
+    )
     {
         foreach (var child in upper.Children)
         {
@@ -68,7 +88,11 @@ internal static class HiddenGroups
             var place = KeyText.Join(key, child.Name);
             if (below.IsList)
             {
-                if (child is { IsList: false, Children.Count: > 0 } && Missing(child, below) is { } missing)
+                if (
+                    child.Children.Count > 0
+                    && (!child.IsList || keys.Any(one => KeyText.IsAtOrBelow(one, place)))
+                    && Missing(child, below) is { } missing
+                )
                 {
                     return (place, KeyText.Join(place, missing), true);
                 }
@@ -81,13 +105,31 @@ internal static class HiddenGroups
                 return (place, KeyText.Join(place, FlatSettings.Of(below)[0].Key), false);
             }
 
-            if (!child.IsList && Find(child, below, place) is { } found)
+            if (!child.IsList && Find(child, below, place, keys) is { } found)
             {
                 return found;
             }
         }
 
         return null;
+    }
+
+    /// <summary>In YAML, <c>a.b</c> and <c>b</c> in <c>a</c> are one key for Spring, but two here.</summary>
+    private static (string Own, string Other)? OtherSpelling(ConfigNode upper, ConfigNode lower)
+    {
+        var below = FlatSettings.Of(lower).Select(static setting => setting.Key).ToLookup(Parted, KeyText.Identity);
+        foreach (var (key, _) in FlatSettings.Of(upper))
+        {
+            var similar = below[Parted(key)];
+            if (similar.FirstOrDefault() is { } other && !similar.Contains(key, KeyText.Identity))
+            {
+                return (key, other);
+            }
+        }
+
+        return null;
+
+        static string Parted(string key) => key.Replace('.', KeyText.Separator);
     }
 
     private static string? Missing(ConfigNode upper, ConfigNode lower) =>

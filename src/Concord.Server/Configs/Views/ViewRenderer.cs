@@ -187,18 +187,26 @@ internal sealed class ViewRenderer
             _ => YamlText.Quote(setting.Value),
         };
 
+    /// <summary>
+    /// Java reads <c>a.b</c> and <c>a\.b</c> as one key, and takes the last line. So the higher layer comes last.
+    /// </summary>
     private string Properties(ConfigNode root)
     {
-        var output = new StringBuilder();
-        Properties(root, "", null, output);
-        return output.ToString();
+        var lines = new List<(string Name, ResolvedSetting Setting)>();
+        Properties(root, "", null, lines);
+        return string.Concat(
+            lines
+                .GroupBy(static line => line.Name.Replace("\\", "", StringComparison.Ordinal))
+                .SelectMany(static same => same.OrderBy(static line => line.Setting.Raw.Layer))
+                .Select(static line => $"{line.Name}={PropertiesEditor.EscapeValue(line.Setting.Value)}\n")
+        );
     }
 
-    private void Properties(ConfigNode node, string written, string? key, StringBuilder output)
+    private void Properties(ConfigNode node, string written, string? key, List<(string, ResolvedSetting)> lines)
     {
         if (key is not null && _settings.TryGetValue(key, out var setting))
         {
-            output.Append(written).Append('=').Append(PropertiesEditor.EscapeValue(setting.Value)).Append('\n');
+            lines.Add((written, setting));
         }
 
         foreach (var (name, child) in Elements(node))
@@ -214,7 +222,7 @@ internal sealed class ViewRenderer
                 PropertiesEditor.EscapePart(name, key is null ? part : part.Append('.'));
             }
 
-            Properties(child, part.ToString(), KeyText.Join(key, name), output);
+            Properties(child, part.ToString(), KeyText.Join(key, name), lines);
         }
     }
 
