@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Concord.Server.Administration;
 using Concord.Server.Http;
+using Concord.Store;
 
 namespace Concord.Server.Health;
 
@@ -15,7 +16,12 @@ namespace Concord.Server.Health;
 /// asks whether clients should be sent here: a majority has to answer. <c>/health</c> is the older of the three and
 /// also fails when writes are refused because there is no space.
 /// </remarks>
-internal sealed class HealthEndpoints(ReplicaHealthCheck health, HealthCounts counts, EngineKeeper engines)
+internal sealed class HealthEndpoints(
+    ReplicaHealthCheck health,
+    HealthCounts counts,
+    EngineKeeper engines,
+    IStore store
+)
 {
     private const string PlainText = "text/plain; charset=utf-8";
 
@@ -108,7 +114,11 @@ internal sealed class HealthEndpoints(ReplicaHealthCheck health, HealthCounts co
 
         if (type == Readyz)
         {
-            foreach (var warning in engines.Warnings)
+            // Anybody may ask, and the warnings can name the address of the store and how it is set up.
+            var warnings = store.View.Auth.IsEnabled
+                ? engines.Warnings.Take(1).Select(static _ => "the store has a risk or a problem; the log says which")
+                : engines.Warnings;
+            foreach (var warning in warnings)
             {
                 lines.Append(CultureInfo.InvariantCulture, $"[!]engine: {warning}\n");
             }
