@@ -10,6 +10,9 @@ namespace Concord.Store;
 /// <param name="isServer">True if the server itself makes the call. It may do everything.</param>
 public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
 {
+    /// <summary>The call waits for it between a read and its work. Null if it need not wait.</summary>
+    public ICallTurn? Turn { get; set; }
+
     /// <summary>The user. Null while access control is off.</summary>
     protected Caller? Caller => caller;
 
@@ -53,6 +56,19 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     /// <summary>Like <see cref="Read"/>, but the caller's code may run for a long time afterwards.</summary>
     protected async ValueTask<KeySpaceView> ReadAtLeisureAsync(CancellationToken cancellation)
     {
+        var view = await ReadAndYieldAsync(cancellation).ConfigureAwait(false);
+        return await InTurnAsync(view, isToServe: false, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>A call that had to wait gets a newer view, because a write from the old one might conflict.</summary>
+    private async ValueTask<KeySpaceView> InTurnAsync(
+        KeySpaceView view,
+        bool isToServe,
+        CancellationToken cancellation
+    ) => Turn is { } turn && await turn.TakeAsync(isToServe, cancellation).ConfigureAwait(false) ? View() : view;
+
+    private async ValueTask<KeySpaceView> ReadAndYieldAsync(CancellationToken cancellation)
+    {
         var read = IsForPage ? store.ReadForPageAsync(cancellation) : store.ReadAsync(cancellation);
         if (read.IsCompleted)
         {
@@ -73,15 +89,19 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     /// </summary>
     protected async ValueTask<(KeySpaceView View, bool IsNewest)> ReadIfPossibleAsync(CancellationToken cancellation)
     {
+        KeySpaceView view;
+        bool isNewest;
         try
         {
-            var view = await ReadAtLeisureAsync(cancellation).ConfigureAwait(false);
-            return (view, !IsForPage || store.Status.HasLeader);
+            view = await ReadAndYieldAsync(cancellation).ConfigureAwait(false);
+            isNewest = !IsForPage || store.Status.HasLeader;
         }
         catch (StoreException e) when (e.Failure is StoreFailure.NoLeader or StoreFailure.TimedOut)
         {
-            return (View(), false);
+            (view, isNewest) = (View(), false);
         }
+
+        return (await InTurnAsync(view, isToServe: true, cancellation).ConfigureAwait(false), isNewest);
     }
 
     /// <param name="required">The permissions that the caller needs. They are checked again when the write is

@@ -40,6 +40,9 @@ public interface IConsoleServer
     /// <summary>How many log entries this server is behind, and by name each other server that answers.</summary>
     Task<(long Own, IReadOnlyDictionary<string, long> Others)> LagAsync();
 
+    /// <summary>The <see cref="Api"/> for one page. Its answers count for the memory of that request.</summary>
+    CallInvoker ApiFor(HttpContext http);
+
     /// <summary>What a call must carry so that the API applies the visitor's rights to it.</summary>
     Metadata CallsFor(HttpContext http, string? session);
 

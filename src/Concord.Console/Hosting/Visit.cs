@@ -50,7 +50,7 @@ public sealed class Visit
     internal ConsoleLog Log => _host.Log;
 
     /// <summary>The API with the visitor's rights.</summary>
-    public CallInvoker Api => field ??= _host.Server.Api.Intercept(_ => _host.Server.CallsFor(Http, _session));
+    public CallInvoker Api => field ??= _host.Server.ApiFor(Http).Intercept(_ => _host.Server.CallsFor(Http, _session));
 
     public Configs.ConfigsClient Configs => field ??= new(Api);
 

@@ -13,9 +13,17 @@ internal sealed class ConfigAccess(ConfigStore store, TimeProvider time, ILogger
     public ConfigStore Store(HttpContext http) =>
         store.For(http.Caller(), http.Features.Get<CallShare>(), ForwardedClient.IsForPage(http));
 
-    public ConfigViews Views(HttpContext http) => new(Store(http));
+    public ConfigViews Views(HttpContext http) => new(InTurn(http));
 
-    public ConfigDrafts Drafts(HttpContext http) => new(Store(http), time);
+    public ConfigDrafts Drafts(HttpContext http) => new(InTurn(http), time);
 
-    public ConfigReleases Releases(HttpContext http) => new(Store(http), time, logger);
+    public ConfigReleases Releases(HttpContext http) => new(InTurn(http), time, logger);
+
+    /// <summary>Not for streams, which would keep their place until they end.</summary>
+    private ConfigStore InTurn(HttpContext http)
+    {
+        var own = Store(http);
+        own.Turn = http.Features.Get<ConfigTurns.Turn>();
+        return own;
+    }
 }

@@ -29,17 +29,18 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
     )
     {
         var asked = document;
-        if (document is not null)
-        {
-            Check(path, document, isNew: true);
-        }
-
         return WriteAsync(
             path,
             author,
             asked?.KeepsReferences is not null,
             (state, writer) =>
             {
+                // Parsing takes memory, so it is done in the turn of the call, and only for those who may edit.
+                if (document is not null)
+                {
+                    Check(path, document, isNew: true);
+                }
+
                 path = writer.Path;
                 if (document is null && state.Head(path) is not { Removed: false })
                 {

@@ -262,13 +262,8 @@ internal sealed class ConfigViews(ConfigStore store)
         Known.RequireView(state, key, "view");
         var view = ResolvedView.Of(state, key);
         state.Rights.RequireView(view);
-        var layers = view.Layers.Layers.Select(layer => Settings(state, layer)).ToList();
         var found = view.Settings.Where(setting => IsBelow(setting.Key, prefix) && page.Includes(setting)).ToList();
         var asked = page.Of(found);
-        var origins =
-            asked.Count == 0 ? [] : view.Layers.Layers.Select(layer => state.LastChanges(layer.Head)).ToList();
-        var authors = new Dictionary<long, string>();
-        var explained = asked.ConvertAll(setting => Explain(setting));
         if (found.Count == 0 && prefix.Length > 0 && page == SettingsPage.All)
         {
             throw NoKey(
@@ -277,29 +272,60 @@ internal sealed class ConfigViews(ConfigStore store)
             );
         }
 
-        return (view, explained, found.Count);
+        return (view, asked.Count == 0 ? [] : Explain(state, view, asked), found.Count);
+    }
 
-        ExplainedSetting Explain(ResolvedSetting setting)
+    /// <summary>It reads one layer at a time, because all of them together may be too large for the memory.</summary>
+    private static List<ExplainedSetting> Explain(ConfigState state, ResolvedView view, List<ResolvedSetting> asked)
+    {
+        var authors = new Dictionary<long, string>();
+        var sources = new ValueOrigin[asked.Count];
+        var hidden = asked.ConvertAll(static _ => new List<ValueOrigin>());
+        var hiddenCount = 0;
+        for (var number = view.Layers.Layers.Count - 1; number >= 0; number--)
         {
-            var hidden = Enumerable
-                .Range(0, setting.Raw.Layer)
-                .Reverse()
-                .Where(layer => layers[layer].ContainsKey(setting.Key))
-                .Select(layer => Origin(layer, setting.Key, layers[layer][setting.Key]))
-                .ToList();
-            return new(setting, Origin(setting.Raw.Layer, setting.Key, setting.Raw.Text), hidden);
+            var layer = view.Layers.Layers[number];
+            var values = Settings(state, layer);
+            var changes = state.LastChanges(layer.Head);
+            for (var i = 0; i < asked.Count; i++)
+            {
+                var (key, _, raw) = asked[i];
+                if (raw.Layer == number)
+                {
+                    sources[i] = Origin(layer, changes, key, raw.Text);
+                }
+                else if (raw.Layer > number && values.TryGetValue(key, out var value))
+                {
+                    hidden[i].Add(Origin(layer, changes, key, value));
+                    hiddenCount++;
+                }
+            }
+
+            if (hiddenCount > ConfigLimits.HiddenValues)
+            {
+                throw new ConfigException(
+                    new ConfigError(
+                        ConfigErrorCode.TooLarge,
+                        $"These keys hide more than {ConfigLimits.HiddenValues} values of lower layers.",
+                        "key",
+                        "Ask for one key, or for a group of keys."
+                    )
+                );
+            }
         }
 
-        ValueOrigin Origin(int layer, string key, string value)
+        return [.. asked.Select((setting, i) => new ExplainedSetting(setting, sources[i], hidden[i]))];
+
+        ValueOrigin Origin(Layer layer, IReadOnlyDictionary<string, long> changes, string key, string value)
         {
-            var release = origins[layer].GetValueOrDefault(key, view.Layers.Layers[layer].Head.Release);
+            var release = changes.GetValueOrDefault(key, layer.Head.Release);
             if (!authors.TryGetValue(release, out var author))
             {
                 author = state.Release(release)?.Record.Author ?? "";
                 authors.Add(release, author);
             }
 
-            return new(view.Layers.Layers[layer], value, release, author);
+            return new(layer, value, release, author);
         }
     }
 

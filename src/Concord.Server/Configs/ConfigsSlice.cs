@@ -14,13 +14,18 @@ internal static class ConfigsSlice
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton(static provider => new ConfigStore(provider.GetRequiredService<IStore>()));
         services.AddSingleton<ConfigAccess>();
+        services.AddSingleton<ConfigTurns>();
         services.AddSingleton<ConfigHub>();
         services.AddSingleton<FleetInstances>();
         services.AddHostedService<ConfigFollower>();
         services.AddSingleton<ConfigErrorInterceptor>();
         services
             .AddGrpc()
-            .AddServiceOptions<ConfigsService>(static options => options.Interceptors.Add<ConfigErrorInterceptor>());
+            .AddServiceOptions<ConfigsService>(static options =>
+            {
+                options.Interceptors.Add<ConfigErrorInterceptor>();
+                options.Interceptors.Add<ConfigTurns>();
+            });
         services.AddSingleton<ConfigsService>();
         return services.AddConfigsRest();
     }

@@ -18,7 +18,7 @@ internal sealed class HashCatalog(ConfigStore store, HashNames names, ServerOpti
     /// Memory for the hashes of one release. A thousand services with fifty settings each take some 3 MB. When a client
     /// asks for ever new names, all hashes are dropped and made again.
     /// </summary>
-    private const long BytesMax = 64 << 20;
+    private static readonly long BytesMax = MemoryShare.HashBytes(ProcessLimits.MemoryBytes);
 
     private Generation _current = new(0, null);
     private volatile Seen? _seen;

@@ -75,6 +75,18 @@ internal static class MemoryShare
     public static int LargeTexts(long memoryBytes) => (int)Math.Clamp(memoryBytes / 8 / (15 << 20), 1, 64);
 
     /// <summary>
+    /// How many calls read configurations at the same time, and how many edit them. Each may take some 60 MB, and each
+    /// of the two groups may take an eighth of the memory.
+    /// </summary>
+    public static int ConfigCalls(long memoryBytes) => (int)Math.Clamp(memoryBytes / 8 / (60 << 20), 1, 64);
+
+    /// <summary>
+    /// The hashes of one release for Redis clients. Those of the release before are kept too, so together they may take
+    /// an eighth of the memory.
+    /// </summary>
+    public static long HashBytes(long memoryBytes) => Math.Clamp(memoryBytes / 16, 8 << 20, 64 << 20);
+
+    /// <summary>
     /// The number of watches in all calls of etcd's API: an eighth of the memory. With 1 GiB, these are about 260,000.
     /// </summary>
     public static int Watches(long memoryBytes) => (int)Math.Clamp(memoryBytes / 8 / WatchBytes, 10_000, 10_000_000);

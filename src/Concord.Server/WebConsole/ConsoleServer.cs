@@ -13,6 +13,7 @@ using Concord.Store;
 using Concord.WebConsole.Hosting;
 using Concord.WebConsole.Identity;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 
 namespace Concord.Server.WebConsole;
@@ -62,6 +63,8 @@ internal sealed class ConsoleServer(
         var (own, others) = lag.Last;
         return (own, others);
     }
+
+    public CallInvoker ApiFor(HttpContext http) => Api.Intercept(new PageMemory(http));
 
     public Metadata CallsFor(HttpContext http, string? session)
     {

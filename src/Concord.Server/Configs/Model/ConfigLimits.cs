@@ -81,6 +81,12 @@ internal static class ConfigLimits
     /// </summary>
     public const int DifferenceCharacters = 32 * 1024 * 1024;
 
+    /// <summary>
+    /// Values of lower layers in one explanation. A view may have hundreds of layers that all set the same keys, and
+    /// each value takes some 300 bytes in the answer.
+    /// </summary>
+    public const int HiddenValues = 3 * KeysPerView;
+
     public const int KeysPerEdit = 1_000;
 
     /// <summary>One value after its references are filled in.</summary>

@@ -12,6 +12,7 @@ internal static class ConfigsRest
 
     public static IServiceCollection AddConfigsRest(this IServiceCollection services)
     {
+        services.AddSingleton<RestMemory>();
         services.AddProblemDetails();
         services.Configure<RouteHandlerOptions>(static routes => routes.ThrowOnBadRequest = true);
         services.ConfigureHttpJsonOptions(static json =>
@@ -29,6 +30,7 @@ internal static class ConfigsRest
         app.UseWhen(static http => http.Request.Path.StartsWithSegments(Prefix), static rest => rest.UseRestFailures());
         var v1 = app.MapGroup(Prefix)
             .AddEndpointFilter(RestErrors.Filter)
+            .AddEndpointFilter(app.Services.GetRequiredService<RestMemory>().FilterAsync)
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status404NotFound);
         v1.MapGet("/apps", ListAsync)

@@ -1,5 +1,6 @@
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
+using Concord.Server.Configs.Rest;
 using Concord.Server.Errors;
 using Concord.Server.Registry.Model;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -13,7 +14,9 @@ internal static class RegistryRestErrors
     {
         try
         {
-            return await next(context);
+            // One of the errors is that there is no room for a long list.
+            var memory = context.HttpContext.RequestServices.GetRequiredService<RestMemory>();
+            return await memory.FilterAsync(context, next);
         }
         catch (RegistryException e)
         {

@@ -1,0 +1,92 @@
+using Concord.Checks;
+using Concord.Server.Auth;
+using Concord.Server.Http.InProcess;
+using Concord.Server.Settings;
+using Concord.Store;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+
+namespace Concord.Server.Configs;
+
+/// <summary>
+/// Limits how many calls work on configurations at the same time. A short request can need tens of megabytes until its
+/// answer is made. The other calls wait, and their users take turns.
+/// </summary>
+/// <remarks>
+/// A call takes its place after it has read the store, so it holds none while it waits for its client or for a leader.
+/// Edits keep their place while they write. They have places of their own, so a slow disk does not delay services.
+/// </remarks>
+internal sealed class ConfigTurns : Interceptor
+{
+    /// <summary>If the store does not answer, an edit must not wait for the timeout of each earlier one.</summary>
+    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
+
+    public int Places { get; } = MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes);
+
+    public FairPlaces Reading { get; }
+
+    public FairPlaces Editing { get; }
+
+    public ConfigTurns() => (Reading, Editing) = (new(Places), new(Places));
+
+    /// <summary>The call may take a place until the result is disposed.</summary>
+    public Turn Begin(HttpContext http)
+    {
+        var turn = new Turn(this, http.Caller()?.User ?? ForwardedClient.AddressOf(http));
+        http.Features.Set(turn);
+        return turn;
+    }
+
+    public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
+        TRequest request,
+        ServerCallContext context,
+        UnaryServerMethod<TRequest, TResponse> continuation
+    )
+    {
+        using var turn = Begin(context.GetHttpContext());
+        return await continuation(request, context);
+    }
+
+    internal sealed class Turn(ConfigTurns turns, string user) : ICallTurn, IDisposable
+    {
+        private FairPlaces? _held;
+
+        public async ValueTask<bool> TakeAsync(bool isToServe, CancellationToken cancellation)
+        {
+            if (_held is not null)
+            {
+                return false;
+            }
+
+            var places = isToServe ? turns.Reading : turns.Editing;
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            var entering = places.EnterAsync(user, patience.Token);
+            var waits = !entering.IsCompleted;
+            if (waits)
+            {
+                patience.CancelAfter(WaitMax);
+            }
+
+            try
+            {
+                await entering;
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                throw new StoreException(
+                    StoreFailure.TooManyRequests,
+                    "Too many calls wait to work on configurations, so this server did not begin this one."
+                );
+            }
+
+            _held = places;
+            return waits;
+        }
+
+        public void Dispose()
+        {
+            _held?.Leave();
+            _held = null;
+        }
+    }
+}

@@ -1,0 +1,158 @@
+using System.Net;
+using System.Text;
+using Concord.Server.Calls;
+using Concord.Server.Configs;
+using Concord.Server.Configs.Model;
+using Concord.Server.Settings;
+using Concord.Tests.Auth;
+using Concord.Tests.Client;
+using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Concord.Tests.Configs;
+
+/// <summary>A short request about configurations can need much memory. Many of them must not use it all up.</summary>
+public sealed class ConfigMemoryTests
+{
+    private const string Draft = "/v1/apps/shop/prod/configurations/application/draft?format=properties";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("/v1/apps/shop/prod/explain", HttpStatusCode.TooManyRequests)]
+    [InlineData("/v1/releases/1", HttpStatusCode.TooManyRequests)]
+    [InlineData("/console/releases/1", HttpStatusCode.UnprocessableEntity)]
+    public async Task A_long_answer_is_refused_if_there_is_no_room_for_its_objects(string path, HttpStatusCode refusal)
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        await PublishAsync(http, keys: 6000);
+        await RequireRefusalAsync(server, http, path, refusal);
+    }
+
+    [Fact]
+    public async Task A_long_list_of_instances_is_refused_in_the_same_way()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        var metadata = string.Join(
+            ',',
+            Enumerable.Range(0, 8).Select(static i => $"\"key{i}\":\"{new string('v', 500)}\"")
+        );
+        var instance =
+            """{"endpoints":[{"scheme":"http","host":"127.0.0.1","port":80}],"persistent":true,"metadata":{"""
+            + metadata
+            + "}}";
+        for (var i = 0; i < 200; i++)
+        {
+            using var body = new StringContent(instance, Encoding.UTF8, "application/json");
+            using var saved = await http.PutAsync($"/v1/services/shop/instances/i{i}", body, Cancellation);
+            saved.EnsureSuccessStatusCode();
+        }
+
+        await RequireRefusalAsync(server, http, "/v1/prometheus/targets", HttpStatusCode.TooManyRequests);
+    }
+
+    [Theory]
+    [InlineData(128L << 20, 8L << 20)]
+    [InlineData(512L << 20, 32L << 20)]
+    [InlineData(8L << 30, 64L << 20)]
+    public void The_hashes_for_Redis_clients_follow_the_memory(long memoryBytes, long hashBytes) =>
+        Assert.Equal(hashBytes, MemoryShare.HashBytes(memoryBytes));
+
+    private static async Task RequireRefusalAsync(
+        AuthServer server,
+        HttpClient http,
+        string path,
+        HttpStatusCode refusal
+    )
+    {
+        using var whole = await http.GetAsync(path, Cancellation);
+        Assert.Equal(HttpStatusCode.OK, whole.StatusCode);
+
+        // What is left is enough for the bytes of the page's message, and for each part of the JSON.
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
+        memory.Give("others", 1_200_000 - memory.Most);
+
+        using var refused = await http.GetAsync(path, Cancellation);
+        Assert.Equal(refusal, refused.StatusCode);
+        Assert.Contains(
+            CallGate.Message,
+            await refused.Content.ReadAsStringAsync(Cancellation),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Edits_wait_for_a_place_and_do_not_delay_services()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        await PublishAsync(http, keys: 1);
+        var turns = server.Server.Services.GetRequiredService<ConfigTurns>();
+        for (var i = 0; i < turns.Places; i++)
+        {
+            await turns.Editing.EnterAsync("others", Cancellation);
+        }
+
+        using var text = new StringContent("a=2");
+        var overRest = http.PutAsync(Draft, text, Cancellation);
+        var configs = new Protocol.V1.Configs.ConfigsClient(server.Anonymous);
+        using var overGrpc = configs.EditDraftAsync(
+            new()
+            {
+                Id = new() { Application = "stock", Environment = "prod" },
+                Set = { ["a"] = "1" },
+            },
+            new CallOptions(cancellationToken: Cancellation)
+        );
+
+        // More calls than places: each gives its place back.
+        for (var i = 0; i < turns.Places + 50; i++)
+        {
+            await http.GetStringAsync("/v1/apps/shop/prod/effective", Cancellation);
+        }
+
+        Assert.False(overRest.IsCompleted);
+        Assert.False(overGrpc.ResponseAsync.IsCompleted);
+
+        turns.Editing.Leave();
+        using var saved = await overRest;
+        Assert.Equal(HttpStatusCode.OK, saved.StatusCode);
+        await overGrpc;
+    }
+
+    [Fact]
+    public async Task An_explanation_of_too_many_hidden_values_asks_for_fewer_keys()
+    {
+        await using var centre = new ConfigCentre();
+        var names = Enumerable.Range(0, 9).Select(static i => $"n{i}").ToArray();
+        foreach (var name in names)
+        {
+            await centre.ReleaseAsync($"shop/prod/{name}", Keys((ConfigLimits.HiddenValues / 8) + 1));
+        }
+
+        var view = ConfigCentre.Key("shop", "prod", "", names);
+        await ConfigErrors.Of(() => centre.Views.ExplainAsync(view, "", Cancellation), ConfigErrorCode.TooLarge, "key");
+        var (_, one) = await centre.Views.ExplainAsync(view, "key7", Cancellation);
+        Assert.Equal(8, Assert.Single(one).Hidden.Count);
+    }
+
+    private static string Keys(int count) =>
+        string.Concat(Enumerable.Range(0, count).Select(static i => $"key{i}=v\n"));
+
+    private static async Task PublishAsync(HttpClient http, int keys)
+    {
+        using var text = new StringContent(Keys(keys));
+        using var saved = await http.PutAsync(Draft, text, Cancellation);
+        saved.EnsureSuccessStatusCode();
+        using var targets = new StringContent(
+            """{"targets":[{"application":"shop","environment":"prod"}]}""",
+            Encoding.UTF8,
+            "application/json"
+        );
+        using var published = await http.PostAsync("/v1/releases", targets, Cancellation);
+        published.EnsureSuccessStatusCode();
+    }
+}
