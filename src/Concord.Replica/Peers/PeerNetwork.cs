@@ -425,6 +425,13 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             }
         }
 
+        // The configuration here may be older than a member's move, and the newer one comes only after an answer. The
+        // addresses of a hello count only while its connection lasts, because a restarted member may tell a default.
+        foreach (var (member, sender) in senders)
+        {
+            sender.FallBackTo(_connected.ContainsKey(member) ? _toldAddresses.GetValueOrDefault(member) ?? [] : []);
+        }
+
         var left = _senders.Where(pair => !wanted.Contains(pair.Key)).Select(pair => pair.Value).ToArray();
         _senders = senders;
         if (left.Length > 0)

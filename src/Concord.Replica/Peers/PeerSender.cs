@@ -44,6 +44,7 @@ internal sealed class PeerSender : IDisposable
     private long _suspectUntil;
     private bool _isDropping;
     private IReadOnlyList<string> _urls;
+    private IReadOnlyList<string> _fallback = [];
     private volatile PeerConnection? _connection;
 
     // Used by the thread only.
@@ -94,6 +95,15 @@ internal sealed class PeerSender : IDisposable
             _urls = urls;
             _isMoved = true;
             Monitor.Pulse(_lock);
+        }
+    }
+
+    /// <summary>Sets addresses to try when the others fail. A connection that exists stays open.</summary>
+    public void FallBackTo(IReadOnlyList<string> urls)
+    {
+        lock (_lock)
+        {
+            _fallback = urls;
         }
     }
 
@@ -216,7 +226,7 @@ internal sealed class PeerSender : IDisposable
         IReadOnlyList<string> urls;
         lock (_lock)
         {
-            urls = _urls;
+            urls = [.. _urls.Union(_fallback)];
             _isMoved = false;
         }
 

@@ -207,6 +207,25 @@ public sealed class PeerNetworkTests
         Assert.Equal(1, ((PeerMessage.Propose)await moved.ReceiveAsync()).Numbers[0]);
     }
 
+    /// <summary>A member that was down, or a new one that reads the log from its start, has the old address.</summary>
+    [Fact]
+    public async Task A_member_that_moved_is_answered_by_one_that_only_knows_its_old_address()
+    {
+        using PeerEnd behind = new(1),
+            moved = new(2);
+        var told = moved.Options with { AdvertiseUrls = [moved.Url] };
+
+        // Nothing accepts the connection at the old address: it belongs to another member now.
+        moved.Url = behind.Url;
+        behind.Follow(behind, moved);
+        await behind.ExpectAsync(moved.Id, PeerEvent.Unreachable);
+        using var connection = PeerConnection.Open(new(behind.Url), Hello(told, behind.Id), told, Patience);
+
+        await behind.ExpectAsync(moved.Id, PeerEvent.Connected);
+        Assert.True(behind.Send(moved, 1));
+        Assert.Equal(1, ((PeerMessage.Propose)await moved.ReceiveAsync()).Numbers[0]);
+    }
+
     [Fact]
     public void Anybody_may_ask_who_the_members_are()
     {
