@@ -10,7 +10,12 @@ internal sealed class Following(MemberState state)
         {
             // Committed entries are the same on both sides (leader completeness, section 5.4.3), so this is an old or
             // repeated message.
-            RequireSame(append.Entries.Span);
+            RequireSame(append.PreviousIndex, append.PreviousTerm);
+            foreach (ref readonly var entry in append.Entries.Span)
+            {
+                RequireSame(entry.Index, entry.Term);
+            }
+
             var last = append.PreviousIndex + append.Entries.Length;
             Accept(append.From, state.Membership.IsDecidedByStores ? RaftLog.Min(last, log.Committed) : log.Committed);
             return;
@@ -48,20 +53,15 @@ internal sealed class Following(MemberState state)
     /// Stops this member if a committed entry differs from the leader's. This can only happen if a voter has lost
     /// entries that it had acknowledged, such as a store after a failover.
     /// </summary>
-    private void RequireSame(ReadOnlySpan<LogEntry> entries)
+    private void RequireSame(LogIndex index, Term term)
     {
-        foreach (ref readonly var entry in entries)
-        {
-            if (entry.Index > state.Log.Committed)
-            {
-                return;
-            }
-
-            Invariant.Check(
-                state.Log.TermAt(entry.Index) is not { } term || term == entry.Term,
-                $"the leader has another entry {entry.Index} than this member has committed"
-            );
-        }
+        // The term of an entry that a snapshot has replaced is not known. But terms never fall along a log, and a
+        // leader that was elected after the loss has a later one than the snapshot.
+        var log = state.Log;
+        Invariant.Check(
+            index > log.Committed || (log.TermAt(index) is { } own ? term == own : term <= log.BaseTerm),
+            $"the leader has another entry {index} than this member has committed"
+        );
     }
 
     public void Receive(RaftMessage.Heartbeat heartbeat)
@@ -82,6 +82,7 @@ internal sealed class Following(MemberState state)
     {
         var log = state.Log;
         var snapshot = install.Snapshot;
+        RequireSame(snapshot.Index, snapshot.Term);
         if (snapshot.Index > log.Committed)
         {
             if (log.Holds(snapshot.Index, snapshot.Term))
