@@ -143,7 +143,8 @@ internal static class RegistryPlanner
     }
 
     /// <summary>
-    /// A state reported by the instance or by an operator. The last report counts: passing ends draining.
+    /// A state reported by the instance or by an operator. The last report counts, with one exception: an instance does
+    /// not know that an operator has drained it, so of its own reports only passing ends that drain.
     /// </summary>
     /// <param name="generation">0: any generation.</param>
     /// <param name="isOwn">The instance reports it itself, on its own stream.</param>
@@ -159,7 +160,16 @@ internal static class RegistryPlanner
     )
     {
         state.Rights.RequireRegister(service, id);
-        return Judge(Require(state.Instance(service, id), service, id, generation), next, reason, now, isOwn);
+        var known = Require(state.Instance(service, id), service, id, generation);
+
+        // Without a stream that accepts its reports, an instance reports by a call that names its generation.
+        var staysDrained =
+            (isOwn || generation != 0)
+            && known.Record is { State: InstanceState.Draining, Said: not InstanceState.Draining }
+            && next is not (InstanceState.Passing or InstanceState.Draining);
+
+        // Register compares with the last report when the instance moves to another server.
+        return staysDrained ? Write(known, known.Record with { Said = next }) : Judge(known, next, reason, now, isOwn);
     }
 
     /// <summary>
