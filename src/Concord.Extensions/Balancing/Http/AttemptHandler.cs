@@ -16,17 +16,26 @@ internal sealed class AttemptHandler(ServiceDirectory directory, ConcordHttpBala
         CancellationToken cancellationToken
     ) =>
         request.RequestUri is { IsAbsoluteUri: true } address && options.Target(address) is { } target
-            ? SendAsync(request, address, target, cancellationToken)
+            ? SendAsync(request, address, target, isSynchronous: false, cancellationToken)
             : base.SendAsync(request, cancellationToken);
 
+    protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        request.RequestUri is { IsAbsoluteUri: true } address && options.Target(address) is { } target
+            ? SendAsync(request, address, target, isSynchronous: true, cancellationToken).GetAwaiter().GetResult()
+            : base.Send(request, cancellationToken);
+
+    /// <summary>A synchronous attempt runs on the caller's thread, so its task is complete on return.</summary>
     private async Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request,
         Uri address,
         PoolTarget target,
+        bool isSynchronous,
         CancellationToken cancellationToken
     )
     {
-        var pool = await directory.GetFilledAsync(target, cancellationToken).ConfigureAwait(false);
+        var pool = isSynchronous
+            ? GetFilled(target, cancellationToken)
+            : await directory.GetFilledAsync(target, cancellationToken).ConfigureAwait(false);
         var attempts = request.Options.TryGetValue(CallAttempts.Option, out var shared) ? shared : new CallAttempts();
         var (isAllowed, isHedge) = attempts.TryBegin(pool.RetryBudget);
         if (!isAllowed)
@@ -58,7 +67,9 @@ internal sealed class AttemptHandler(ServiceDirectory directory, ConcordHttpBala
             try
             {
                 Direct(request, address, target, pick.Endpoint);
-                var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+                var response = isSynchronous
+                    ? base.Send(request, cancellationToken)
+                    : await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
                 status = response.StatusCode;
                 outcome = (int)response.StatusCode >= 500 ? CallOutcome.Failure : CallOutcome.Success;
                 failure = outcome == CallOutcome.Success ? null : $"{(int)response.StatusCode} of {pick.Endpoint}";
@@ -82,6 +93,9 @@ internal sealed class AttemptHandler(ServiceDirectory directory, ConcordHttpBala
             attempts.End(failure, fault, status);
         }
     }
+
+    private EndpointPool GetFilled(PoolTarget target, CancellationToken cancellationToken) =>
+        directory.GetFilledAsync(target, cancellationToken).AsTask().GetAwaiter().GetResult();
 
     private void Direct(HttpRequestMessage request, Uri address, PoolTarget target, PoolEndpoint endpoint)
     {

@@ -16,11 +16,28 @@ internal sealed class CallHandler : DelegatingHandler
         }
         catch (RetryRefusedException refused)
         {
-            throw new HttpRequestException(
-                $"{refused.Message} The last attempt ended with: {attempts.LastFailure ?? "no answer"}",
-                attempts.LastError ?? refused,
-                attempts.LastStatus
-            );
+            throw LastFailure(attempts, refused);
         }
     }
+
+    protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var attempts = new CallAttempts();
+        request.Options.Set(CallAttempts.Option, attempts);
+        try
+        {
+            return base.Send(request, cancellationToken);
+        }
+        catch (RetryRefusedException refused)
+        {
+            throw LastFailure(attempts, refused);
+        }
+    }
+
+    private static HttpRequestException LastFailure(CallAttempts attempts, RetryRefusedException refused) =>
+        new(
+            $"{refused.Message} The last attempt ended with: {attempts.LastFailure ?? "no answer"}",
+            attempts.LastError ?? refused,
+            attempts.LastStatus
+        );
 }

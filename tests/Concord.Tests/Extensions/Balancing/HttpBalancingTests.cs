@@ -59,6 +59,23 @@ public sealed class HttpBalancingTests : IAsyncLifetime
         Assert.Contains(response.RequestMessage!.GetBalancedEndpoint()!.Instance.Id, new[] { "a", "b", "c" });
     }
 
+    [Fact]
+    public void Synchronous_calls_go_to_the_instances_in_turn_too()
+    {
+        var client = Client();
+        for (var i = 0; i < 6; i++)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, "http://orders/");
+            using var response = client.Send(request, Patience);
+            Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+
+            // Retries share this record, to avoid the instances that were tried and to keep the budget.
+            Assert.True(request.Options.TryGetValue(CallAttempts.Option, out _));
+        }
+
+        Assert.All(_backends, one => Assert.Equal(2, one.Calls));
+    }
+
     /// <summary>An endpoint that is only for gRPC does not support HTTP/1.1, so the call would fail.</summary>
     [Fact]
     public async Task An_address_with_http_never_leads_to_an_endpoint_for_grpc_alone()
