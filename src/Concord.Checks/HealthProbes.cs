@@ -99,7 +99,11 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
                 return ProbeResult.Critical($"HTTP {status}");
             }
 
-            var next = new Uri(url, location);
+            if (!Uri.TryCreate(url, location, out var next))
+            {
+                return ProbeResult.Critical($"HTTP {status}: a redirect to an address that is not valid");
+            }
+
             if (!targets.AllowsRedirectTo(next) || next.Scheme is not ("http" or "https"))
             {
                 return ProbeResult.Critical(

@@ -84,6 +84,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
         CheckState.Critical,
         "--check-redirect-hosts"
     )]
+    [InlineData("HTTP/1.1 302 Found\r\nLocation: //\r\n\r\n", CheckState.Critical, "HTTP 302")]
     [InlineData("secret\r\n\r\n", CheckState.Critical, "is not HTTP")]
     public async Task What_an_http_answer_means(string answer, object state, string reason)
     {
