@@ -29,7 +29,7 @@ internal static class InstancePage
 
     /// <summary>Identifies the state of an instance, with its reason, that a page has shown.</summary>
     public static string Mark(ServiceInstance one) =>
-        FormattableString.Invariant($"{one.State} {one.StateSinceUnixMs} {one.Reason}");
+        FormattableString.Invariant($"{one.State} {one.StateSinceUnixMs} {Uri.EscapeDataString(one.Reason)}");
 
     private static async Task<InstanceModel> ReadAsync(Visit visit, string id)
     {
