@@ -14,9 +14,11 @@ namespace Concord.Engines;
 /// </summary>
 internal sealed class RedisStore : EngineStore
 {
-    /// <summary>Arguments: the expected version, the next one, the record, and if there is a block, its number and
-    /// data, and the first number that is still needed. If there was no record, there may be an old log all the same,
-    /// because somebody has deleted the record alone.</summary>
+    /// <summary>
+    /// Arguments: the expected version, the next one, the record, and if there is a block, its number and data, and the
+    /// first number that is still needed. If there was no record, there may still be an old log, because somebody has
+    /// deleted the record alone.
+    /// </summary>
     private static readonly byte[] WriteScript = Encoding.ASCII.GetBytes(
         """
         if (redis.call('HGET', KEYS[1], 'version') or '0') ~= ARGV[1] then return -1 end
@@ -93,7 +95,7 @@ internal sealed class RedisStore : EngineStore
     )
     {
         // If Redis loses writes, others follow. Their versions must differ from the lost ones. Otherwise a server that
-        // was away would take the new record for the one that it knows.
+        // was disconnected would mistake the new record for the one that it knows.
         var next = version + RandomNumberGenerator.GetInt32(1, 1 << 20);
         var trims = firstNeeded > _trimmed;
         var answer = await AskAsync(
@@ -241,7 +243,7 @@ internal sealed class RedisStore : EngineStore
             ? new($"{_address} does not speak the protocol of Redis.", "Check the port.", error)
             : null;
 
-    /// <summary>What the settings of this Redis cannot promise.</summary>
+    /// <summary>The risks of the settings of this Redis.</summary>
     protected override async Task<IReadOnlyList<EngineRisk>> FindRisksAsync(CancellationToken stop)
     {
         var risks = new List<EngineRisk>();
@@ -294,7 +296,7 @@ internal sealed class RedisStore : EngineStore
             );
         }
 
-        // Most managed ones forbid CONFIG, and tell their policy here.
+        // Most managed ones forbid CONFIG, and report their policy here.
         var memory = await InfoAsync("memory", stop).ConfigureAwait(false);
         if (
             memory.TryGetValue("maxmemory_policy", out var policy)

@@ -129,7 +129,7 @@ public sealed class NodeCore
     /// <summary>How many operations were applied, for metrics.</summary>
     public AppliedOperations Applied => _state.Applied;
 
-    /// <summary>For the simulator's checkers, which look at every member's log after each step.</summary>
+    /// <summary>For the simulator's checkers, which read every member's log after each step.</summary>
     internal RaftCore Raft => _raft;
 
     /// <summary>For the simulator's canaries.</summary>

@@ -12,8 +12,8 @@ namespace Concord.Replica;
 /// <remarks>
 /// No command is applied twice. A command is sent to a leader once. It is sent again only if it is certain that it will
 /// never be applied: it was not sent, the leader refused it, or another leader's entry was applied at its index. Reads
-/// and renewals of leases are repeated, because that does no harm. If the leader's reply is lost, the caller is told
-/// that the outcome is unknown.
+/// and renewals of leases are repeated, because that does no harm. If the leader's reply is lost, the call fails with
+/// an unknown outcome.
 /// </remarks>
 internal sealed class LeaderCalls
 {

@@ -184,7 +184,8 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     public bool IsDiskFull => _engine.IsDiskShort;
 
     /// <summary>
-    /// An operator has asked for it: writes that make the data grow are refused as if there were no room.
+    /// True if an operator has raised the alarm NOSPACE. Writes that make the data grow are refused as if there were no
+    /// room.
     /// </summary>
     internal bool RefusesGrowth
     {
@@ -247,7 +248,7 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     /// before the acknowledgement, which comes before this volatile read. The view also has all writes from before the
     /// last restart, because a replica counts as the sole voter only when it has applied an entry of its present term,
     /// and so everything before it. No other member can acknowledge a write either: when a member is added, this
-    /// replica stops to count as the sole voter in the same turn, and the new member can only acknowledge what a later
+    /// replica stops counting as the sole voter in the same turn, and the new member can only acknowledge what a later
     /// turn has appended.
     /// </remarks>
     /// <exception cref="StoreException">No leader, stopped or timed out.</exception>

@@ -121,7 +121,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
     }
 
     [Fact]
-    public async Task What_was_typed_is_there_after_a_reload()
+    public async Task Typed_text_survives_a_reload()
     {
         var page = await console.Chromium.OpenAsync(console.Address);
         await page.GotoAsync("apps/orders/prod/documents/application/edit");
@@ -136,7 +136,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
     /// <summary>The text is kept with the version that its writer had read, so it cannot undo what came
     /// later.</summary>
     [Fact]
-    public async Task What_was_typed_before_a_reload_is_merged_with_what_others_have_saved_since()
+    public async Task Text_typed_before_a_reload_is_merged_with_later_changes_by_others()
     {
         const string Place = "apps/kept/dev/documents/application/edit";
         var (ann, bob) = (
@@ -157,7 +157,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
     }
 
     [Fact]
-    public async Task What_was_sent_to_a_server_that_does_not_answer_is_there_when_it_does()
+    public async Task Text_sent_to_a_silent_server_is_there_when_the_server_answers_again()
     {
         const string Place = "apps/silent/dev/documents/application/edit";
         var page = await console.Chromium.OpenAsync(console.Address);

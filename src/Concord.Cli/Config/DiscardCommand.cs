@@ -32,7 +32,7 @@ internal sealed class DiscardCommand : CliCommand
         {
             foreach (var path in await TargetsWithDrafts.PathsAsync(configs, target, stop))
             {
-                // Whoever names an environment may not know whose drafts are in it.
+                // A user who names a whole environment may not know that it has drafts by others.
                 var state =
                     canAsk || (target.Name is null && !call.WantsJson)
                         ? await ReplacedDocument.FindAsync(call, path, stop)

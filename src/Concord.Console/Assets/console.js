@@ -19,7 +19,7 @@
 
   // --- the live parts of a page are fetched again, and nothing else is touched ------------------------------------------------
   const retryMs = 2000;
-  // A page that takes longer is asked for again: its connection may have been cut without a word.
+  // A page that takes longer is asked for again: its connection may have been cut silently.
   const patienceMs = 30000;
   let fetching;
   let retrying;
@@ -90,7 +90,7 @@
       wasFresh = true;
     } catch (error) {
       if (error.name === "AbortError") return;
-      // The change was announced once. Without another try the old state would stand here until the next change.
+      // The change was announced once. Without another try the old state would stay here until the next change.
       console.info("The page is not up to date:", error.message);
       retrying = setTimeout(() => refresh(url), retryMs);
     } finally {
@@ -138,8 +138,9 @@
     });
   });
 
-  // --- one stream a tab, only while it is looked at, tells when to look again ------------------------------------------------
-  // The server sends a sign of life every 15 s. A connection that was cut without a word, by a firewall or while the computer slept, has none.
+  // --- each visible tab has one stream, which says when to fetch the page again
+  // ------------------------------------------------ The server sends a sign of life every 15 s. A connection that was
+  // cut silently, by a firewall or while the computer slept, has none.
   const silenceMs = 40000;
   let stream;
   let heardAt = 0;
@@ -168,11 +169,12 @@
     follow();
   }, 5000);
 
-  // The next page may have been rendered before a change and come after it. So it is looked at again when it is there.
+  // The next page may have been rendered before a change and come after it. So it is fetched again when it has arrived.
   let isLeaving = false;
   let hasMissed = false;
 
-  // The address changes as soon as a link is followed. If the next page does not come, the old one stands under the new address.
+  // The address changes as soon as a link is followed. If the next page does not come, the old one stays under the new
+  // address.
   let isStranded = false;
 
   // A change waits for the page that is on its way. Otherwise none would arrive while changes come faster than pages.

@@ -3,8 +3,9 @@
 (() => {
   const each = (selector, act, root = document) => root.querySelectorAll(selector).forEach(act);
 
-  // --- what is typed stays in this tab until the server has it ---------------------------------------------------------------
-  // The person is part of the name: who signs in next in this tab must not be offered what somebody else has written.
+  // --- what is typed stays in this tab until the server has it
+  // --------------------------------------------------------------- The person is part of the name: the next user who
+  // signs in in this tab must not be offered what somebody else has written.
   const keptAs = form => `concord form ${document.documentElement.dataset.user ?? ""} ${form.dataset.keep}`;
   const typedFields = form => [...form.elements].filter(one => one.name && one.name !== "author" && one.matches("textarea, select, input:not([type=hidden], [type=radio])"));
   // These say which version the writer had read. They are kept with the text: the server needs the two together to see what others have changed.
@@ -36,7 +37,7 @@
     const number = document.cookie.match(/(?:^|; )concord-taken=([a-z0-9]+)/)?.[1];
     const sent = number && readKept(`concord sent ${number}`);
     if (!sent) return;
-    // Whoever went on typing after the form was sent has something that the server has not.
+    // Text that was typed after the form was sent has not reached the server.
     if (readKept(sent.name)?.id === sent.id) sessionStorage.removeItem(sent.name);
     sessionStorage.removeItem(`concord sent ${number}`);
     document.cookie = "concord-taken=; path=/; max-age=0; samesite=strict";
@@ -138,7 +139,7 @@
     if (form.method !== "post" || event.defaultPrevented) return;
     if (form.dataset.sending) return event.preventDefault();
     form.dataset.sending = "yes";
-    // Whoever has stopped the page from loading can send the form again.
+    // A user who has stopped the page from loading can send the form again.
     setTimeout(() => delete form.dataset.sending, sendingMs);
   });
 

@@ -32,7 +32,8 @@ public sealed record PageProblem(ProblemKind Kind, string Message, string Remedy
             : Message;
 
     /// <summary>
-    /// What became of a form that met this problem. Without an answer in time, the store may still carry it out.
+    /// Says whether a form with this problem was carried out. Without an answer in time, the store may still carry it
+    /// out.
     /// </summary>
     public string Outcome =>
         Kind is ProblemKind.NotKnown or ProblemKind.Failed

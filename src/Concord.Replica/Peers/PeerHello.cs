@@ -12,7 +12,7 @@ internal enum PeerLane : byte
     Snapshot = 1,
 
     /// <summary>
-    /// A question for the cluster's members. Any server may ask it, because one that wants to join is no member yet.
+    /// A question for the cluster's members. Any server may ask it, because one that wants to join is not a member yet.
     /// </summary>
     Question = 2,
 

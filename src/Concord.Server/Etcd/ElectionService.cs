@@ -70,7 +70,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
         return new ProclaimResponse { Header = store.Header(revision) };
     }
 
-    /// <summary>If the caller is no longer the leader, there is nothing to do, and that is no error.</summary>
+    /// <summary>If the caller is no longer the leader, there is nothing to do, and that is not an error.</summary>
     public override async Task<ResignResponse> Resign(ResignRequest request, ServerCallContext context)
     {
         var caller = store.Enter(context);

@@ -9,8 +9,8 @@ using Concord.Server.Http.Grpc;
 namespace Concord.Server.Etcd;
 
 /// <summary>
-/// The hot methods of etcd's KV service, whoever framed the call: reads from a view, writes through the log. Refusals
-/// are <see cref="Grpc.Core.RpcException"/>.
+/// The frequent methods of etcd's KV service, shared by the fast path and the framework's handlers: reads from a view,
+/// writes through the log. Refusals are <see cref="Grpc.Core.RpcException"/>.
 /// </summary>
 /// <remarks>A call that bypasses the web server has no request. It has no caller, and it reads little.</remarks>
 internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
@@ -114,8 +114,8 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
     }
 
     /// <summary>
-    /// As <see cref="RequireRoom"/>, for a caller whose rights were not checked. Whoever may not read the keys must not
-    /// learn how many there are.
+    /// As <see cref="RequireRoom"/>, for a caller whose rights were not checked. A caller who may not read the keys
+    /// must not learn how many there are.
     /// </summary>
     private async ValueTask RequireRoomAsync(
         Caller? caller,

@@ -37,7 +37,8 @@ internal sealed class WatchSession(
     private readonly WatchStream _stream = store.Replica.Watches.OpenStream();
 
     /// <summary>
-    /// The watches whose events may no longer be written, with the reason. They stay here until the client was told.
+    /// The watches whose events may no longer be written, with the reason. They stay here until the cancellation was
+    /// sent to the client.
     /// </summary>
     private readonly ConcurrentDictionary<long, string> _revoked = [];
 

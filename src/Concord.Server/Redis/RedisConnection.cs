@@ -69,7 +69,7 @@ internal sealed class RedisConnection : IDisposable
         }
         catch (Exception gone) when (gone is IOException or ConnectionAbortedException or OperationCanceledException)
         {
-            // The client has left, or was silent for too long. Nobody is there to be told.
+            // The client has left, or was silent for too long. It cannot get an error.
         }
         catch (TimeoutException)
         {

@@ -61,7 +61,7 @@ public sealed class AgentMemoryTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_a_crash_or_a_disk_has_damaged_is_no_answer()
+    public void A_damaged_file_is_not_used_as_an_answer()
     {
         var store = Store();
         store.Remember("ListServices", new ListServicesRequest(), new ListServicesResponse { Revision = 7 });
@@ -256,7 +256,7 @@ public sealed class AgentMemoryTests : IDisposable
     [InlineData(StatusCode.FailedPrecondition, "unreadable", true)]
     [InlineData(StatusCode.NotFound, "unknown_application", false)]
     [InlineData(StatusCode.PermissionDenied, "permission_denied", false)]
-    public async Task What_a_server_cannot_answer_now_stays_remembered(StatusCode status, string code, bool isKept)
+    public async Task A_saved_answer_survives_a_temporary_server_error(StatusCode status, string code, bool isKept)
     {
         var options = Options();
         await using var client = new ConcordClient(TestClients.Options(TestClients.Dead()));

@@ -186,7 +186,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
 
     /// <summary>A user who may publish one configuration must not find out the content of another.</summary>
     [Fact]
-    public async Task What_a_publisher_may_not_read_shows_in_no_error()
+    public async Task Errors_never_show_settings_that_the_publisher_may_not_read()
     {
         await PublishAsync(Root, "shop/prod/db", "password=hunter2\nhunter2.port=1");
         await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/prod/web");

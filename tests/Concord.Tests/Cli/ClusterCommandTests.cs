@@ -123,7 +123,7 @@ public sealed class ClusterCommandTests : CliTests
     [InlineData(2, "cluster", "add", "n4=10.0.0.4")]
     [InlineData(2, "cluster", "add", "n4=http://10.0.0.4")]
     [InlineData(2, "cluster", "resize", "0")]
-    public async Task What_cannot_be_meant_is_refused_with_its_exit_code(int exitCode, params string[] args)
+    public async Task Invalid_arguments_are_refused_with_their_exit_code(int exitCode, params string[] args)
     {
         var run = await RunAsync(args);
 

@@ -62,7 +62,7 @@ public sealed class TlsTests : IDisposable
     [InlineData("kv get a --cert CA", "--cert and --key belong together", "Give both")]
     [InlineData("kv get a --cacert CA --insecure-skip-tls-verify", "makes --cacert useless", "Leave out one")]
     [InlineData("kv get a --cacert /nowhere.pem", "--cacert '/nowhere.pem' does not exist", "PEM")]
-    public async Task What_does_not_fit_together_is_refused_before_any_server_is_asked(
+    public async Task Conflicting_options_are_refused_before_any_server_is_asked(
         string commandLine,
         string message,
         string remedy

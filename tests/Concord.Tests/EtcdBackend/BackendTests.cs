@@ -54,7 +54,7 @@ public sealed class BackendTests
     }
 
     [Fact]
-    public void What_Concord_writes_has_members_users_and_roles()
+    public void A_written_database_has_members_users_and_roles()
     {
         var auth = new BackendAuth(
             true,
@@ -111,7 +111,7 @@ public sealed class BackendTests
     }
 
     [Fact]
-    public void What_etcd_had_yet_to_delete_is_not_taken_over()
+    public void Versions_that_etcd_was_about_to_compact_are_left_out()
     {
         var bytes = Databases.Write(
             ("meta", [(Text("scheduledCompactRev"), Revision(5, 0)), (Text("finishedCompactRev"), Revision(2, 0))]),
@@ -161,7 +161,7 @@ public sealed class BackendTests
     [InlineData("no bucket 'key'", "none", "")]
     [InlineData("'finishedCompactRev' is not a revision", "compaction", "")]
     [InlineData("version 0 and create revision 2", "version", "")]
-    public void What_cannot_be_is_refused_by_name(string expected, string which, string key)
+    public void Invalid_content_is_refused_with_its_name(string expected, string which, string key)
     {
         var bytes = which switch
         {

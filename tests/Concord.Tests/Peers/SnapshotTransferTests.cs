@@ -233,7 +233,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public async Task What_a_transfer_has_left_is_deleted_when_the_log_has_overtaken_it()
+    public async Task A_partial_snapshot_is_deleted_when_the_log_has_overtaken_it()
     {
         using var storage = Open(1);
         var disk = new SharedDisk(new SimulatedDisk(seed: 2));

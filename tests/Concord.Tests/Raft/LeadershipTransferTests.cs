@@ -7,7 +7,7 @@ namespace Concord.Tests.Raft;
 public sealed class LeadershipTransferTests
 {
     [Fact]
-    public void An_up_to_date_target_is_told_at_once()
+    public void An_up_to_date_target_gets_timeout_now_at_once()
     {
         var core = Of(3).BecomeSettledLeader();
 
@@ -17,7 +17,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_late_target_is_told_once_it_holds_everything()
+    public void A_target_that_is_behind_gets_timeout_now_when_it_has_all_entries()
     {
         var core = Of(3).BecomeSettledLeader();
         var index = core.Core.Propose("a"u8.ToArray()).FirstIndex;
@@ -85,7 +85,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_lost_word_is_said_again_when_the_target_answers_a_heartbeat()
+    public void A_lost_timeout_now_is_sent_again_when_the_target_answers_a_heartbeat()
     {
         var core = Of(3).BecomeSettledLeader();
         core.Core.TransferLeadership(Peer(2));
@@ -119,7 +119,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void The_told_target_skips_the_pre_vote_and_says_why()
+    public void The_target_of_a_transfer_skips_the_pre_vote_and_says_why()
     {
         var core = Of(3, o => o with { PreVote = true, CheckQuorum = true }).BecomeFollower(1, 2);
 
@@ -151,7 +151,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_leader_whose_disk_does_not_finish_a_write_hands_over()
+    public void A_leader_whose_disk_does_not_finish_a_write_transfers_its_leadership()
     {
         var core = Of(3, o => o with { SlowFlushTicks = 20, ElectionTicks = 10 }).BecomeSettledLeader().Core;
         var index = core.Propose("a"u8.ToArray()).FirstIndex;

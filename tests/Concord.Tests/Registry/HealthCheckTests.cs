@@ -86,7 +86,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     )]
     [InlineData("HTTP/1.1 302 Found\r\nLocation: //\r\n\r\n", CheckState.Critical, "HTTP 302")]
     [InlineData("secret\r\n\r\n", CheckState.Critical, "is not HTTP")]
-    public async Task What_an_http_answer_means(string answer, object state, string reason)
+    public async Task An_http_answer_decides_the_state(string answer, object state, string reason)
     {
         _answer = answer;
         Serve();

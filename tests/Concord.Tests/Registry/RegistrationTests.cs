@@ -300,7 +300,7 @@ public sealed class RegistrationTests : IAsyncDisposable
     }
 
     [Fact]
-    public void What_cannot_be_registered_is_named_with_a_remedy()
+    public void An_invalid_registration_is_refused_with_field_and_remedy()
     {
         foreach (
             var (call, field) in ((Action, string)[])
@@ -359,7 +359,7 @@ public sealed class RegistrationTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_an_operator_drained_stays_drained_when_its_client_moves_to_another_server()
+    public async Task A_drained_instance_stays_drained_when_its_client_moves_to_another_server()
     {
         var instance = RegistryCentre.Instance("orders", "a");
         var one = await _centre.Desk.RegisterAsync(instance, 0, 10, default);

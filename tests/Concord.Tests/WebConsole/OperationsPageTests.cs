@@ -266,7 +266,7 @@ public sealed class OperationsPageTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
-    public async Task What_people_write_stays_text()
+    public async Task Markup_from_users_is_shown_as_text()
     {
         await RegisterAsync("planted", "p", Markup);
         await PutAsync($"planted/{Markup}", Markup);

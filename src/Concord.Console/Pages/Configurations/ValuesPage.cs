@@ -153,7 +153,7 @@ internal static class ValuesPage
         catch (RpcException e)
             when (PageProblem.Of(e).Kind is ProblemKind.NotAllowed or ProblemKind.NotThere or ProblemKind.Refused)
         {
-            // The published values are shown all the same. The page of the changes gives the reason.
+            // The published values are still shown. The page of the changes gives the reason.
             return null;
         }
     }

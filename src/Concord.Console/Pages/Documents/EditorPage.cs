@@ -127,7 +127,7 @@ internal static class EditorPage
         };
         try
         {
-            // This is about the text alone. What others have changed is looked at when the text is saved.
+            // This is about the text alone. Changes by others are checked when the text is saved.
             var draft = await visit.Configs.PutDraftAsync(
                 new()
                 {
@@ -177,8 +177,7 @@ internal static class EditorPage
     }
 
     /// <summary>
-    /// The newest text. A draft that removes the document has none; whoever edits it then goes on from what is
-    /// published.
+    /// The newest text. A draft that removes the document has none; editing then starts from the published text.
     /// </summary>
     private static Document? Written(GetConfigurationResponse found) =>
         found.Draft?.Document ?? found.Published?.Document;

@@ -58,7 +58,7 @@ internal static class PairPage
         pages.Post(Place, ActAsync);
     }
 
-    /// <summary>Many binary values are also valid UTF-8. Their control characters give them away.</summary>
+    /// <summary>Many binary values are also valid UTF-8. They are recognised by their control characters.</summary>
     public static bool IsText(ByteString value) => KeyText.Read(value) is { } text && LineEnds.Survive(text);
 
     /// <summary>The value in the form that was asked for, or as bytes if it has no such form.</summary>
