@@ -2,7 +2,7 @@ using System.Net;
 using System.Runtime.InteropServices;
 using Concord.Agent.Cache;
 using Concord.Agent.Checks;
-using Concord.Agent.Faces;
+using Concord.Agent.Forwarding;
 using Concord.Agent.Gossip;
 using Concord.Client;
 using Concord.Members.Wire;
@@ -80,8 +80,8 @@ internal sealed class AgentProcess : IAsyncDisposable
             services.AddSingleton<AnswerStore>();
             services.AddSingleton<SharedWatches>();
             services.AddSingleton<SeenRegistrations>();
-            services.AddSingleton<RegistryFace>();
-            services.AddSingleton<ConfigsFace>();
+            services.AddSingleton<AgentRegistryService>();
+            services.AddSingleton<AgentConfigsService>();
             services.AddSingleton(port);
             services.AddSingleton<AgentGossip>();
             services.AddHostedService(static provider => provider.GetRequiredService<AgentGossip>());
@@ -108,8 +108,8 @@ internal sealed class AgentProcess : IAsyncDisposable
             // Creates the data directory, which other parts use too, and fails early if it cannot.
             _ = app.Services.GetRequiredService<AnswerStore>();
             ServerCalls.Refuse(app);
-            app.MapGrpcService<RegistryFace>();
-            app.MapGrpcService<ConfigsFace>();
+            app.MapGrpcService<AgentRegistryService>();
+            app.MapGrpcService<AgentConfigsService>();
             app.MapGrpcHealthChecksService();
             await app.StartAsync(cancellation);
             return new(app);

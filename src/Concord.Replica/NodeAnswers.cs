@@ -5,12 +5,12 @@ namespace Concord.Replica;
 /// <summary>
 /// Passes the answers of the node to the callers in this process, or to the members that have forwarded the calls.
 /// </summary>
-/// <param name="desk">Null in a cluster of one member.</param>
+/// <param name="peers">Null in a cluster of one member.</param>
 internal sealed class NodeAnswers(
     NodeCore node,
     ReplicaCalls calls,
     LeaderCalls leader,
-    PeerMessageHandler? desk,
+    PeerMessageHandler? peers,
     ReplicaMetrics metrics
 )
 {
@@ -22,7 +22,7 @@ internal sealed class NodeAnswers(
             {
                 calls.Finish(answer.Token.Value, answer.Result!);
             }
-            else if (desk is null || !desk.TryAnswer(answer.Token, answer.Outcome, null))
+            else if (peers is null || !peers.TryAnswer(answer.Token, answer.Outcome, null))
             {
                 leader.Refused(answer.Token.Value, answer.Outcome);
             }
@@ -30,7 +30,7 @@ internal sealed class NodeAnswers(
 
         foreach (var answer in effects.Leases)
         {
-            if (desk is not null && desk.TryAnswer(answer))
+            if (peers is not null && peers.TryAnswer(answer))
             {
                 continue;
             }
@@ -50,7 +50,7 @@ internal sealed class NodeAnswers(
 
         foreach (var answer in effects.Changes)
         {
-            if (desk is null || !desk.TryAnswer(answer.Token, answer.Outcome, answer.Reason))
+            if (peers is null || !peers.TryAnswer(answer.Token, answer.Outcome, answer.Reason))
             {
                 leader.Settle(answer.Token.Value, answer.Outcome, answer.Reason);
             }

@@ -10,7 +10,7 @@ public sealed record CommandLimits(int Arguments, int ArgumentBytes, int Command
     /// For clients that have not signed in. The numbers are those of Redis. A user name, a password and the name of the
     /// connection need far less.
     /// </summary>
-    public static CommandLimits Strangers { get; } = new(10, 16 * 1024, 32 * 1024);
+    public static CommandLimits BeforeSignIn { get; } = new(10, 16 * 1024, 32 * 1024);
 
     /// <summary>
     /// A client may ask for as many fields at once as a view can have. Commands that write are read with their values,

@@ -36,7 +36,7 @@ public sealed class CommandReader : IDisposable
     private (int Start, int Length)[] _arguments = new (int, int)[8];
 
     /// <summary>The limits may change between two commands.</summary>
-    public CommandLimits Limits { get; set; } = CommandLimits.Strangers;
+    public CommandLimits Limits { get; set; } = CommandLimits.BeforeSignIn;
 
     /// <summary>Arguments of the command that was read last.</summary>
     public int Count { get; private set; }
@@ -126,7 +126,7 @@ public sealed class CommandReader : IDisposable
             _announced =
                 announced > Limits.Arguments
                     ? throw new RespProtocolException(
-                        Limits == CommandLimits.Strangers
+                        Limits == CommandLimits.BeforeSignIn
                             ? "unauthenticated multibulk length"
                             : "invalid multibulk length"
                     )
@@ -145,7 +145,7 @@ public sealed class CommandReader : IDisposable
             if (length < 0 || length > Limits.ArgumentBytes)
             {
                 throw new RespProtocolException(
-                    Limits == CommandLimits.Strangers && length > 0
+                    Limits == CommandLimits.BeforeSignIn && length > 0
                         ? "unauthenticated bulk length"
                         : "invalid bulk length"
                 );

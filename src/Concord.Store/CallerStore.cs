@@ -54,7 +54,7 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     }
 
     /// <summary>Like <see cref="Read"/>, but the caller's code may run for a long time afterwards.</summary>
-    protected async ValueTask<KeySpaceView> ReadAtLeisureAsync(CancellationToken cancellation)
+    protected async ValueTask<KeySpaceView> ReadForWorkAsync(CancellationToken cancellation)
     {
         var view = await ReadAndYieldAsync(cancellation).ConfigureAwait(false);
         return await InTurnAsync(view, isToServe: false, cancellation).ConfigureAwait(false);

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Concord.Agent.Faces;
+using Concord.Agent.Forwarding;
 using Concord.Client;
 using Google.Protobuf;
 using Grpc.Core;

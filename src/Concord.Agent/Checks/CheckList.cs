@@ -1,4 +1,4 @@
-using Concord.Agent.Faces;
+using Concord.Agent.Forwarding;
 using Concord.Client.Connection;
 using Concord.Protocol.V1;
 using Grpc.Core;

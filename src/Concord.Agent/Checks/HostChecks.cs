@@ -1,5 +1,5 @@
 using Concord.Agent.Cache;
-using Concord.Agent.Faces;
+using Concord.Agent.Forwarding;
 using Concord.Agent.Gossip;
 using Concord.Checks;
 using Concord.Client;

@@ -66,7 +66,7 @@ public sealed class BarrierPass : IAsyncDisposable
     public ValueTask DisposeAsync() => _entry.DisposeAsync();
 
     /// <summary>The marker of the open round, and all places, at one revision.</summary>
-    internal static async Task<(BarrierWord? Word, IReadOnlyList<KeyValue> Places, long Revision)> LookAsync(
+    internal static async Task<(BarrierMarker? Word, IReadOnlyList<KeyValue> Places, long Revision)> LookAsync(
         CoordinationCalls calls,
         string name,
         CancellationToken cancellationToken
@@ -77,7 +77,7 @@ public sealed class BarrierPass : IAsyncDisposable
             .Then(KvOperation.Get(name), KvOperation.Read(KeyRange.Prefix($"{name}/")))
             .CommitAsync(cancellationToken)
             .ConfigureAwait(false);
-        var word = result.Results[0] is OperationResult.Read { Pairs: [var pair] } ? BarrierWord.From(pair) : null;
+        var word = result.Results[0] is OperationResult.Read { Pairs: [var pair] } ? BarrierMarker.From(pair) : null;
         return (word, ((OperationResult.Read)result.Results[1]).Pairs, result.Revision);
     }
 

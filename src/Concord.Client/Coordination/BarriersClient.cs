@@ -203,7 +203,7 @@ public sealed class BarriersClient
         return (result.Results[0] is OperationResult.Read { Pairs: [var pair] } ? pair : null, result.Revision);
     }
 
-    private async Task<(BarrierWord? Word, IReadOnlyList<KeyValue> Places, long Revision)> LookAsync(
+    private async Task<(BarrierMarker? Word, IReadOnlyList<KeyValue> Places, long Revision)> LookAsync(
         QueueEntry entry,
         string name,
         CancellationToken cancellationToken

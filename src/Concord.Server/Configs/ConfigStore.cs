@@ -59,7 +59,7 @@ internal sealed class ConfigStore : CallerStore
     public ConfigState State(KeySpaceView view) => new(view, _caches, Rights(view));
 
     public async ValueTask<ConfigState> ReadAsync(CancellationToken cancellation) =>
-        State(await ReadAtLeisureAsync(cancellation));
+        State(await ReadForWorkAsync(cancellation));
 
     /// <summary>The state for services: the newest one if it can be known, otherwise that of this member.</summary>
     public async ValueTask<ConfigState> ReadToServeAsync(CancellationToken cancellation) =>

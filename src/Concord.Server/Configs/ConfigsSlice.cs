@@ -17,7 +17,7 @@ internal static class ConfigsSlice
         services.AddSingleton<ConfigTurns>();
         services.AddSingleton<ConfigHub>();
         services.AddSingleton<FleetInstances>();
-        services.AddHostedService<ConfigFollower>();
+        services.AddHostedService<ConfigStoreFollower>();
         services.AddSingleton<ConfigErrorInterceptor>();
         services
             .AddGrpc()

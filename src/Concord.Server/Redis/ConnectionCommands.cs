@@ -10,7 +10,7 @@ internal static class ConnectionCommands
     private const string DefaultUser = "default";
 
     private const CommandTraits Always =
-        CommandTraits.ForStrangers | CommandTraits.WhileListening | CommandTraits.WithoutData;
+        CommandTraits.BeforeSignIn | CommandTraits.WhileListening | CommandTraits.WithoutData;
 
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
@@ -58,13 +58,13 @@ internal static class ConnectionCommands
                     3 => SignInAsync(session, arguments.Text(1), arguments.Text(2), reply),
                     _ => Refuse(reply, "ERR syntax error"),
                 },
-            CommandTraits.ForStrangers | CommandTraits.NotInTransaction | CommandTraits.WithoutData
+            CommandTraits.BeforeSignIn | CommandTraits.NotInTransaction | CommandTraits.WithoutData
         ),
         new(
             "hello",
             -1,
             Hello,
-            CommandTraits.ForStrangers | CommandTraits.NotInTransaction | CommandTraits.WithoutData
+            CommandTraits.BeforeSignIn | CommandTraits.NotInTransaction | CommandTraits.WithoutData
         ),
         new("client", -2, ClientCommands.Run, CommandTraits.WithoutData),
     ];

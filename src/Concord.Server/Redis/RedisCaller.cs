@@ -13,13 +13,13 @@ namespace Concord.Server.Redis;
 /// </summary>
 /// <param name="address">The client's address, as far as it tells clients apart.</param>
 /// <param name="certificate">The client's certificate, which the connection has checked; or null.</param>
-internal sealed class RedisCaller(CallerAuthenticator desk, string address, X509Certificate2? certificate)
+internal sealed class RedisCaller(CallerAuthenticator authenticator, string address, X509Certificate2? certificate)
 {
     /// <summary>Hashes whose permission is remembered, by their numbers. A client reads a few.</summary>
     private const int RememberedMax = 1024;
 
     private readonly HashSet<long> _allowed = [];
-    private volatile Caller? _caller = desk.ByCertificate(certificate);
+    private volatile Caller? _caller = authenticator.ByCertificate(certificate);
     private AuthState? _state;
     private ConfigRights? _rights;
     private StoreError _error;
@@ -30,7 +30,9 @@ internal sealed class RedisCaller(CallerAuthenticator desk, string address, X509
     /// <summary>Checks a password, with the protections that every password has.</summary>
     public async ValueTask<AuthRefusal> SignInAsync(string user, string password, CancellationToken cancellation)
     {
-        var (caller, refusal) = await desk.ByPasswordAsync(user, password, address, cancellation).ConfigureAwait(false);
+        var (caller, refusal) = await authenticator
+            .ByPasswordAsync(user, password, address, cancellation)
+            .ConfigureAwait(false);
         if (caller is not null)
         {
             _caller = caller;
@@ -42,7 +44,7 @@ internal sealed class RedisCaller(CallerAuthenticator desk, string address, X509
 
     public void SignOut()
     {
-        _caller = desk.ByCertificate(certificate);
+        _caller = authenticator.ByCertificate(certificate);
         _state = null;
     }
 

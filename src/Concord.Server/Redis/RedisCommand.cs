@@ -8,7 +8,7 @@ internal enum CommandTraits
     None = 0,
 
     /// <summary>Clients may use it before they sign in.</summary>
-    ForStrangers = 1,
+    BeforeSignIn = 1,
 
     /// <summary>Not between MULTI and EXEC.</summary>
     NotInTransaction = 2,

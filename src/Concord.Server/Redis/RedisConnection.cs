@@ -20,7 +20,7 @@ internal sealed class RedisConnection : IDisposable
     /// <summary>
     /// A client that has not signed in by then is disconnected. The port for clients waits as long for a first request.
     /// </summary>
-    private static readonly TimeSpan StrangerMax = TimeSpan.FromSeconds(130);
+    private static readonly TimeSpan SignInTimeMax = TimeSpan.FromSeconds(130);
 
     /// <summary>Bytes that are read together: a few hundred commands of a pipeline.</summary>
     private const int PieceBytes = 16 * 1024;
@@ -32,7 +32,7 @@ internal sealed class RedisConnection : IDisposable
     private const int KeepAliveSeconds = 300;
 
     private readonly ConnectionContext _connection;
-    private readonly RedisDoor _door;
+    private readonly RedisPort _redisPort;
     private readonly PipeReader _input;
     private readonly Outbox _outbox;
     private readonly RedisSession _session;
@@ -41,25 +41,25 @@ internal sealed class RedisConnection : IDisposable
     /// <summary>The client has signed in, or it has sent a command and access is not checked.</summary>
     private bool _isKnown;
 
-    private RedisConnection(ConnectionContext connection, RedisDoor door)
+    private RedisConnection(ConnectionContext connection, RedisPort redisPort)
     {
-        (_connection, _door, _input) = (connection, door, connection.Transport.Input);
-        _outbox = new(_input, connection.Transport.Output, door.Time);
+        (_connection, _redisPort, _input) = (connection, redisPort, connection.Transport.Input);
+        _outbox = new(_input, connection.Transport.Output, redisPort.Time);
         var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
         var caller = new RedisCaller(
-            door.Callers,
+            redisPort.Callers,
             address,
             connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate
         );
-        _share = new(door.Memory, address);
-        _session = new(door, caller, _outbox, connection.Transport.Output, connection.ConnectionClosed);
+        _share = new(redisPort.Memory, address);
+        _session = new(redisPort, caller, _outbox, connection.Transport.Output, connection.ConnectionClosed);
     }
 
-    public static async Task RunAsync(ConnectionContext connection, RedisDoor door)
+    public static async Task RunAsync(ConnectionContext connection, RedisPort redisPort)
     {
         connection.Features.Get<IConnectionSocketFeature>()?.Socket.KeepAlive(KeepAliveSeconds);
-        using var one = new RedisConnection(connection, door);
-        door.Enter(one._session);
+        using var one = new RedisConnection(connection, redisPort);
+        redisPort.Enter(one._session);
         using var stopping = connection
             .Features.Get<IConnectionLifetimeNotificationFeature>()
             ?.ConnectionClosedRequested.Register(one._outbox.End);
@@ -73,18 +73,18 @@ internal sealed class RedisConnection : IDisposable
         }
         catch (TimeoutException)
         {
-            door.Log.TookNothing(connection.RemoteEndPoint?.ToString() ?? "?");
+            redisPort.Log.TookNothing(connection.RemoteEndPoint?.ToString() ?? "?");
             connection.Abort(new ConnectionAbortedException("The client did not read its answers."));
         }
         catch (Exception fault)
         {
             // An answer may be half written, so the client could not understand what follows.
-            door.Log.ServingFailed(fault, connection.RemoteEndPoint?.ToString() ?? "?");
+            redisPort.Log.ServingFailed(fault, connection.RemoteEndPoint?.ToString() ?? "?");
             connection.Abort(new ConnectionAbortedException("The server failed."));
         }
         finally
         {
-            door.Leave(one._session);
+            redisPort.Leave(one._session);
         }
     }
 
@@ -94,11 +94,11 @@ internal sealed class RedisConnection : IDisposable
     {
         using var commands = new CommandReader
         {
-            Limits = _session.Refusal is null ? CommandLimits.Readers : CommandLimits.Strangers,
+            Limits = _session.Refusal is null ? CommandLimits.Readers : CommandLimits.BeforeSignIn,
         };
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(_connection.ConnectionClosed);
-        patience.CancelAfter(StrangerMax);
-        await _door.WaitUntilReadyAsync(patience.Token).ConfigureAwait(false);
+        patience.CancelAfter(SignInTimeMax);
+        await _redisPort.WaitUntilReadyAsync(patience.Token).ConfigureAwait(false);
         while (!_session.IsOver && !_outbox.IsOver)
         {
             var result = await _input
@@ -138,10 +138,10 @@ internal sealed class RedisConnection : IDisposable
 
                 if (!_share.TryHold(commands.Held + _session.HeldBytes))
                 {
-                    _door.Log.NoMemory(
+                    _redisPort.Log.NoMemory(
                         _connection.RemoteEndPoint?.ToString() ?? "?",
-                        _door.Memory.Taken,
-                        _door.Memory.Most
+                        _redisPort.Memory.Taken,
+                        _redisPort.Memory.Most
                     );
                     _session.Reply.Error($"ERR {CallGate.Message} Try again after a pause, or ask another member.");
                     return false;
@@ -166,7 +166,7 @@ internal sealed class RedisConnection : IDisposable
         }
 
         var isWelcome = _session.Refusal is null;
-        commands.Limits = isWelcome ? CommandLimits.Readers : CommandLimits.Strangers;
+        commands.Limits = isWelcome ? CommandLimits.Readers : CommandLimits.BeforeSignIn;
         if (isWelcome && !_isKnown)
         {
             // Until now, another connection could have been given its place.

@@ -5,7 +5,7 @@ using Concord.Store;
 namespace Concord.Server.Redis;
 
 /// <summary>Follows the releases and tells the clients that listen.</summary>
-internal sealed class RedisNotifier(ConfigStore store, RedisDoor door) : BackgroundService
+internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort) : BackgroundService
 {
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
 
@@ -20,10 +20,10 @@ internal sealed class RedisNotifier(ConfigStore store, RedisDoor door) : Backgro
     /// </remarks>
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var changes = store.Follower(door.Time, door.Log.FollowFailed);
+        var changes = store.Follower(redisPort.Time, redisPort.Log.FollowFailed);
         return Task.WhenAll(
             changes.FollowAsync([new(ConfigKeys.AllHeads)], Take, stoppingToken),
-            changes.FollowAuthAsync(() => door.Listeners.Judge(store.View().Auth), stoppingToken),
+            changes.FollowAuthAsync(() => redisPort.Listeners.Judge(store.View().Auth), stoppingToken),
             changes.RunAsync(CatchUpAsync, stoppingToken)
         );
     }
@@ -34,14 +34,14 @@ internal sealed class RedisNotifier(ConfigStore store, RedisDoor door) : Backgro
         {
             case WatchNotice.Created:
                 // Releases since the end of the previous watch were not reported to anybody.
-                door.Listeners.TellAll();
+                redisPort.Listeners.TellAll();
                 break;
-            case WatchNotice.Events events when !door.Listeners.IsEmpty:
+            case WatchNotice.Events events when !redisPort.Listeners.IsEmpty:
                 // A watch that is behind gets several releases at once. Each is announced separately, because a client
                 // may have read a value that the next release takes back.
                 foreach (var heads in events.Changes.GroupBy(static head => head.ModRevision))
                 {
-                    door.Listeners.Tell(new(store.State(), [.. heads], door.Names), store.View().Auth);
+                    redisPort.Listeners.Tell(new(store.State(), [.. heads], redisPort.Names), store.View().Auth);
                 }
 
                 break;
@@ -50,28 +50,28 @@ internal sealed class RedisNotifier(ConfigStore store, RedisDoor door) : Backgro
 
     private async Task CatchUpAsync(CancellationToken cancellation)
     {
-        var since = door.Time.GetTimestamp();
-        while (!door.IsReady)
+        var since = redisPort.Time.GetTimestamp();
+        while (!redisPort.IsReady)
         {
             try
             {
                 using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
                 patience.CancelAfter(CatchUpMax);
                 await store.Read(patience.Token).ConfigureAwait(false);
-                door.BecomeReady();
+                redisPort.BecomeReady();
             }
             catch (Exception error)
                 when (error is StoreException { Failure: not StoreFailure.Stopped }
                     || (error is OperationCanceledException && !cancellation.IsCancellationRequested)
                 )
             {
-                if (store.State().LastRelease().Number > 0 && door.Time.GetElapsedTime(since) > CatchUpMax)
+                if (store.State().LastRelease().Number > 0 && redisPort.Time.GetElapsedTime(since) > CatchUpMax)
                 {
-                    door.BecomeReady();
+                    redisPort.BecomeReady();
                     return;
                 }
 
-                await Task.Delay(Retry, door.Time, cancellation).ConfigureAwait(false);
+                await Task.Delay(Retry, redisPort.Time, cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -12,7 +12,7 @@ namespace Concord.Server.Redis;
 /// through the <see cref="Outbox"/>.
 /// </summary>
 internal sealed class RedisSession(
-    RedisDoor door,
+    RedisPort redisPort,
     RedisCaller caller,
     Outbox outbox,
     IBufferWriter<byte> output,
@@ -25,9 +25,9 @@ internal sealed class RedisSession(
     /// <summary>The client was allowed to read before.</summary>
     private bool _wasWelcome;
 
-    public RedisDoor Door => door;
+    public RedisPort Port => redisPort;
 
-    public long Id { get; } = door.NextId();
+    public long Id { get; } = redisPort.NextId();
 
     public string Name { get; set; } = "";
 
@@ -65,7 +65,7 @@ internal sealed class RedisSession(
     /// </summary>
     public string? Refusal => caller.Refusal(View.Auth);
 
-    private KeySpaceView View => _pinned ?? door.View();
+    private KeySpaceView View => _pinned ?? redisPort.View();
 
     /// <summary>Answers one command.</summary>
     public ValueTask RunAsync(Arguments arguments)
@@ -75,12 +75,12 @@ internal sealed class RedisSession(
         if (command is null && (arguments.Is(0, "post") || arguments.Is(0, "host:")))
         {
             // A web page can make a browser send HTTP here, with commands in the body. Redis ends the connection too.
-            door.Log.SpokeHttp();
+            redisPort.Log.SpokeHttp();
             End();
             return default;
         }
 
-        var error = command is null || (command.Traits & CommandTraits.ForStrangers) == 0 ? Refusal : null;
+        var error = command is null || (command.Traits & CommandTraits.BeforeSignIn) == 0 ? Refusal : null;
         if (error is not null && _wasWelcome)
         {
             // Users have changed, or access is checked from now on. Clients sign in when they connect, so this one has
@@ -96,7 +96,7 @@ internal sealed class RedisSession(
                     + $"only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
             : Transaction is not null && (command.Traits & CommandTraits.NotInTransaction) != 0
                 ? "ERR Command not allowed inside a transaction"
-            : (command.Traits & CommandTraits.WithoutData) == 0 && !door.IsReady
+            : (command.Traits & CommandTraits.WithoutData) == 0 && !redisPort.IsReady
                 ? "LOADING This member has just started and does not know yet what is published. "
                     + "Try again in a moment, or ask another member."
             : null;
@@ -116,7 +116,7 @@ internal sealed class RedisSession(
             return default;
         }
 
-        _wasWelcome |= (command!.Traits & CommandTraits.ForStrangers) == 0;
+        _wasWelcome |= (command!.Traits & CommandTraits.BeforeSignIn) == 0;
         var answer = command.Run(this, arguments, reply);
         if (command.Name is not ("client" or "exec" or "multi"))
         {
@@ -143,11 +143,11 @@ internal sealed class RedisSession(
             return;
         }
 
-        var view = _pinned = door.View();
+        var view = _pinned = redisPort.View();
         var since = outbox.Time.GetTimestamp();
         try
         {
-            if (watched.Any(key => VersionOf(door.Hashes.Find(view, key.Key)) != key.Value))
+            if (watched.Any(key => VersionOf(redisPort.Hashes.Find(view, key.Key)) != key.Value))
             {
                 reply.NullArray();
                 return;
@@ -244,12 +244,12 @@ internal sealed class RedisSession(
     }
 
     /// <summary>All keys that the client may read.</summary>
-    public IReadOnlyList<string> Keys() => door.Keys(View, caller.Current);
+    public IReadOnlyList<string> Keys() => redisPort.Keys(View, caller.Current);
 
     public async ValueTask<AuthRefusal> SignInAsync(string user, string password)
     {
         // While access is not checked, passwords are not checked either, as on the port for clients.
-        var refusal = door.View().Auth.IsEnabled
+        var refusal = redisPort.View().Auth.IsEnabled
             ? await caller.SignInAsync(user, password, closed).ConfigureAwait(false)
             : AuthRefusal.None;
         if (refusal == AuthRefusal.None)
@@ -288,11 +288,11 @@ internal sealed class RedisSession(
     /// Adds the client to those that are notified of releases if it has subscribed or keeps copies. Otherwise removes
     /// it.
     /// </summary>
-    public void ListenIfNeeded() => door.Listeners.Set(this, Subscriptions.Count > 0 || Tracking.IsOn);
+    public void ListenIfNeeded() => redisPort.Listeners.Set(this, Subscriptions.Count > 0 || Tracking.IsOn);
 
     /// <summary>Another connection of the same user, or this one. Null if there is none with this number.</summary>
     public RedisSession? Peer(long id) =>
-        door.Session(id) is { } peer && peer.Caller?.User == Caller?.User ? peer : null;
+        redisPort.Session(id) is { } peer && peer.Caller?.User == Caller?.User ? peer : null;
 
     /// <summary>
     /// Tells the client that its copies of these keys are outdated. Null means all copies. Any thread may call it.
@@ -339,7 +339,7 @@ internal sealed class RedisSession(
     private bool TryLook(ReadOnlySpan<byte> key, out EncodedHash? hash)
     {
         var view = View;
-        hash = door.Hashes.Find(view, key);
+        hash = redisPort.Hashes.Find(view, key);
         return !view.Auth.IsEnabled || (hash is not null ? caller.MayRead(view.Auth, hash) : MayMiss(view.Auth, key));
     }
 
@@ -366,7 +366,10 @@ internal sealed class RedisSession(
             TellOld(null);
         }
 
-        if (_pinned is not null && door.Hashes.RevisionOf(_pinned) != door.Hashes.RevisionOf(door.View()))
+        if (
+            _pinned is not null
+            && redisPort.Hashes.RevisionOf(_pinned) != redisPort.Hashes.RevisionOf(redisPort.View())
+        )
         {
             // The transaction reads a state that was old before the key was remembered, so no later release would tell
             // it.
@@ -375,7 +378,7 @@ internal sealed class RedisSession(
     }
 
     private bool MayMiss(AuthState state, ReadOnlySpan<byte> key) =>
-        door.Names.Parse(key) is not { } name || caller.MayMiss(state, name.Application, name.Environment);
+        redisPort.Names.Parse(key) is not { } name || caller.MayMiss(state, name.Application, name.Environment);
 
     private static void Queue(Transaction transaction, RedisCommand command, Arguments arguments, ReplyWriter reply)
     {

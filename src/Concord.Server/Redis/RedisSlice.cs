@@ -17,7 +17,7 @@ internal static class RedisSlice
             services.AddSingleton<HashNames>();
             services.AddSingleton<HashCatalog>();
             services.AddSingleton<RedisListeners>();
-            services.AddSingleton<RedisDoor>();
+            services.AddSingleton<RedisPort>();
             services.AddHostedService<RedisNotifier>();
         }
 
@@ -43,10 +43,10 @@ internal static class RedisSlice
                 listen.UseTls(tls ?? throw new InvalidOperationException($"{url} has no certificate."));
             }
 
-            var door = new Lazy<RedisDoor>(kestrel.ApplicationServices.GetRequiredService<RedisDoor>);
+            var redisPort = new Lazy<RedisPort>(kestrel.ApplicationServices.GetRequiredService<RedisPort>);
 
             // Without a call of the next delegate, the web server never sees the connection.
-            listen.Use(_ => connection => RedisConnection.RunAsync(connection, door.Value));
+            listen.Use(_ => connection => RedisConnection.RunAsync(connection, redisPort.Value));
         }
     }
 }

@@ -63,10 +63,10 @@ internal static class ServerCommands
                 concord_version:{ServerVersion.Product}
 
                 # Clients
-                connected_clients:{session.Door.Connections}
+                connected_clients:{session.Port.Connections}
 
                 # Persistence
-                loading:{(session.Door.IsReady ? 0 : 1)}
+                loading:{(session.Port.IsReady ? 0 : 1)}
 
                 # Replication
                 role:master

@@ -59,7 +59,7 @@ internal static class RegionAcceptor
             {
                 throw RegionEpoch.Parse(result.Values[0]).Region == region.Id
                     ? new RegionsChangedException()
-                    : RegionMover.Stranger(region);
+                    : RegionMover.WrongCluster(region);
             }
 
             if (result.Values[1] is not { } lastPromised || result.Values[2] is not { } lastAccepted)

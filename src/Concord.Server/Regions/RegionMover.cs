@@ -218,7 +218,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
 
         if (epoch.Region != other.Id)
         {
-            throw Stranger(other);
+            throw WrongCluster(other);
         }
 
         if (list.Next is null && epoch.Number < list.Number)
@@ -292,7 +292,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     /// Another cluster answers at the address of a region, or the cluster has lost its data and with it what it has
     /// promised. It must not take part: an acknowledged change could be lost.
     /// </summary>
-    public static RegionRefusalException Stranger(Region region) =>
+    public static RegionRefusalException WrongCluster(Region region) =>
         new(
             $"The cluster at the address of region '{region.Name}' is not the one that was added. "
                 + $"It may be new, restored from a backup, or have left. Remove the region, and add it again."
@@ -520,7 +520,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
 
     /// <exception cref="RegionException">Another cluster answers.</exception>
     private static RegionEpoch Known(RegionEpoch epoch, Region region) =>
-        epoch.Region == region.Id ? epoch : throw Stranger(region);
+        epoch.Region == region.Id ? epoch : throw WrongCluster(region);
 
     /// <summary>Makes a step that depends on the region's number, until it is done.</summary>
     private static async Task RepeatAsync(

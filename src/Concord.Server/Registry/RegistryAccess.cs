@@ -15,7 +15,7 @@ internal sealed class RegistryAccess(RegistryStore store, TimeProvider time)
         store.For(http.Caller(), http.Features.Get<CallShare>(), ForwardedClient.IsForPage(http));
 
     /// <exception cref="Model.RegistryException">The agent name is invalid.</exception>
-    public RegistryWriter Desk(HttpContext http) => new(Store(http), time) { Node = NodeOf(http) };
+    public RegistryWriter Writer(HttpContext http) => new(Store(http), time) { Node = NodeOf(http) };
 
     /// <summary>The agent that calls.</summary>
     /// <exception cref="Model.RegistryException">The caller is not an agent, or its name is invalid.</exception>

@@ -60,7 +60,7 @@ internal sealed class RegistryStore : CallerStore
     public RegistryState State(KeySpaceView view) => new(view, Rights(view));
 
     public async ValueTask<RegistryState> ReadAsync(CancellationToken cancellation) =>
-        State(await ReadAtLeisureAsync(cancellation));
+        State(await ReadForWorkAsync(cancellation));
 
     /// <summary>
     /// For callers of services: the newest state if there is a leader, else the state of this member.

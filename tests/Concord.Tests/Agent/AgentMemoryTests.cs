@@ -1,6 +1,6 @@
 using Concord.Agent;
 using Concord.Agent.Cache;
-using Concord.Agent.Faces;
+using Concord.Agent.Forwarding;
 using Concord.Client;
 using Concord.Protocol.V1;
 using Concord.Tests.Client;

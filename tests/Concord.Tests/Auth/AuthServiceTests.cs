@@ -429,18 +429,18 @@ public sealed class AuthServiceTests
             HashAlgorithmName.SHA256,
             RSASignaturePadding.Pkcs1
         ).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        var desk = server.Server.Services.GetRequiredService<CallerAuthenticator>();
+        var authenticator = server.Server.Services.GetRequiredService<CallerAuthenticator>();
         var http = new DefaultHttpContext { Connection = { ClientCertificate = certificate } };
-        var (caller, refusal) = await desk.IdentifyAsync(http);
+        var (caller, refusal) = await authenticator.IdentifyAsync(http);
         Assert.Equal((user, user is null ? AuthRefusal.UserEmpty : AuthRefusal.None), (caller?.User, refusal));
 
         // The token names another user, and the token has priority.
         http.Request.Headers["token"] = await server.TokenAsync("root", "root");
-        Assert.Equal("root", (await desk.IdentifyAsync(http)).Caller?.User);
+        Assert.Equal("root", (await authenticator.IdentifyAsync(http)).Caller?.User);
 
         // Some clients send it twice.
         http.Request.Headers["token"] = new([http.Request.Headers["token"][0], http.Request.Headers["token"][0]]);
-        Assert.Equal("root", (await desk.IdentifyAsync(http)).Caller?.User);
+        Assert.Equal("root", (await authenticator.IdentifyAsync(http)).Caller?.User);
     }
 
     private static Permission Perm(string key, string end = "", PermissionType type = PermissionType.Read) =>

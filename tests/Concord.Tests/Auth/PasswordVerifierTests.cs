@@ -16,13 +16,13 @@ public sealed class PasswordVerifierTests
     [Fact]
     public async Task Many_callers_with_one_password_cost_one_check()
     {
-        using var desk = new PasswordVerifier(PasswordHashes.CostMin, _time);
+        using var verifier = new PasswordVerifier(PasswordHashes.CostMin, _time);
         var alice = User("alice", "secret");
         var answers = await Task.WhenAll(
-            Enumerable.Range(0, 5_000).Select(_ => desk.VerifyAsync("alice", alice, "secret", Here).AsTask())
+            Enumerable.Range(0, 5_000).Select(_ => verifier.VerifyAsync("alice", alice, "secret", Here).AsTask())
         );
         Assert.All(answers, Assert.True);
-        Assert.Equal(1, desk.Computed);
+        Assert.Equal(1, verifier.Computed);
     }
 
     /// <summary>
@@ -39,28 +39,28 @@ public sealed class PasswordVerifierTests
     [Fact]
     public async Task Wrong_passwords_are_checked_each_time_and_never_good()
     {
-        using var desk = new PasswordVerifier(PasswordHashes.CostMin, _time);
+        using var verifier = new PasswordVerifier(PasswordHashes.CostMin, _time);
         var alice = User("alice", "secret");
-        Assert.False(await desk.VerifyAsync("alice", alice, "wrong", Here));
-        Assert.False(await desk.VerifyAsync("alice", alice, "wrong", Here));
-        Assert.Equal(2, desk.Computed);
-        Assert.True(await desk.VerifyAsync("alice", alice, "secret", Here));
-        Assert.False(await desk.VerifyAsync("alice", alice, "secret\0", Here));
-        Assert.False(await desk.VerifyAsync("nobody", null, "secret", Here));
-        Assert.Equal(4, desk.Computed);
+        Assert.False(await verifier.VerifyAsync("alice", alice, "wrong", Here));
+        Assert.False(await verifier.VerifyAsync("alice", alice, "wrong", Here));
+        Assert.Equal(2, verifier.Computed);
+        Assert.True(await verifier.VerifyAsync("alice", alice, "secret", Here));
+        Assert.False(await verifier.VerifyAsync("alice", alice, "secret\0", Here));
+        Assert.False(await verifier.VerifyAsync("nobody", null, "secret", Here));
+        Assert.Equal(4, verifier.Computed);
     }
 
     [Fact]
     public async Task A_verified_password_is_not_remembered_for_another_hash_or_forever()
     {
-        using var desk = new PasswordVerifier(PasswordHashes.CostMin, _time);
-        Assert.True(await desk.VerifyAsync("alice", User("alice", "secret"), "secret", Here));
-        Assert.False(await desk.VerifyAsync("bob", User("bob", "other"), "secret", Here));
-        Assert.True(await desk.VerifyAsync("alice", _store.Auth.User("alice"), "secret", Here));
-        Assert.Equal(2, desk.Computed);
+        using var verifier = new PasswordVerifier(PasswordHashes.CostMin, _time);
+        Assert.True(await verifier.VerifyAsync("alice", User("alice", "secret"), "secret", Here));
+        Assert.False(await verifier.VerifyAsync("bob", User("bob", "other"), "secret", Here));
+        Assert.True(await verifier.VerifyAsync("alice", _store.Auth.User("alice"), "secret", Here));
+        Assert.Equal(2, verifier.Computed);
         _time.Advance(TimeSpan.FromMinutes(21));
-        Assert.True(await desk.VerifyAsync("alice", _store.Auth.User("alice"), "secret", Here));
-        Assert.Equal(3, desk.Computed);
+        Assert.True(await verifier.VerifyAsync("alice", _store.Auth.User("alice"), "secret", Here));
+        Assert.Equal(3, verifier.Computed);
     }
 
     /// <summary>
@@ -71,24 +71,24 @@ public sealed class PasswordVerifierTests
     [InlineData(false)]
     public async Task Many_passwords_for_one_name_from_one_address_are_refused_and_nobody_else_notices(bool exists)
     {
-        using var desk = new PasswordVerifier(PasswordHashes.CostMin, _time);
+        using var verifier = new PasswordVerifier(PasswordHashes.CostMin, _time);
         var (alice, bob) = (User("alice", "secret"), User("bob", "secret"));
         var outcomes = await Task.WhenAll(
             Enumerable
                 .Range(0, 500)
-                .Select(i => OutcomeAsync(desk.VerifyAsync("alice", exists ? alice : null, $"wrong {i}", Here)))
+                .Select(i => OutcomeAsync(verifier.VerifyAsync("alice", exists ? alice : null, $"wrong {i}", Here)))
         );
         var answered = outcomes.Count(static one => one == false);
         Assert.True(answered >= 16);
         Assert.Equal(500 - answered, outcomes.Count(static one => one is null));
-        Assert.Equal(exists ? answered : 0, desk.Computed);
+        Assert.Equal(exists ? answered : 0, verifier.Computed);
 
         var flood = Enumerable
             .Range(0, 500)
-            .Select(i => OutcomeAsync(desk.VerifyAsync("alice", exists ? alice : null, $"wrong {i}", Here)))
+            .Select(i => OutcomeAsync(verifier.VerifyAsync("alice", exists ? alice : null, $"wrong {i}", Here)))
             .ToList();
-        Assert.True(await desk.VerifyAsync("bob", bob, "secret", Here));
-        Assert.True(await desk.VerifyAsync("alice", alice, "secret", "10.0.0.1"));
+        Assert.True(await verifier.VerifyAsync("bob", bob, "secret", Here));
+        Assert.True(await verifier.VerifyAsync("alice", alice, "secret", "10.0.0.1"));
         await Task.WhenAll(flood);
     }
 

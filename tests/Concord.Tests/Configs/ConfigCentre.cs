@@ -15,7 +15,7 @@ namespace Concord.Tests.Configs;
 internal sealed class ConfigCentre : IAsyncDisposable
 {
     private readonly BareStore _store;
-    private ConfigFollower? _follower;
+    private ConfigStoreFollower? _follower;
 
     public ConfigCentre()
     {
@@ -123,7 +123,7 @@ internal sealed class ConfigCentre : IAsyncDisposable
 
     public async Task StartHubAsync()
     {
-        _follower = new(Store, Hub, NullLogger<ConfigFollower>.Instance);
+        _follower = new(Store, Hub, NullLogger<ConfigStoreFollower>.Instance);
         await _follower.StartAsync(default);
     }
 

@@ -534,7 +534,7 @@ public sealed class ConfigHubTests
 
         public Recorder Connection { get; } = new();
 
-        public ConfigSubscription Subscribe(
+        public ViewSubscription Subscribe(
             string application,
             string environment,
             string labels = "",
@@ -553,7 +553,7 @@ public sealed class ConfigHubTests
             );
         }
 
-        public Task<ConfigSubscription> SubscribeAsync(string application, string environment, ResumePoint known)
+        public Task<ViewSubscription> SubscribeAsync(string application, string environment, ResumePoint known)
         {
             centre.Hub.Add(Connection);
             return centre.Hub.SubscribeAsync(

@@ -14,7 +14,7 @@ public sealed class DeletedReleasesTests
     [Fact]
     public async Task Nobody_reads_what_was_deleted()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         using var redis = await server.ConnectAsync();
         var cli = new CliStart { Endpoint = server.Server.ClientUrls[0].ToString() };
         foreach (var time in (string[])["first", "second"])

@@ -108,7 +108,7 @@ public sealed class DocumentEditorTests
     [Theory]
     [InlineData(ConfigFormat.Json, "{\n  \"a\": \"ü 漢 😀 \\\"<&>\\\"\"\n}\n")]
     [InlineData(ConfigFormat.Yaml, "a: \"ü 漢 😀 \\\"<&>\\\"\"\n")]
-    public void Characters_of_all_scripts_are_written_as_they_are(ConfigFormat format, string expected) =>
+    internal void Characters_of_all_scripts_are_written_as_they_are(ConfigFormat format, string expected) =>
         Assert.Equal(expected, Set(format, "", "a", "ü 漢 😀 \"<&>\""));
 
     [Theory]
@@ -117,7 +117,7 @@ public sealed class DocumentEditorTests
     [InlineData(ConfigFormat.Properties, "a.=1\na.b=2\n", "a.=3\na.b=2\n")]
     [InlineData(ConfigFormat.Toml, "[a]\n'' = 1\nb = 2\n", "[a]\n'' = 3\nb = 2\n")]
     [InlineData(ConfigFormat.Ini, "[a]\n=1\nb=2\n", "[a]\n=3\nb=2\n")]
-    public void A_key_with_an_empty_part_is_set_where_the_document_has_it(
+    internal void A_key_with_an_empty_part_is_set_where_the_document_has_it(
         ConfigFormat format,
         string before,
         string after
@@ -172,7 +172,7 @@ public sealed class DocumentEditorTests
     [InlineData(ConfigFormat.Json, "\uFEFF{\"a\": \"1\"}", "{\"a\": \"x\"}")]
     [InlineData(ConfigFormat.Properties, "\uFEFFa=1\n", "a=x\n")]
     [InlineData(ConfigFormat.Yaml, "\uFEFFa: '1'\n", "a: \"x\"\n")]
-    public void A_byte_order_mark_is_not_part_of_the_document(ConfigFormat format, string before, string after) =>
+    internal void A_byte_order_mark_is_not_part_of_the_document(ConfigFormat format, string before, string after) =>
         Assert.Equal(after, Set(format, before, "a", "x"));
 
     [Theory]
@@ -209,7 +209,7 @@ public sealed class DocumentEditorTests
     [InlineData(ConfigFormat.Yaml, "base: &base\n  size: 1\nprod:\n  <<: *base\n", "base:size", "prod:size")]
     [InlineData(ConfigFormat.Yaml, "a: &a\n  b: 1\nc: *a\n", "a:b", "c:b")]
     [InlineData(ConfigFormat.Yaml, "text: |\n  some", "b", "text")]
-    public void An_edit_that_would_change_another_key_is_refused(
+    internal void An_edit_that_would_change_another_key_is_refused(
         ConfigFormat format,
         string text,
         string key,
@@ -257,7 +257,7 @@ public sealed class DocumentEditorTests
         "ü: 2 # one\nb:\n  c: false\n  d: \"x\"\n  e: \"y\"\n"
     )]
     [InlineData(ConfigFormat.Properties, "ü=1\n# one\nb.c=true\n", "ü=2\n# one\nb.c=false\nb.d=x\nb.e=y\n")]
-    public void Several_keys_are_set_at_once(ConfigFormat format, string before, string after) =>
+    internal void Several_keys_are_set_at_once(ConfigFormat format, string before, string after) =>
         Assert.Equal(
             after,
             DocumentEditor
@@ -347,7 +347,7 @@ public sealed class DocumentEditorTests
     [InlineData(ConfigFormat.Properties, "z.y.x=1")]
     [InlineData(ConfigFormat.Toml, "")]
     [InlineData(ConfigFormat.Toml, "[z.y]\nx = '1'")]
-    public void Many_keys_are_set_at_once(ConfigFormat format, string before)
+    internal void Many_keys_are_set_at_once(ConfigFormat format, string before)
     {
         var keys = Enumerable
             .Range(0, 12)
@@ -375,7 +375,7 @@ public sealed class DocumentEditorTests
     )]
     [InlineData(ConfigFormat.Yaml, "a:\n  b: 1\n  c: 2\nd: 3\ne: 4\n", "d: 3\n")]
     [InlineData(ConfigFormat.Properties, "a.b=1\na.c=2\nd=3\ne=4\n", "d=3\n")]
-    public void Several_keys_are_removed_at_once(ConfigFormat format, string before, string after)
+    internal void Several_keys_are_removed_at_once(ConfigFormat format, string before, string after)
     {
         Assert.Equal(after, DocumentEditor.Edit(new(format, before), "x", [], ["a:b", "e", "a.c"]).Content);
         Assert.Contains(
@@ -481,7 +481,7 @@ public sealed class DocumentEditorTests
     [InlineData(ConfigFormat.Yaml, "b: 1\n", "a:list:0:name", "b: 1\na:\n  list:\n    - name: \"x\"\n")]
     [InlineData(ConfigFormat.Yaml, "list:\n", "list:0", "list:\n  - \"x\"\n")]
     [InlineData(ConfigFormat.Properties, "", "list:0", "list[0]=x\n")]
-    public void The_first_element_of_a_new_list_makes_a_list(
+    internal void The_first_element_of_a_new_list_makes_a_list(
         ConfigFormat format,
         string before,
         string key,
@@ -522,7 +522,7 @@ public sealed class DocumentEditorTests
     [InlineData(ConfigFormat.Toml, "a = 1\n", "a:b")]
     [InlineData(ConfigFormat.Toml, "a = {b = 1}\n", "a")]
     [InlineData(ConfigFormat.Xml, "<r/>", "a")]
-    public void An_unsafe_edit_is_refused(ConfigFormat format, string text, string key) =>
+    internal void An_unsafe_edit_is_refused(ConfigFormat format, string text, string key) =>
         ConfigErrors.Of(() => Set(format, text, key, "x"), ConfigErrorCode.CannotEdit, "set");
 
     [Fact]
@@ -542,7 +542,7 @@ public sealed class DocumentEditorTests
     [InlineData(ConfigFormat.Yaml)]
     [InlineData(ConfigFormat.Toml)]
     [InlineData(ConfigFormat.Env)]
-    public void Random_edits_do_what_they_would_do_to_a_map(ConfigFormat format)
+    internal void Random_edits_do_what_they_would_do_to_a_map(ConfigFormat format)
     {
         var key = Gen.Select(Gen.Char["ab"], Gen.Char["cd"], Gen.Char["ef"])
             .Select(static parts => $"{parts.Item1}:{parts.Item2}:{parts.Item3}");

@@ -153,7 +153,7 @@ public sealed class DocumentReaderTests
     [Theory]
     [InlineData(ConfigFormat.Toml, "[a]\nx = 1\n[a]\ny = 2\n", "a:x=1 a:y=2")]
     [InlineData(ConfigFormat.Yaml, "a:\n  x: 1\na:\n  y: 2\n", "a:x=1 a:y=2")]
-    public void A_group_that_is_written_twice_is_refused_when_it_is_put_but_read_when_it_is_published(
+    internal void A_group_that_is_written_twice_is_refused_when_it_is_put_but_read_when_it_is_published(
         ConfigFormat format,
         string text,
         string expected
@@ -255,7 +255,7 @@ public sealed class DocumentReaderTests
     [InlineData(ConfigFormat.Toml, "a = 1\nb = = 2\n", 2, 5)]
     [InlineData(ConfigFormat.Xml, "<r>\n<a></b></r>", 2, 6)]
     [InlineData(ConfigFormat.Xml, "<!-- c -->\n <!DOCTYPE r [<!ENTITY x 'y'>]><r/>", 2, 2)]
-    public void A_malformed_document_is_refused_with_line_and_column(
+    internal void A_malformed_document_is_refused_with_line_and_column(
         ConfigFormat format,
         string text,
         int line,
@@ -284,7 +284,7 @@ public sealed class DocumentReaderTests
         "Line 1, column 4 has a special space instead of an ordinary one (U+00A0)."
     )]
     [InlineData(ConfigFormat.Json, "{\"a\": \"“b”\" 1}", "at this place.")]
-    public void A_character_that_only_looks_right_is_named(ConfigFormat format, string text, string hint) =>
+    internal void A_character_that_only_looks_right_is_named(ConfigFormat format, string text, string hint) =>
         Assert.EndsWith(
             hint,
             ConfigErrors.Of(() => Read(format, text), ConfigErrorCode.MalformedDocument, "document.content").Remedy,
@@ -332,7 +332,7 @@ public sealed class DocumentReaderTests
     [InlineData(ConfigFormat.Properties, "", "k#=1\r", "")]
     [InlineData(ConfigFormat.Ini, "a=", "x;y ", "")]
     [InlineData(ConfigFormat.Env, "A=\"", "\\n#", "\"")]
-    public void Twice_the_text_takes_twice_the_memory(ConfigFormat format, string head, string part, string tail)
+    internal void Twice_the_text_takes_twice_the_memory(ConfigFormat format, string head, string part, string tail)
     {
         var (one, two) = (Text(4_000), Text(8_000));
         _ = Read(format, one);
@@ -420,7 +420,7 @@ public sealed class DocumentReaderTests
     [Theory]
     [InlineData(ConfigFormat.Yaml, "[", "]")]
     [InlineData(ConfigFormat.Toml, "[", "]")]
-    public void Deep_nesting_is_stopped_before_it_reaches_the_stack(ConfigFormat format, string open, string close)
+    internal void Deep_nesting_is_stopped_before_it_reaches_the_stack(ConfigFormat format, string open, string close)
     {
         var text =
             (format == ConfigFormat.Toml ? "a = " : "a: ")
@@ -462,7 +462,7 @@ public sealed class DocumentReaderTests
     [InlineData(ConfigFormat.Xml, "<r Name='n'><a b='c'>d</a><a><![CDATA[e]]></a><!-- f --></r>")]
     [InlineData(ConfigFormat.Ini, "[a]\nb=\"c\"\n;d\n")]
     [InlineData(ConfigFormat.Env, "export A=\"b\\n\" # c\nD='e'\n")]
-    public void Damaged_documents_are_refused_and_nothing_else(ConfigFormat format, string text)
+    internal void Damaged_documents_are_refused_and_nothing_else(ConfigFormat format, string text)
     {
         var damage = Gen.Select(
             Gen.Int[0, text.Length],

@@ -557,7 +557,7 @@ public sealed class DraftWritingTests
     [InlineData(ConfigFormat.Properties)]
     [InlineData(ConfigFormat.Json)]
     [InlineData(ConfigFormat.Yaml)]
-    public async Task A_note_warns_when_a_key_that_is_set_replaces_a_list_of_the_defaults(ConfigFormat format)
+    internal async Task A_note_warns_when_a_key_that_is_set_replaces_a_list_of_the_defaults(ConfigFormat format)
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/default", "servers[0].host=a\nservers[0].port=1\n");
@@ -580,7 +580,7 @@ public sealed class DraftWritingTests
     [InlineData(ConfigFormat.Properties, "a=1\ndb.port=5432 ; main\n", true)]
     [InlineData(ConfigFormat.Properties, "# main\ndb.port=5432\ncolor=#fff\n", false)]
     [InlineData(ConfigFormat.Yaml, "db:\n  port: 5432 # main\n", false)]
-    public async Task A_note_warns_when_an_apparent_comment_is_part_of_the_value(
+    internal async Task A_note_warns_when_an_apparent_comment_is_part_of_the_value(
         ConfigFormat format,
         string text,
         bool isSaid

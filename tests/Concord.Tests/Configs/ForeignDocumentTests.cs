@@ -13,7 +13,7 @@ public sealed class ForeignDocumentTests
     [Theory]
     [InlineData(ConfigFormat.Xml, Logback, "file=${LOG_PATH:-/tmp}/app.log")]
     [InlineData(ConfigFormat.Text, "log to ${LOG_PATH:-/tmp} ${\n", "foreign=log to ${LOG_PATH:-/tmp} ${\n")]
-    public async Task A_file_of_another_program_passes_as_it_is(ConfigFormat format, string content, string expected)
+    internal async Task A_file_of_another_program_passes_as_it_is(ConfigFormat format, string content, string expected)
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "a=1\n");

@@ -75,7 +75,7 @@ public sealed class RenderedDocumentTests
     [InlineData(ConfigFormat.Json)]
     [InlineData(ConfigFormat.Yaml)]
     [InlineData(ConfigFormat.Properties)]
-    public void Random_settings_are_read_back(ConfigFormat format) =>
+    internal void Random_settings_are_read_back(ConfigFormat format) =>
         Gen.Select(Name, Node)
             .Array[1, 4]
             .Sample(

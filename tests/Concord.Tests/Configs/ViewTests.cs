@@ -346,7 +346,7 @@ public sealed class ViewTests
     [InlineData(ConfigFormat.Json)]
     [InlineData(ConfigFormat.Yaml)]
     [InlineData(ConfigFormat.Properties)]
-    public async Task A_rendered_view_reads_as_the_same_settings(ConfigFormat format)
+    internal async Task A_rendered_view_reads_as_the_same_settings(ConfigFormat format)
     {
         await using var centre = new ConfigCentre();
         await centre.PutAsync(

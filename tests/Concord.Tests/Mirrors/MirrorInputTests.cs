@@ -14,7 +14,7 @@ public sealed class MirrorInputTests
     [InlineData("zookeeper://ann@127.0.0.1", "USER:PASSWORD@")]
     public async Task An_invalid_address_is_refused_with_a_remedy(string url, string remedy)
     {
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         await concord.ReleaseAsync("orders/prod", "a=1");
         await RefusesAsync(concord, remedy, ["mirror", "add", url, .. Orders]);
         await RefusesAsync(concord, remedy, ["config", "import", url, "orders/dev"]);
@@ -23,7 +23,7 @@ public sealed class MirrorInputTests
     [Fact]
     public async Task An_application_that_does_not_exist_and_a_store_that_holds_nothing()
     {
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         await concord.ReleaseAsync("orders/prod", "a=1");
         await RefusesAsync(
             concord,
@@ -45,7 +45,7 @@ public sealed class MirrorInputTests
         );
     }
 
-    private static async Task RefusesAsync(RedisDoorServer concord, string reason, string[] command)
+    private static async Task RefusesAsync(RedisPortServer concord, string reason, string[] command)
     {
         var cli = new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() };
         var run = await cli.RunAsync(command);

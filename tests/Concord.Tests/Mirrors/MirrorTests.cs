@@ -27,7 +27,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     )
     {
         await using var other = await RealStore.StartAsync(kind, more);
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         await concord.ReleaseAsync("orders/prod", "a=0\nb=0");
         await AddAsync(concord, other.Url);
         await HoldsAsync(other.Url, "a=0 b=0");
@@ -67,8 +67,8 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     [Fact]
     public async Task Another_concord_holds_every_release()
     {
-        await using var other = await RedisDoorServer.StartAsync();
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var other = await RedisPortServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         var url = $"etcd://127.0.0.1:{other.Server.ClientUrls[0].Port}";
         await concord.ReleaseAsync("orders/prod", "a=1\nb.c=2");
         await AddAsync(concord, url);
@@ -91,7 +91,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     {
         await using var own = kind == "zookeeper" ? null : await RealStore.StartAsync(kind);
         var other = own ?? await zooKeeper.Store;
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         await using var settings = MirrorStores.Open(other.Url, "orders");
         await concord.ReleaseAsync("orders/prod", "a=1");
         var foreign = new MirroredSettings(0, "", new Dictionary<string, string> { ["mine"] = "7" });
@@ -133,7 +133,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     public async Task Several_mirrors_of_the_same_settings_are_told_apart()
     {
         await using var other = await RealStore.StartAsync("redis");
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         await concord.ReleaseAsync("orders/prod", "a=1");
         await AddAsync(concord, other.Url, "--key", "copy", "--name", "orders-prod-copy");
         await StateAsync(concord, static state => state.Revision > 0, "orders-prod-copy");
@@ -161,7 +161,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     public async Task A_store_that_the_operator_has_not_named_is_not_connected_to()
     {
         await using var redis = await RealStore.StartAsync("redis");
-        await using var concord = await RedisDoorServer.StartAsync(static options =>
+        await using var concord = await RedisPortServer.StartAsync(static options =>
             options with
             {
                 MirrorTargets = ["cache.example"],
@@ -202,7 +202,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
         await answering;
     }
 
-    internal static async Task AddAsync(RedisDoorServer concord, string url, params string[] more)
+    internal static async Task AddAsync(RedisPortServer concord, string url, params string[] more)
     {
         var run = await new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() }.RunAsync([
             "mirror",
@@ -246,7 +246,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     }
 
     internal static async Task<MirrorState> StateAsync(
-        RedisDoorServer concord,
+        RedisPortServer concord,
         Func<MirrorState, bool> condition,
         string name = "orders-prod"
     )

@@ -16,8 +16,8 @@ public sealed class OwnerTests
     public async Task Another_concord_does_not_write_over_a_mirror()
     {
         await using var redis = await RealStore.StartAsync("redis");
-        await using var first = await RedisDoorServer.StartAsync();
-        await using var second = await RedisDoorServer.StartAsync();
+        await using var first = await RedisPortServer.StartAsync();
+        await using var second = await RedisPortServer.StartAsync();
         Assert.Equal(first.Server.Replica.Status.ClusterId, second.Server.Replica.Status.ClusterId);
         await first.ReleaseAsync("orders/prod", "a=1");
 
@@ -45,8 +45,8 @@ public sealed class OwnerTests
     public async Task A_concord_that_has_lost_its_place_leaves_an_emptied_store_to_the_new_owner()
     {
         await using var redis = await RealStore.StartAsync("redis");
-        await using var first = await RedisDoorServer.StartAsync();
-        await using var second = await RedisDoorServer.StartAsync();
+        await using var first = await RedisPortServer.StartAsync();
+        await using var second = await RedisPortServer.StartAsync();
         await first.ReleaseAsync("orders/prod", "a=1");
         await MirrorTests.AddAsync(first, redis.Url);
         await MirrorTests.StateAsync(first, static state => state.Revision > 0);
@@ -74,7 +74,7 @@ public sealed class OwnerTests
     public async Task A_restored_backup_leaves_the_stores_of_the_original_alone()
     {
         await using var redis = await RealStore.StartAsync("redis");
-        await using var original = await RedisDoorServer.StartAsync();
+        await using var original = await RedisPortServer.StartAsync();
         await original.ReleaseAsync("orders/prod", "a=1");
         await MirrorTests.AddAsync(original, redis.Url, "--replace");
         await MirrorTests.HoldsAsync(redis.Url, "a=1");
@@ -85,7 +85,7 @@ public sealed class OwnerTests
         var found = await mirror.ReadAsync(default);
         Assert.EndsWith($"-{state.Cluster}/orders/prod", found!.Source, StringComparison.Ordinal);
 
-        await using var copy = await RedisDoorServer.StartAsync();
+        await using var copy = await RedisPortServer.StartAsync();
         await copy.ReleaseAsync("orders/prod", "a=2");
         await copy.Server.Replica.ProposeAsync(
             new WriteCommand(
@@ -136,7 +136,7 @@ public sealed class OwnerTests
     )
     {
         // The server may connect to none of these hosts.
-        await using var concord = await RedisDoorServer.StartAsync(static options =>
+        await using var concord = await RedisPortServer.StartAsync(static options =>
             options with
             {
                 MirrorTargets = ["none.example"],
@@ -156,7 +156,7 @@ public sealed class OwnerTests
     public async Task The_list_says_since_when_a_release_is_missing_and_why()
     {
         await using var redis = await RealStore.StartAsync("redis");
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         await concord.ReleaseAsync("orders/prod", "a=1");
         await MirrorTests.AddAsync(concord, redis.Url);
         await MirrorTests.HoldsAsync(redis.Url, "a=1");

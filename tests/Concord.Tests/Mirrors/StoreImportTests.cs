@@ -25,7 +25,7 @@ public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
             Assert.True(await settings.ReplaceAsync(new(0, "", values)));
         }
 
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         var cli = new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() };
         string[] import = ["config", "import", other.Url, "orders/dev", "--key", "imported"];
         Assert.Equal(
@@ -57,7 +57,7 @@ public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
         await root.AskAsync("SET document {\"b\":2}");
         await root.AskAsync("ACL SETUSER ann on >pw ~orders ~document +hgetall +get");
         var url = redis.Url.Replace("://", "://ann:pw@", StringComparison.Ordinal);
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         var cli = new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() };
         var run = await cli.RunAsync("config", "import", url, "orders/dev", "--dry-run");
         Assert.True(run.Out.StartsWith("a = 1\n", StringComparison.Ordinal), run.Out + run.Error);
@@ -78,7 +78,7 @@ public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
             Assert.True(await settings.ReplaceAsync(new(0, "", values)));
         }
 
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         var cli = new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() };
         var run = await cli.RunAsync("config", "import", etcd.Url, "orders/dev");
         Assert.Contains("would both be 'a:b'", run.Error, StringComparison.Ordinal);

@@ -15,7 +15,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
     public async Task Settings_are_nodes_under_the_path_of_the_address_and_leave_no_empty_ones_behind()
     {
         var other = await shared.Store;
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         await concord.ReleaseAsync("orders/prod", "Pricing.Discount=0.25\nPricing.Steps.First=1\nGreeting=");
         await MirrorTests.AddAsync(concord, other.Url + "/fleet/config");
         await MirrorTests.HoldsAsync(
@@ -39,7 +39,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
     public async Task A_whole_document_is_one_node_and_comes_back_as_it_is()
     {
         var other = await shared.Store;
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         await concord.ReleaseAsync("orders/prod", "Pricing.Discount=0.25");
         await MirrorTests.AddAsync(concord, other.Url, "--key", "/documents/orders.json", "--document", "json");
         await MirrorTests.StateAsync(concord, static state => state is { Revision: > 0, Error: null });
@@ -64,7 +64,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
     public async Task Nodes_of_other_programs_come_over_as_a_draft()
     {
         var other = await shared.Store;
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         await using var client = await ConnectAsync(other, null);
         Assert.Null(
             await client.CommitAsync(

@@ -17,7 +17,7 @@ public sealed class BoundTests
     [Fact]
     public async Task A_client_that_sends_without_reading_is_answered_when_it_reads()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync(
             "orders/default",
             string.Join('\n', Enumerable.Range(0, 200).Select(static i => $"key{i:D3}={new string('x', 200)}"))
@@ -41,7 +41,7 @@ public sealed class BoundTests
     [Fact]
     public async Task A_hash_has_each_field_once_whatever_stands_between_the_parts()
     {
-        await using var server = await RedisDoorServer.StartAsync(static options =>
+        await using var server = await RedisPortServer.StartAsync(static options =>
             options with
             {
                 RedisSeparator = ".",
@@ -64,7 +64,7 @@ public sealed class BoundTests
     [InlineData("HSCAN orders 0 MATCH ")]
     public async Task Patterns_that_only_cost_time_are_refused(string command)
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         using var client = await server.ConnectAsync();
         Assert.StartsWith(
             "-ERR a pattern has at most",
@@ -76,7 +76,7 @@ public sealed class BoundTests
     [Fact]
     public async Task Channels_of_one_connection_are_counted()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         using var client = await server.ConnectAsync();
         for (var i = 0; i < Subscriptions.CountMax; i++)
         {
@@ -99,7 +99,7 @@ public sealed class BoundTests
     [Fact]
     public async Task Long_patterns_of_one_connection_are_counted_by_their_bytes()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         using var client = await server.ConnectAsync();
         var patterns = Enumerable.Range(0, 100).Select(static i => new string('?', 1000) + i).ToArray();
         await client.SendAsync(RawRedisClient.Encode(["PSUBSCRIBE", .. patterns]));
@@ -122,7 +122,7 @@ public sealed class BoundTests
     [InlineData("HSCAN", 1)]
     public async Task An_answer_that_nobody_takes_is_not_made(string command, int times)
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync(
             "orders/default",
             string.Join('\n', Enumerable.Range(0, 6).Select(static i => $"big{i}={new string('x', 60_000)}"))
@@ -131,10 +131,10 @@ public sealed class BoundTests
             new Pipe(),
             new Pipe(new PipeOptions(pauseWriterThreshold: 65_536, resumeWriterThreshold: 32_768))
         );
-        var door = server.Server.Services.GetRequiredService<RedisDoor>();
+        var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
         // Time stands still, so that the command does not give way to others before it waits for its client.
         var outbox = new Outbox(toServer.Reader, toClient.Writer, new FakeTimeProvider());
-        var session = new RedisSession(door, new(door.Callers, "", null), outbox, toClient.Writer, default);
+        var session = new RedisSession(redisPort, new(redisPort.Callers, "", null), outbox, toClient.Writer, default);
 
         string[] arguments =
         [
@@ -156,7 +156,7 @@ public sealed class BoundTests
     [Fact]
     public async Task Commands_that_wait_for_exec_count_with_their_size_in_memory()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         using var client = await server.ConnectAsync();
         await client.AskAsync("MULTI");
 
@@ -178,7 +178,7 @@ public sealed class BoundTests
     [InlineData("MULTI\r\n*2\r\n$7\r\nHGETALL\r\n$300000\r\n", 300_002)]
     public async Task Connections_hold_no_more_memory_than_all_calls_may_take(string begin, int more)
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         var memory = server.Server.Services.GetRequiredService<CallMemory>();
         for (var i = 0; memory.Most - memory.Taken > 500_000; i++)
         {
@@ -205,26 +205,32 @@ public sealed class BoundTests
     [Fact]
     public async Task Environments_that_only_the_defaults_serve_cost_no_hash_each()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
         await server.ReleaseAsync("orders/prod", "a=2");
-        var door = server.Server.Services.GetRequiredService<RedisDoor>();
+        var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
 
-        Assert.Same(door.Hashes.Find(door.View(), "orders/x"u8), door.Hashes.Find(door.View(), "orders/y"u8));
-        Assert.NotSame(door.Hashes.Find(door.View(), "orders/x"u8), door.Hashes.Find(door.View(), "orders/prod"u8));
+        Assert.Same(
+            redisPort.Hashes.Find(redisPort.View(), "orders/x"u8),
+            redisPort.Hashes.Find(redisPort.View(), "orders/y"u8)
+        );
+        Assert.NotSame(
+            redisPort.Hashes.Find(redisPort.View(), "orders/x"u8),
+            redisPort.Hashes.Find(redisPort.View(), "orders/prod"u8)
+        );
 
-        var before = door.Hashes.Find(door.View(), "orders/x"u8);
+        var before = redisPort.Hashes.Find(redisPort.View(), "orders/x"u8);
         await server.ReleaseAsync("other/default", "a=1");
-        Assert.Same(before, door.Hashes.Find(door.View(), "orders/z"u8));
+        Assert.Same(before, redisPort.Hashes.Find(redisPort.View(), "orders/z"u8));
         await server.ReleaseAsync("orders/default", "a=3");
-        Assert.NotSame(before, door.Hashes.Find(door.View(), "orders/x"u8));
+        Assert.NotSame(before, redisPort.Hashes.Find(redisPort.View(), "orders/x"u8));
     }
 
     /// <summary>A thousand patterns that all match, and a release of what many environments share.</summary>
     [Fact]
     public async Task Notifications_of_a_release_for_one_client_are_limited_before_they_are_made()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         foreach (var environment in Enumerable.Range(0, 40))
         {
             await server.ReleaseAsync($"orders/e{environment}", "a=1");
@@ -238,7 +244,7 @@ public sealed class BoundTests
 
         var state = server.Server.Services.GetRequiredService<ConfigStore>().State();
         Assert.Equal(StoreError.None, state.Store.Range(new(ConfigKeys.AllHeads), out var heads));
-        var names = server.Server.Services.GetRequiredService<RedisDoor>().Names;
+        var names = server.Server.Services.GetRequiredService<RedisPort>().Names;
         var notices = new List<Notice>();
         Assert.False(subscriptions.Tell(new(state, heads!.Items, names), static _ => true, notices));
         Assert.InRange(notices.Count, Outbox.WaitingMax, Outbox.WaitingMax + (2 * Subscriptions.CountMax));
@@ -260,17 +266,17 @@ public sealed class BoundTests
     [Fact]
     public async Task A_transaction_whose_answers_are_taken_too_slowly_is_ended()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", $"big={new string('x', 60_000)}");
         var time = new FakeTimeProvider();
         var (toServer, toClient) = (
             new Pipe(),
             new Pipe(new PipeOptions(pauseWriterThreshold: 65_536, resumeWriterThreshold: 32_768))
         );
-        var door = server.Server.Services.GetRequiredService<RedisDoor>();
+        var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
         var session = new RedisSession(
-            door,
-            new(door.Callers, "", null),
+            redisPort,
+            new(redisPort.Callers, "", null),
             new Outbox(toServer.Reader, toClient.Writer, time),
             toClient.Writer,
             default

@@ -18,7 +18,7 @@ public sealed class ListeningTests
     [Fact]
     public async Task A_release_is_announced_on_the_channels_of_the_keys_that_it_changes()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
         await server.ReleaseAsync("orders/prod", "b=1");
         await server.ReleaseAsync("other/default", "a=1");
@@ -47,7 +47,7 @@ public sealed class ListeningTests
     [Fact]
     public async Task A_cached_key_is_invalidated_once()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
         await server.ReleaseAsync("other/default", "a=1");
         using var client = await server.ConnectAsync();
@@ -78,7 +78,7 @@ public sealed class ListeningTests
     [Fact]
     public async Task A_client_may_say_what_it_keeps()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
         await server.ReleaseAsync("other/default", "a=1");
         using var client = await server.ConnectAsync();
@@ -104,7 +104,7 @@ public sealed class ListeningTests
     [Fact]
     public async Task A_broadcast_reaches_copies_under_any_name()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
         using var client = await server.ConnectAsync();
         await client.AskAsync("HELLO 3");
@@ -125,12 +125,12 @@ public sealed class ListeningTests
     [Fact]
     public async Task Releases_that_follow_each_other_quickly_hide_no_change()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("shared/default", "a=1\nb=1");
         await server.ReleaseAsync("orders/default", "c=1");
         await server.ReleaseAsync("orders/default/imports", "shared", ConfigFormat.Text);
         var store = server.Server.Services.GetRequiredService<ConfigStore>();
-        var names = server.Server.Services.GetRequiredService<RedisDoor>().Names;
+        var names = server.Server.Services.GetRequiredService<RedisPort>().Names;
 
         // The first takes the setting away, the second the import that it came from.
         await server.ReleaseAsync("shared/default", "d=1");
@@ -144,7 +144,7 @@ public sealed class ListeningTests
     [Fact]
     public async Task A_release_and_its_rollback_do_not_cancel_each_other()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         var store = server.Server.Services.GetRequiredService<ConfigStore>();
         var head = ConfigKeys.Head(ConfigPath.From("orders", "default", "", [], "id"));
         using var client = await server.ConnectAsync();
@@ -158,7 +158,7 @@ public sealed class ListeningTests
             heads.Add(store.View().Get(head.Span)!);
         }
 
-        using var late = new RedisNotifier(store, server.Server.Services.GetRequiredService<RedisDoor>());
+        using var late = new RedisNotifier(store, server.Server.Services.GetRequiredService<RedisPort>());
         late.Take(new WatchNotice.Events(0, store.View().Revision, heads[1..], store.View()));
 
         Assert.EndsWith("hset\r\n", await client.ReadAsync(), StringComparison.Ordinal);
@@ -186,7 +186,7 @@ public sealed class ListeningTests
     [Fact]
     public async Task Damage_to_one_key_concerns_nobody_else()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
         await server.ReleaseAsync("other/default", "a=1");
         using var client = await server.ConnectAsync();
@@ -210,7 +210,7 @@ public sealed class ListeningTests
     [Fact]
     public async Task Keys_that_were_deleted_without_a_release_are_announced_too()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
         await server.ReleaseAsync("orders/default", "a=2");
         using var client = await server.ConnectAsync();
@@ -233,7 +233,7 @@ public sealed class ListeningTests
     [Fact]
     public async Task No_copy_outlives_a_release()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=0");
         using var client = await server.ConnectAsync();
         await client.AskAsync("HELLO 3");

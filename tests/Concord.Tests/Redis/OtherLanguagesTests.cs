@@ -87,11 +87,11 @@ public sealed class OtherLanguagesTests
 
     private static string ClientsFolder => Repository.PathOf("artifacts/clients");
 
-    private static string Port(RedisDoorServer server) => server.Url.Port.ToString(CultureInfo.InvariantCulture);
+    private static string Port(RedisPortServer server) => server.Url.Port.ToString(CultureInfo.InvariantCulture);
 
-    private static async Task<RedisDoorServer> StartAsync()
+    private static async Task<RedisPortServer> StartAsync()
     {
-        var server = await RedisDoorServer.StartAsync();
+        var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "Greeting=hello");
         await server.ReleaseAsync("orders/prod", "Pricing.Discount=0.25");
         return server;

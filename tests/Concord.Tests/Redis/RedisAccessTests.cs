@@ -152,8 +152,8 @@ public sealed class RedisAccessTests
     {
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");
-        var door = server.Server.Services.GetRequiredService<RedisDoor>();
-        var caller = new RedisCaller(door.Callers, "", null);
+        var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
+        var caller = new RedisCaller(redisPort.Callers, "", null);
         Assert.Equal(AuthRefusal.None, await caller.SignInAsync("root", "root", default));
         var read = Read();
         for (var i = 0; i < 3; i++)
@@ -172,8 +172,8 @@ public sealed class RedisAccessTests
         [MethodImpl(MethodImplOptions.NoInlining)]
         WeakReference Read()
         {
-            var view = door.View();
-            var hash = door.Hashes.Find(view, "orders/prod"u8)!;
+            var view = redisPort.View();
+            var hash = redisPort.Hashes.Find(view, "orders/prod"u8)!;
             Assert.True(caller.MayRead(view.Auth, hash));
             return new(hash);
         }

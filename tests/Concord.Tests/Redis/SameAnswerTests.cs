@@ -137,7 +137,7 @@ public sealed class SameAnswerTests
     public async Task Every_answer_is_that_of_redis(int version)
     {
         await using var redis = await RealRedis.StartAsync();
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         using var theirs = await RawRedisClient.ConnectAsync(redis.EndPoint);
         using var ours = await concord.ConnectAsync();
         foreach (var environment in (string[])["default", "prod"])
@@ -194,7 +194,7 @@ public sealed class SameAnswerTests
     public async Task Broken_commands_are_refused_in_the_same_words()
     {
         await using var redis = await RealRedis.StartAsync();
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         foreach (var bytes in (string[])["*1\r\n:3\r\n", "*x\r\n", "*1\r\n$x\r\n", "*1\r\n$-3\r\n", "*3000000000\r\n"])
         {
             using var theirs = await RawRedisClient.ConnectAsync(redis.EndPoint);

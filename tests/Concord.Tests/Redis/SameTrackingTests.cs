@@ -72,7 +72,7 @@ public sealed class SameTrackingTests
     public async Task Every_answer_is_that_of_redis(int version)
     {
         await using var redis = await RealRedis.StartAsync();
-        await using var concord = await RedisDoorServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
         using var theirs = await Pair.OpenAsync(() => RawRedisClient.ConnectAsync(redis.EndPoint), version);
         using var ours = await Pair.OpenAsync(concord.ConnectAsync, version);
         using var writer = await RawRedisClient.ConnectAsync(redis.EndPoint);

@@ -12,7 +12,7 @@ public sealed class SeveralMembersTests
     [Fact]
     public async Task A_release_through_a_member_can_be_read_there_at_once()
     {
-        await using var cluster = await TestCluster.StartAsync(3, WithDoor);
+        await using var cluster = await TestCluster.StartAsync(3, WithRedisPort);
         var follower = (await cluster.LeaderAsync() + 1) % 3;
         await using var client = new ConcordClient(
             new ConcordClientOptions { Endpoints = [new(cluster.ClientUrl(follower))] }
@@ -31,7 +31,7 @@ public sealed class SeveralMembersTests
     [Fact]
     public async Task A_member_that_knows_nothing_yet_says_so()
     {
-        await using var cluster = new TestCluster { Configure = WithDoor };
+        await using var cluster = new TestCluster { Configure = WithRedisPort };
         cluster.Add();
         cluster.Add();
         await cluster.StartAsync(0);
@@ -46,7 +46,7 @@ public sealed class SeveralMembersTests
         );
     }
 
-    private static ServerOptions WithDoor(ServerOptions options) =>
+    private static ServerOptions WithRedisPort(ServerOptions options) =>
         options with
         {
             ListenRedisUrls = [new("redis://127.0.0.1:0")],

@@ -13,7 +13,7 @@ public sealed class StackExchangeTests
     [InlineData(RedisProtocol.Resp3)]
     public async Task It_reads_a_service_s_settings_and_hears_of_releases(RedisProtocol protocol)
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "Pricing.Discount=0.1");
         await server.ReleaseAsync("orders/prod", "Pricing.Discount=0.25\nGreeting=hello");
         await using var redis = await ConnectAsync(server, protocol);
@@ -47,7 +47,7 @@ public sealed class StackExchangeTests
     [Fact]
     public async Task Copies_end_with_a_keyspace_notification()
     {
-        await using var server = await RedisDoorServer.StartAsync();
+        await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/prod", "Greeting=hello");
         await using var redis = await ConnectAsync(server, RedisProtocol.Resp3);
         var copies = new ConcurrentDictionary<string, HashEntry[]>();
@@ -78,7 +78,7 @@ public sealed class StackExchangeTests
                 : copies["orders/prod"] = await redis.GetDatabase().HashGetAllAsync("orders/prod");
     }
 
-    private static Task<ConnectionMultiplexer> ConnectAsync(RedisDoorServer server, RedisProtocol protocol)
+    private static Task<ConnectionMultiplexer> ConnectAsync(RedisPortServer server, RedisProtocol protocol)
     {
         var options = new ConfigurationOptions { Protocol = protocol };
         options.EndPoints.Add(server.Url.Host, server.Url.Port);

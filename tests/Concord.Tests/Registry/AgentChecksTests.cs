@@ -85,7 +85,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         await UntilAsync(() => _centre.Find("web", "own")!.State == InstanceState.Passing);
         await PassAsync(TimeSpan.FromMinutes(1));
         Assert.Equal((1, InstanceState.Starting), (_runner.RunningCount, _centre.Find("web", "a")!.State));
-        await _centre.Desk.DeregisterAsync("web", "own", own.Generation, default);
+        await _centre.Writer.DeregisterAsync("web", "own", own.Generation, default);
         await UntilAsync(() => _runner.RunningCount == 0);
         Assert.Empty(_centre.Store.State().Checkers());
 
@@ -305,7 +305,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         );
         Assert.Equal(Target.Target, one.Check.Tcp.Address);
 
-        await _centre.Desk.SetStateAsync("web", "a", 0, InstanceState.Draining, "", default);
+        await _centre.Writer.SetStateAsync("web", "a", 0, InstanceState.Draining, "", default);
         Assert.Equal(Protocol.V1.InstanceState.Draining, Assert.Single((await stream.NextAsync()).Set).State);
         await RegisterAsync("b", "host-a");
         Assert.Equal("b", Assert.Single((await stream.NextAsync()).Set).Id);
@@ -314,7 +314,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         await RegisterAsync("a", "host-b");
         var moved = await stream.NextAsync();
         Assert.Equal("a", Assert.Single(moved.Removed).Id);
-        await _centre.Desk.DeregisterAsync("web", "b", 0, default);
+        await _centre.Writer.DeregisterAsync("web", "b", 0, default);
         Assert.Equal("b", Assert.Single((await stream.NextAsync()).Removed).Id);
 
         // A host that is lost: what it gets back is what the agent knows.
@@ -376,11 +376,11 @@ public sealed class AgentChecksTests : IAsyncDisposable
         Assert.Equal("generation", (await RefusedAsync("a", 0, InstanceState.Passing)).Field);
         Assert.Equal("state", (await RefusedAsync("a", now.Generation, InstanceState.Draining)).Field);
         var nobody = await Assert.ThrowsAsync<RegistryException>(() =>
-            _centre.Desk.ReportAsync("web", "a", now.Generation, InstanceState.Passing, "", default)
+            _centre.Writer.ReportAsync("web", "a", now.Generation, InstanceState.Passing, "", default)
         );
         Assert.Equal("Concord-Node", nobody.Error.Field);
 
-        await _centre.Desk.SetStateAsync("web", "a", 0, InstanceState.Draining, "", default);
+        await _centre.Writer.SetStateAsync("web", "a", 0, InstanceState.Draining, "", default);
         Assert.Null(await ReportAsync("a", now.Generation, InstanceState.Passing, ""));
         Assert.Equal(InstanceState.Draining, _centre.Find("web", "a")!.State);
     }

@@ -39,7 +39,7 @@ public sealed class ExpiryTests : IAsyncDisposable
     public async Task A_critical_instance_is_removed_as_soon_as_its_time_is_over()
     {
         await RegisterAsync(5);
-        await _centre.Desk.SetStateAsync("orders", "i0", 0, InstanceState.Critical, "its connection broke", default);
+        await _centre.Writer.SetStateAsync("orders", "i0", 0, InstanceState.Critical, "its connection broke", default);
         _centre.EndLeases("orders", "i0");
         await _centre.Sweeper.RunOnceAsync(default);
 
@@ -52,7 +52,7 @@ public sealed class ExpiryTests : IAsyncDisposable
         await RegisterAsync(5);
         foreach (var id in (string[])["i0", "i1", "i2"])
         {
-            await _centre.Desk.SetStateAsync("orders", id, 0, InstanceState.Draining, "", default);
+            await _centre.Writer.SetStateAsync("orders", id, 0, InstanceState.Draining, "", default);
         }
 
         _centre.EndLeases("orders", "i0", "i1", "i2");
@@ -94,7 +94,7 @@ public sealed class ExpiryTests : IAsyncDisposable
         await _centre.Sweeper.RunOnceAsync(default);
         foreach (var one in _centre.Resolve(RegistryCentre.Query("orders")).Instances)
         {
-            await _centre.Desk.RegisterAsync(
+            await _centre.Writer.RegisterAsync(
                 RegistryCentre.Instance("orders", one.Id),
                 one.Record.Generation,
                 10,
@@ -131,7 +131,7 @@ public sealed class ExpiryTests : IAsyncDisposable
         var generation = _centre.Find("orders", "i0")!.Record.Generation;
         _centre.BeforeApply = () =>
             _centre
-                .Desk.RegisterAsync(RegistryCentre.Instance("orders", "i0"), generation, 10, default)
+                .Writer.RegisterAsync(RegistryCentre.Instance("orders", "i0"), generation, 10, default)
                 .GetAwaiter()
                 .GetResult();
         await _centre.Sweeper.RunOnceAsync(default);
@@ -226,7 +226,7 @@ public sealed class ExpiryTests : IAsyncDisposable
             // Both once more, after their turn is over.
             foreach (var one in new[] { _centre.Find("orders", "i0")!, _centre.Find("billing", "x")! })
             {
-                await _centre.Desk.RegisterAsync(
+                await _centre.Writer.RegisterAsync(
                     RegistryCentre.Instance(one.Service, one.Id),
                     one.Record.Generation,
                     10,

@@ -220,7 +220,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
         );
         await runner.StartAsync(default);
         var check = Check(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/");
-        await _centre.Desk.RegisterAsync(
+        await _centre.Writer.RegisterAsync(
             RegistryCentre.Instance("web", "a", state: InstanceState.Starting, persistent: true, check: check),
             0,
             0,
@@ -237,7 +237,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
         Assert.Equal("HTTP 500", _centre.Find("web", "a")!.Reason);
 
         // Nothing is left to check, so the member does not say any more that it checks.
-        await _centre.Desk.DeregisterAsync("web", "a", 0, default);
+        await _centre.Writer.DeregisterAsync("web", "a", 0, default);
         await UntilAsync(() => runner.RunningCount == 0 && _centre.Store.State().Checkers().Count == 0);
         await runner.StopAsync(default);
     }

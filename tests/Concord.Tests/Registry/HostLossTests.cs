@@ -49,13 +49,13 @@ public sealed class HostLossTests : IAsyncDisposable
     public async Task A_host_that_is_back_gives_its_instances_back_what_they_were()
     {
         await RegisterAsync("orders", "a1", "host-a");
-        await _centre.Desk.SetStateAsync("orders", "a1", 0, InstanceState.Warning, "slow", default);
+        await _centre.Writer.SetStateAsync("orders", "a1", 0, InstanceState.Warning, "slow", default);
         await RegisterAsync("users", "a1", "host-a");
         _centre.SayOfHosts(dead: "host-a");
         await _centre.Sweeper.RunOnceAsync(default);
 
         // A state that was reported meanwhile counts.
-        await _centre.Desk.SetStateAsync("users", "a1", 0, InstanceState.Critical, "it says so itself", default);
+        await _centre.Writer.SetStateAsync("users", "a1", 0, InstanceState.Critical, "it says so itself", default);
         _centre.SayOfHosts(alive: "host-a");
         await _centre.Sweeper.RunOnceAsync(default);
 
@@ -73,7 +73,7 @@ public sealed class HostLossTests : IAsyncDisposable
         _centre.SayOfHosts(alive: "host-a");
         _centre.BeforeApply = () =>
             _centre
-                .Desk.SetStateAsync("orders", "a1", 0, InstanceState.Warning, "slow", default)
+                .Writer.SetStateAsync("orders", "a1", 0, InstanceState.Warning, "slow", default)
                 .GetAwaiter()
                 .GetResult();
         await _centre.Sweeper.RunOnceAsync(default);
@@ -109,7 +109,7 @@ public sealed class HostLossTests : IAsyncDisposable
     public async Task A_draining_instance_is_not_changed_and_a_suspected_host_is_not_dead()
     {
         await RegisterAsync("orders", "a1", "host-a");
-        await _centre.Desk.SetStateAsync("orders", "a1", 0, InstanceState.Draining, "", default);
+        await _centre.Writer.SetStateAsync("orders", "a1", 0, InstanceState.Draining, "", default);
         await RegisterAsync("orders", "b1", "host-b");
         _centre.SayOfHosts(dead: "host-a");
         await _centre.Sweeper.RunOnceAsync(default);
@@ -122,8 +122,8 @@ public sealed class HostLossTests : IAsyncDisposable
     public async Task Signs_of_life_and_good_words_do_not_contradict_those_who_gossip_in_turns()
     {
         var check = HealthCheck.From(HealthCheckKind.Ttl, "", "", "", 5, 0, 0, 0, 0, [], "check");
-        var desk = new RegistryWriter(_centre.Store, _centre.Time) { Node = "host-a" };
-        var one = await desk.RegisterAsync(
+        var writer = new RegistryWriter(_centre.Store, _centre.Time) { Node = "host-a" };
+        var one = await writer.RegisterAsync(
             RegistryCentre.Instance("batch", "n", persistent: true, check: check),
             0,
             0,
@@ -134,8 +134,8 @@ public sealed class HostLossTests : IAsyncDisposable
         var revision = _centre.Find("batch", "n")!.Revision;
         for (var n = 0; n < 3; n++)
         {
-            await _centre.Desk.RenewAsync("batch", "n", one.Generation, default);
-            await _centre.Desk.SetStateAsync("batch", "n", 0, InstanceState.Passing, "", default);
+            await _centre.Writer.RenewAsync("batch", "n", one.Generation, default);
+            await _centre.Writer.SetStateAsync("batch", "n", 0, InstanceState.Passing, "", default);
             _centre.Time.Advance(Rules.Interval);
             await _centre.Sweeper.RunOnceAsync(default);
             Assert.Equal(
@@ -174,7 +174,7 @@ public sealed class HostLossTests : IAsyncDisposable
         _centre.Time.Advance(Rules.Interval);
         await _centre.Sweeper.RunOnceAsync(default);
         Assert.NotNull(
-            await _centre.Desk.CheckedAsync(
+            await _centre.Writer.CheckedAsync(
                 "web",
                 "b",
                 failing.Generation,
@@ -190,7 +190,7 @@ public sealed class HostLossTests : IAsyncDisposable
         var agent = new RegistryWriter(_centre.Store, _centre.Time) { Node = "host-a" };
         await agent.ReportAsync("web", "a", well.Generation, InstanceState.Warning, "slow", default);
         Assert.Null(
-            await _centre.Desk.CheckedAsync(
+            await _centre.Writer.CheckedAsync(
                 "web",
                 "a",
                 well.Generation,
@@ -237,7 +237,7 @@ public sealed class HostLossTests : IAsyncDisposable
         );
 
         // Now somebody's word is enough.
-        await _centre.Desk.SetStateAsync("db", "a", 0, InstanceState.Passing, "", default);
+        await _centre.Writer.SetStateAsync("db", "a", 0, InstanceState.Passing, "", default);
         Assert.Equal(InstanceState.Passing, _centre.Find("db", "a")!.State);
 
         async Task WaitAsync()

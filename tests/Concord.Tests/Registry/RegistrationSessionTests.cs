@@ -121,8 +121,8 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         {
             _test = test;
             _session = new(
-                test._centre.Desk,
-                test._centre.Desk,
+                test._centre.Writer,
+                test._centre.Writer,
                 test._centre.Store,
                 test._centre.Time,
                 new(NullLogger.Instance),

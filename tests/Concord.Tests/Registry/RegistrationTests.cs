@@ -33,7 +33,7 @@ public sealed class RegistrationTests : IAsyncDisposable
     {
         var first = await _centre.RegisterAsync("orders", "a");
         var second = await _centre.RegisterAsync("orders", "a");
-        await _centre.Desk.DeregisterAsync("orders", "a", second.Generation, default);
+        await _centre.Writer.DeregisterAsync("orders", "a", second.Generation, default);
         var third = await _centre.RegisterAsync("orders", "a");
 
         Assert.True(
@@ -52,8 +52,8 @@ public sealed class RegistrationTests : IAsyncDisposable
         // The second plan is made, and before it is written a third one is.
         var registration = RegistryCentre.Instance("orders", "a", persistent: true);
         _centre.BeforeApply = () =>
-            other = _centre.Desk.RegisterAsync(registration, 0, 0, default).GetAwaiter().GetResult();
-        var late = await _centre.Desk.RegisterAsync(registration, 0, 0, default);
+            other = _centre.Writer.RegisterAsync(registration, 0, 0, default).GetAwaiter().GetResult();
+        var late = await _centre.Writer.RegisterAsync(registration, 0, 0, default);
 
         Assert.True(first.Generation < other!.Generation && other.Generation < late.Generation);
         Assert.Equal(late.Generation, _centre.Find("orders", "a")!.Record.Generation);
@@ -68,9 +68,9 @@ public sealed class RegistrationTests : IAsyncDisposable
         foreach (
             var call in (Func<Task>[])
                 [
-                    () => _centre.Desk.RenewAsync("orders", "a", zombie.Generation, default),
+                    () => _centre.Writer.RenewAsync("orders", "a", zombie.Generation, default),
                     () =>
-                        _centre.Desk.SetStateAsync(
+                        _centre.Writer.SetStateAsync(
                             "orders",
                             "a",
                             zombie.Generation,
@@ -78,9 +78,9 @@ public sealed class RegistrationTests : IAsyncDisposable
                             "",
                             default
                         ),
-                    () => _centre.Desk.DeregisterAsync("orders", "a", zombie.Generation, default),
+                    () => _centre.Writer.DeregisterAsync("orders", "a", zombie.Generation, default),
                     () =>
-                        _centre.Desk.RegisterAsync(
+                        _centre.Writer.RegisterAsync(
                             RegistryCentre.Instance("orders", "a"),
                             zombie.Generation,
                             10,
@@ -108,16 +108,16 @@ public sealed class RegistrationTests : IAsyncDisposable
         var known = await centre.RegisterAsync("orders", "a");
         store!.IsFull = true;
 
-        await centre.Desk.SetStateAsync("orders", "a", known.Generation, InstanceState.Critical, "", default);
+        await centre.Writer.SetStateAsync("orders", "a", known.Generation, InstanceState.Critical, "", default);
         Assert.Equal(InstanceState.Critical, centre.Find("orders", "a")!.State);
-        await centre.Desk.RegisterAsync(RegistryCentre.Instance("orders", "a"), known.Generation, 10, default);
+        await centre.Writer.RegisterAsync(RegistryCentre.Instance("orders", "a"), known.Generation, 10, default);
         Assert.Equal(InstanceState.Passing, centre.Find("orders", "a")!.State);
         var next = await centre.RegisterAsync("orders", "a");
         Assert.True(next.Generation > known.Generation);
 
         var refusal = await Assert.ThrowsAsync<StoreException>(() => centre.RegisterAsync("orders", "b"));
         Assert.Equal(StoreFailure.NoSpace, refusal.Failure);
-        await centre.Desk.DeregisterAsync("orders", "a", next.Generation, default);
+        await centre.Writer.DeregisterAsync("orders", "a", next.Generation, default);
         Assert.Null(centre.Find("orders", "a"));
     }
 
@@ -134,8 +134,8 @@ public sealed class RegistrationTests : IAsyncDisposable
         foreach (
             var call in new Func<Task>[]
             {
-                () => _centre.Desk.RegisterAsync(RegistryCentre.Instance("orders", "a"), lost, 10, default),
-                () => _centre.Desk.RenewAsync("orders", "a", lost, default),
+                () => _centre.Writer.RegisterAsync(RegistryCentre.Instance("orders", "a"), lost, 10, default),
+                () => _centre.Writer.RenewAsync("orders", "a", lost, default),
             }
         )
         {
@@ -148,15 +148,15 @@ public sealed class RegistrationTests : IAsyncDisposable
     public async Task A_renewal_after_the_time_is_over_is_refused_and_the_same_generation_takes_the_instance_up()
     {
         var registered = await _centre.RegisterAsync("orders", "a");
-        Assert.Equal(10, await _centre.Desk.RenewAsync("orders", "a", registered.Generation, default));
+        Assert.Equal(10, await _centre.Writer.RenewAsync("orders", "a", registered.Generation, default));
         _centre.EndLeases("orders", "a");
 
         var error = await Assert.ThrowsAsync<RegistryException>(() =>
-            _centre.Desk.RenewAsync("orders", "a", registered.Generation, default)
+            _centre.Writer.RenewAsync("orders", "a", registered.Generation, default)
         );
         Assert.Equal(RegistryErrorCode.Expired, error.Error.Code);
 
-        var again = await _centre.Desk.RegisterAsync(
+        var again = await _centre.Writer.RegisterAsync(
             RegistryCentre.Instance("orders", "a"),
             registered.Generation,
             10,
@@ -173,7 +173,7 @@ public sealed class RegistrationTests : IAsyncDisposable
         var leases = _centre.View.Leases().Count;
 
         await Assert.ThrowsAsync<RegistryException>(() =>
-            _centre.Desk.RegisterAsync(RegistryCentre.Instance("orders", "b"), 77, 10, default)
+            _centre.Writer.RegisterAsync(RegistryCentre.Instance("orders", "b"), 77, 10, default)
         );
 
         Assert.Equal(leases, _centre.View.Leases().Count);
@@ -184,19 +184,19 @@ public sealed class RegistrationTests : IAsyncDisposable
     {
         var (one, two) = (await _centre.Store.GrantAsync(10, default), await _centre.Store.GrantAsync(10, default));
         var instance = RegistryCentre.Instance("orders", "a");
-        var registered = await _centre.Desk.RegisterAsync(instance, 0, one, 10, default);
+        var registered = await _centre.Writer.RegisterAsync(instance, 0, one, 10, default);
 
-        await _centre.Desk.LoseAsync("orders", "a", registered.Generation, one, "lost", default);
+        await _centre.Writer.LoseAsync("orders", "a", registered.Generation, one, "lost", default);
         Assert.Equal(
             (InstanceState.Critical, "lost"),
             (_centre.Find("orders", "a")!.State, _centre.Find("orders", "a")!.Reason)
         );
 
-        await _centre.Desk.RegisterAsync(instance, registered.Generation, two, 10, default);
+        await _centre.Writer.RegisterAsync(instance, registered.Generation, two, 10, default);
         Assert.Equal(InstanceState.Passing, _centre.Find("orders", "a")!.State);
 
         // The first stream's server notices only now that the connection is gone.
-        Assert.Null(await _centre.Desk.LoseAsync("orders", "a", registered.Generation, one, "lost", default));
+        Assert.Null(await _centre.Writer.LoseAsync("orders", "a", registered.Generation, one, "lost", default));
         Assert.Equal(InstanceState.Passing, _centre.Find("orders", "a")!.State);
     }
 
@@ -204,18 +204,25 @@ public sealed class RegistrationTests : IAsyncDisposable
     public async Task Maintenance_goes_over_the_state_and_outlives_a_registration()
     {
         await _centre.RegisterAsync("orders", "a");
-        await _centre.Desk.MaintainAsync("orders", "a", true, "new disk", "ann", default);
+        await _centre.Writer.MaintainAsync("orders", "a", true, "new disk", "ann", default);
         await _centre.RegisterAsync("orders", "a");
         var registered = await _centre.RegisterAsync("orders", "a");
-        await _centre.Desk.SetStateAsync("orders", "a", registered.Generation, InstanceState.Warning, "slow", default);
+        await _centre.Writer.SetStateAsync(
+            "orders",
+            "a",
+            registered.Generation,
+            InstanceState.Warning,
+            "slow",
+            default
+        );
 
         Assert.Equal(
             (InstanceState.Maintenance, "new disk"),
             (_centre.Find("orders", "a")!.State, _centre.Find("orders", "a")!.Reason)
         );
-        Assert.Null(await _centre.Desk.MaintainAsync("orders", "a", true, "new disk", "bob", default));
+        Assert.Null(await _centre.Writer.MaintainAsync("orders", "a", true, "new disk", "bob", default));
 
-        Assert.NotNull(await _centre.Desk.MaintainAsync("orders", "a", false, "", "ann", default));
+        Assert.NotNull(await _centre.Writer.MaintainAsync("orders", "a", false, "", "ann", default));
         Assert.Equal(
             (InstanceState.Warning, "slow"),
             (_centre.Find("orders", "a")!.State, _centre.Find("orders", "a")!.Reason)
@@ -227,12 +234,12 @@ public sealed class RegistrationTests : IAsyncDisposable
     {
         await _centre.RegisterAsync("orders", "a", zone: "eu-1");
         await _centre.RegisterAsync("orders", "b", zone: "eu-2");
-        await _centre.Desk.MaintainZoneAsync("eu-1", true, "power", "ann", default);
+        await _centre.Writer.MaintainZoneAsync("eu-1", true, "power", "ann", default);
 
         Assert.Equal("a", _centre.Ids(RegistryCentre.Query("orders", states: InstanceState.Maintenance)));
         Assert.Equal("b", _centre.Ids(RegistryCentre.Query("orders", healthy: true)));
 
-        await _centre.Desk.MaintainZoneAsync("eu-1", false, "", "ann", default);
+        await _centre.Writer.MaintainZoneAsync("eu-1", false, "", "ann", default);
         Assert.Equal("a b", _centre.Ids(RegistryCentre.Query("orders", healthy: true)));
     }
 
@@ -288,14 +295,14 @@ public sealed class RegistrationTests : IAsyncDisposable
         Assert.Equal(4, found.Instances.Count);
         Assert.True(found.Services[0].IsPanic);
 
-        await _centre.Desk.ConfigureAsync("orders", 25, default);
+        await _centre.Writer.ConfigureAsync("orders", 25, default);
         found = _centre.Resolve(RegistryCentre.Query("orders", healthy: true));
         Assert.Equal("a", Assert.Single(found.Instances).Id);
         Assert.False(found.Services[0].IsPanic);
 
         // What drains or is in maintenance was not meant to serve, so it does not count as missing.
-        await _centre.Desk.SetStateAsync("orders", "d", 0, InstanceState.Draining, "", default);
-        await _centre.Desk.ConfigureAsync("orders", 33, default);
+        await _centre.Writer.SetStateAsync("orders", "d", 0, InstanceState.Draining, "", default);
+        await _centre.Writer.ConfigureAsync("orders", 33, default);
         Assert.Equal("a", _centre.Ids(RegistryCentre.Query("orders", healthy: true)));
     }
 
@@ -336,7 +343,7 @@ public sealed class RegistrationTests : IAsyncDisposable
     public async Task A_ttl_check_is_passing_from_its_first_renewal_on()
     {
         var check = HealthCheck.From(HealthCheckKind.Ttl, "", "", "", 5, 0, 0, 0, 0, [], "check");
-        var registered = await _centre.Desk.RegisterAsync(
+        var registered = await _centre.Writer.RegisterAsync(
             RegistryCentre.Instance("batch", "n", state: InstanceState.Starting, persistent: true, check: check),
             0,
             0,
@@ -344,7 +351,7 @@ public sealed class RegistrationTests : IAsyncDisposable
         );
         Assert.Equal(5, registered.TtlSeconds);
 
-        Assert.Equal(5, await _centre.Desk.RenewAsync("batch", "n", registered.Generation, default));
+        Assert.Equal(5, await _centre.Writer.RenewAsync("batch", "n", registered.Generation, default));
         Assert.Equal(InstanceState.Passing, _centre.Find("batch", "n")!.State);
 
         _centre.EndLeases("batch", "n");
@@ -354,7 +361,7 @@ public sealed class RegistrationTests : IAsyncDisposable
         // It is persistent: it stays, and comes back with its next renewal.
         _centre.Time.Advance(TimeSpan.FromMinutes(5));
         await _centre.Sweeper.RunOnceAsync(default);
-        await _centre.Desk.RenewAsync("batch", "n", registered.Generation, default);
+        await _centre.Writer.RenewAsync("batch", "n", registered.Generation, default);
         Assert.Equal(InstanceState.Passing, _centre.Find("batch", "n")!.State);
     }
 
@@ -362,26 +369,34 @@ public sealed class RegistrationTests : IAsyncDisposable
     public async Task A_drained_instance_stays_drained_when_its_client_moves_to_another_server()
     {
         var instance = RegistryCentre.Instance("orders", "a");
-        var one = await _centre.Desk.RegisterAsync(instance, 0, 10, default);
-        await _centre.Desk.SetStateAsync("orders", "a", 0, InstanceState.Draining, "new version", default);
-        await _centre.Desk.RegisterAsync(instance, one.Generation, 10, default);
+        var one = await _centre.Writer.RegisterAsync(instance, 0, 10, default);
+        await _centre.Writer.SetStateAsync("orders", "a", 0, InstanceState.Draining, "new version", default);
+        await _centre.Writer.RegisterAsync(instance, one.Generation, 10, default);
         Assert.Equal(
             (InstanceState.Draining, "new version"),
             (_centre.Find("orders", "a")!.State, _centre.Find("orders", "a")!.Reason)
         );
 
         // The client has reported a new state while it was away.
-        await _centre.Desk.RegisterAsync(instance with { State = InstanceState.Warning }, one.Generation, 10, default);
+        await _centre.Writer.RegisterAsync(
+            instance with
+            {
+                State = InstanceState.Warning,
+            },
+            one.Generation,
+            10,
+            default
+        );
         Assert.Equal(InstanceState.Warning, _centre.Find("orders", "a")!.State);
 
         // It drained itself and goes on after all.
-        await _centre.Desk.SetStateAsync("orders", "a", 0, InstanceState.Draining, "", default, isOwn: true);
-        await _centre.Desk.RegisterAsync(instance, one.Generation, 10, default);
+        await _centre.Writer.SetStateAsync("orders", "a", 0, InstanceState.Draining, "", default, isOwn: true);
+        await _centre.Writer.RegisterAsync(instance, one.Generation, 10, default);
         Assert.Equal(InstanceState.Passing, _centre.Find("orders", "a")!.State);
 
         // A new registration is another process.
-        await _centre.Desk.SetStateAsync("orders", "a", 0, InstanceState.Draining, "", default);
-        await _centre.Desk.RegisterAsync(instance, 0, 10, default);
+        await _centre.Writer.SetStateAsync("orders", "a", 0, InstanceState.Draining, "", default);
+        await _centre.Writer.RegisterAsync(instance, 0, 10, default);
         Assert.Equal(InstanceState.Passing, _centre.Find("orders", "a")!.State);
     }
 
@@ -418,17 +433,17 @@ public sealed class RegistrationTests : IAsyncDisposable
     public async Task A_renewal_lifts_nothing_but_silence()
     {
         var check = HealthCheck.From(HealthCheckKind.Ttl, "", "", "", 5, 0, 0, 0, 0, [], "check");
-        var one = await _centre.Desk.RegisterAsync(
+        var one = await _centre.Writer.RegisterAsync(
             RegistryCentre.Instance("batch", "n", state: InstanceState.Starting, persistent: true, check: check),
             0,
             0,
             default
         );
-        await _centre.Desk.RenewAsync("batch", "n", one.Generation, default);
+        await _centre.Writer.RenewAsync("batch", "n", one.Generation, default);
         foreach (var reason in (string[])["database is gone", ""])
         {
-            await _centre.Desk.SetStateAsync("batch", "n", 0, InstanceState.Critical, reason, default);
-            await _centre.Desk.RenewAsync("batch", "n", one.Generation, default);
+            await _centre.Writer.SetStateAsync("batch", "n", 0, InstanceState.Critical, reason, default);
+            await _centre.Writer.RenewAsync("batch", "n", one.Generation, default);
             Assert.Equal(
                 (InstanceState.Critical, reason),
                 (_centre.Find("batch", "n")!.State, _centre.Find("batch", "n")!.Reason)
@@ -438,21 +453,21 @@ public sealed class RegistrationTests : IAsyncDisposable
         // Also after its time was over meanwhile.
         _centre.EndLeases("batch", "n");
         await _centre.Sweeper.RunOnceAsync(default);
-        await _centre.Desk.RenewAsync("batch", "n", one.Generation, default);
+        await _centre.Writer.RenewAsync("batch", "n", one.Generation, default);
         Assert.Equal(
             (InstanceState.Critical, false),
             (_centre.Find("batch", "n")!.State, _centre.Find("batch", "n")!.IsExpired)
         );
-        await _centre.Desk.SetStateAsync("batch", "n", 0, InstanceState.Passing, "", default);
+        await _centre.Writer.SetStateAsync("batch", "n", 0, InstanceState.Passing, "", default);
 
         // An instance that was registered with this check waits for its first renewal.
-        one = await _centre.Desk.RegisterAsync(
+        one = await _centre.Writer.RegisterAsync(
             RegistryCentre.Instance("batch", "n", state: InstanceState.Critical, persistent: true, check: check),
             0,
             0,
             default
         );
-        await _centre.Desk.RenewAsync("batch", "n", one.Generation, default);
+        await _centre.Writer.RenewAsync("batch", "n", one.Generation, default);
         Assert.Equal(InstanceState.Passing, _centre.Find("batch", "n")!.State);
     }
 

@@ -21,7 +21,7 @@ internal sealed class RegistryCentre : IAsyncDisposable
     {
         Bare = store?.Invoke(Time) ?? new(Time);
         Store = new(Bare);
-        Desk = new(Store, Time);
+        Writer = new(Store, Time);
         Metrics = new(Store);
         Hub = new(Store, Time);
         Sweeper = new(
@@ -41,7 +41,7 @@ internal sealed class RegistryCentre : IAsyncDisposable
 
     public RegistryStore Store { get; }
 
-    public RegistryWriter Desk { get; }
+    public RegistryWriter Writer { get; }
 
     public RegistryHub Hub { get; }
 
@@ -104,7 +104,7 @@ internal sealed class RegistryCentre : IAsyncDisposable
         string version = "",
         InstanceState state = InstanceState.Passing,
         params string[] tags
-    ) => Desk.RegisterAsync(Instance(service, id, zone, version, state, tags: tags), 0, 10, default);
+    ) => Writer.RegisterAsync(Instance(service, id, zone, version, state, tags: tags), 0, 10, default);
 
     /// <summary>Many persistent instances in few writes, as whoever may write keys could leave them.</summary>
     public async Task FillAsync(string service, int count)

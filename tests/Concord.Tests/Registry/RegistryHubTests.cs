@@ -38,7 +38,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         Assert.Equal((full.Full.Revision, "b"), (delta.FromRevision, Assert.Single(delta.Set).Id));
         Assert.Equal(2, Assert.Single(delta.Services).Total);
 
-        await MoveOnAsync(() => _centre.Desk.DeregisterAsync("orders", "a", 0, default));
+        await MoveOnAsync(() => _centre.Writer.DeregisterAsync("orders", "a", 0, default));
         delta = (await NextAsync(following)).Delta;
         Assert.Equal("a", Assert.Single(delta.Removed).Id);
         Assert.Empty(delta.Set);
@@ -203,7 +203,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         await _centre.RegisterAsync("orders", "a");
         await _centre.RegisterAsync("orders", "b");
         var revision = _centre.View.Revision;
-        await _centre.Desk.DeregisterAsync("orders", "a", 0, default);
+        await _centre.Writer.DeregisterAsync("orders", "a", 0, default);
         await _centre.RegisterAsync("orders", "c");
 
         // Nobody followed this view here before.
@@ -266,12 +266,12 @@ public sealed class RegistryHubTests : IAsyncDisposable
         using var following = await FollowAsync(RegistryCentre.Query("orders", healthy: true));
         Assert.Equal(2, (await NextAsync(following)).Full.Instances.Count);
 
-        await _centre.Desk.SetStateAsync("orders", "b", 0, InstanceState.Critical, "", default);
+        await _centre.Writer.SetStateAsync("orders", "b", 0, InstanceState.Critical, "", default);
         var delta = (await NextAsync(following)).Delta;
         Assert.Equal("b c d", string.Join(' ', delta.Set.Select(one => one.Id)));
         Assert.True(Assert.Single(delta.Services).Panic);
 
-        await MoveOnAsync(() => _centre.Desk.SetStateAsync("orders", "c", 0, InstanceState.Passing, "", default));
+        await MoveOnAsync(() => _centre.Writer.SetStateAsync("orders", "c", 0, InstanceState.Passing, "", default));
         delta = (await NextAsync(following)).Delta;
         Assert.Equal("b d", string.Join(' ', delta.Removed.Select(one => one.Id)));
         Assert.False(Assert.Single(delta.Services).Panic);
@@ -411,7 +411,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         // The clock stands, so the next changes wait.
         await _centre.RegisterAsync("orders", "short");
         var elsewhere = _centre.Resolve(RegistryCentre.Query("orders"));
-        await _centre.Desk.DeregisterAsync("orders", "short", 0, default);
+        await _centre.Writer.DeregisterAsync("orders", "short", 0, default);
         if (isCaughtUp)
         {
             await SeenAsync();
@@ -452,7 +452,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     {
         await _centre.RegisterAsync("orders", "a");
         var before = _centre.View;
-        await _centre.Desk.MaintainAsync("orders", "a", enabled: true, "new disk", "", default);
+        await _centre.Writer.MaintainAsync("orders", "a", enabled: true, "new disk", "", default);
         var known = _centre.Resolve(RegistryCentre.Query("orders"));
         (_centre.Bare.Lagging, _centre.Bare.IsWithoutLeader) = (before, true);
 

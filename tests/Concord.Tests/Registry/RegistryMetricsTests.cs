@@ -23,7 +23,7 @@ public sealed class RegistryMetricsTests : IAsyncDisposable
         }
 
         await _centre.RegisterAsync("other", "a", state: InstanceState.Warning);
-        await _centre.Desk.MaintainAsync("other", "a", true, "", "", default);
+        await _centre.Writer.MaintainAsync("other", "a", true, "", "", default);
         Assert.Equal("Passing 10, Maintenance 1", States());
 
         _centre.EndLeases("orders", [.. Enumerable.Range(0, 10).Select(n => $"i{n}")]);
@@ -57,7 +57,7 @@ public sealed class RegistryMetricsTests : IAsyncDisposable
         var generation = _centre.Find("orders", "i0")!.Record.Generation;
         _centre.BeforeApply = () =>
             _centre
-                .Desk.RegisterAsync(RegistryCentre.Instance("orders", "i0"), generation, 10, default)
+                .Writer.RegisterAsync(RegistryCentre.Instance("orders", "i0"), generation, 10, default)
                 .GetAwaiter()
                 .GetResult();
         await _centre.Sweeper.RunOnceAsync(default);
@@ -95,7 +95,7 @@ public sealed class RegistryMetricsTests : IAsyncDisposable
             [],
             "check"
         );
-        await _centre.Desk.RegisterAsync(
+        await _centre.Writer.RegisterAsync(
             RegistryCentre.Instance("web", "a", state: InstanceState.Starting, persistent: true, check: check),
             0,
             0,

@@ -42,6 +42,16 @@ public sealed partial class SourceRulesTests
             Concord.Client.Subscriptions.ConfigStreams.SubscriptionsPerStream
         );
 
+    [Theory]
+    [InlineData("src/Concord.Agent")]
+    [InlineData("src/Concord.Cli")]
+    [InlineData("src/Concord.Gateway")]
+    [InlineData("src/Concord.Server")]
+    public void An_executable_has_no_public_types(string project) =>
+        Assert.DoesNotContain(Repository.SourceFiles(project).SelectMany(File.ReadLines), static line =>
+            line.StartsWith("public ", StringComparison.Ordinal)
+        );
+
     [Fact]
     public void No_leftovers() =>
         Assert.All(Repository.SourceFiles("src"), file =>

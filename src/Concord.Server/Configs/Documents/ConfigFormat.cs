@@ -3,7 +3,7 @@ using Concord.Server.Configs.Model;
 namespace Concord.Server.Configs.Documents;
 
 /// <summary>The formats of documents. The numbers are stored, and are the same in the protocol.</summary>
-public enum ConfigFormat : byte
+internal enum ConfigFormat : byte
 {
     Json = 1,
     Yaml = 2,

@@ -110,7 +110,7 @@ internal sealed class ConfigHub : IDisposable
     /// <exception cref="StoreException">The client has something newer, and without a leader this member cannot get the
     /// newest state. The client keeps what it has and asks another member. An older release would undo what was
     /// published.</exception>
-    public async Task<ConfigSubscription> SubscribeAsync(
+    public async Task<ViewSubscription> SubscribeAsync(
         WatchConnection connection,
         ConfigStore store,
         int number,
@@ -148,7 +148,7 @@ internal sealed class ConfigHub : IDisposable
 
     /// <summary>As <see cref="SubscribeAsync"/>, but with the present state of this member.</summary>
     /// <param name="knownVersion">What the client holds; empty for nothing.</param>
-    public ConfigSubscription Subscribe(
+    public ViewSubscription Subscribe(
         WatchConnection connection,
         ConfigStore store,
         int number,
@@ -157,7 +157,7 @@ internal sealed class ConfigHub : IDisposable
         InstanceIdentity? instance
     )
     {
-        List<ConfigSubscription> behind = [];
+        List<ViewSubscription> behind = [];
         try
         {
             var ready = Resolve(store, key, isHeld: knownVersion.Length > 0);
@@ -215,7 +215,7 @@ internal sealed class ConfigHub : IDisposable
     /// <param name="ready">The view, if it was resolved already.</param>
     /// <param name="behind">Gets the subscriptions that need an update, because this member has read a newer state
     /// here.</param>
-    private ConfigSubscription Join(
+    private ViewSubscription Join(
         WatchConnection connection,
         ConfigStore store,
         int number,
@@ -223,7 +223,7 @@ internal sealed class ConfigHub : IDisposable
         string knownVersion,
         InstanceIdentity? instance,
         ReadyView? ready,
-        List<ConfigSubscription> behind
+        List<ViewSubscription> behind
     )
     {
         var state = store.State();
@@ -246,7 +246,7 @@ internal sealed class ConfigHub : IDisposable
         var entry = family.Join(key.Labels, state, store.Call, isNew ? ready : null);
         _families[family.Key.Text] = family;
         var warrant = new ViewAuthorization(store);
-        var subscription = new ConfigSubscription(
+        var subscription = new ViewSubscription(
             connection,
             number,
             key.Labels,
@@ -270,7 +270,7 @@ internal sealed class ConfigHub : IDisposable
         return subscription;
     }
 
-    public void Unsubscribe(ConfigSubscription subscription)
+    public void Unsubscribe(ViewSubscription subscription)
     {
         lock (_lock)
         {
@@ -308,7 +308,7 @@ internal sealed class ConfigHub : IDisposable
     /// The subscriptions of instances that have said who they are. Null is any application or environment.
     /// </summary>
     /// <exception cref="ConfigException">There is none, and no such application or environment either.</exception>
-    public IReadOnlyList<ConfigSubscription> Instances(ConfigStore store, string? application, string? environment)
+    public IReadOnlyList<ViewSubscription> Instances(ConfigStore store, string? application, string? environment)
     {
         var state = store.State();
         if (application is not null)
@@ -336,11 +336,11 @@ internal sealed class ConfigHub : IDisposable
     }
 
     /// <summary>As <see cref="Instances"/>, without the check whether there is such an application.</summary>
-    public IReadOnlyList<ConfigSubscription> Connected(ConfigState state, string? application, string? environment) =>
+    public IReadOnlyList<ViewSubscription> Connected(ConfigState state, string? application, string? environment) =>
         Find(application, environment)
             .FindAll(one => state.Rights.MayReadSome(one.Entry.Key.Application, one.Entry.Key.Environment));
 
-    private List<ConfigSubscription> Find(string? application, string? environment)
+    private List<ViewSubscription> Find(string? application, string? environment)
     {
         lock (_lock)
         {
@@ -416,7 +416,7 @@ internal sealed class ConfigHub : IDisposable
     /// <param name="changed">Null when anything may have changed.</param>
     public void Refresh(IReadOnlySet<Scope>? changed, long revision)
     {
-        var behind = new List<ConfigSubscription>();
+        var behind = new List<ViewSubscription>();
         List<(ViewKey Key, Exception Reason)> failed = [];
         lock (_lock)
         {
@@ -441,7 +441,7 @@ internal sealed class ConfigHub : IDisposable
         SignalAll(behind);
     }
 
-    private void SignalAll(List<ConfigSubscription> behind)
+    private void SignalAll(List<ViewSubscription> behind)
     {
         var now = _time.GetTimestamp();
         foreach (var subscription in behind)
@@ -484,7 +484,7 @@ internal sealed class ConfigHub : IDisposable
         }
     }
 
-    private void Leave(ConfigSubscription subscription)
+    private void Leave(ViewSubscription subscription)
     {
         if (!subscription.Entry.Subscribers.Contains(subscription))
         {

@@ -17,7 +17,7 @@ internal sealed record ConnectedInstance(
     public string Place { get; } = $"{Status.View.Text} {Status.Instance.Id} {ConnectedUnixMs:D15} {Number}";
 
     /// <param name="rights">As in <see cref="InstanceStatus.Of"/>.</param>
-    public static ConnectedInstance Of(ConfigSubscription subscription, string server, ConfigRights? rights) =>
+    public static ConnectedInstance Of(ViewSubscription subscription, string server, ConfigRights? rights) =>
         new(
             InstanceStatus.Of(subscription, rights),
             subscription.Labels,

@@ -23,7 +23,7 @@ internal sealed record InstanceStatus(
 
     /// <param name="rights">The rights of the caller; null may see everything. The reason of a rejection may quote
     /// values, so only callers who may read these see it.</param>
-    public static InstanceStatus Of(ConfigSubscription subscription, ConfigRights? rights = null)
+    public static InstanceStatus Of(ViewSubscription subscription, ConfigRights? rights = null)
     {
         var current = subscription.Entry.Published.View;
         var report = subscription.Report;

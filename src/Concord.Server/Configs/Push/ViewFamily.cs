@@ -62,7 +62,7 @@ internal sealed class ViewFamily
         return Add(PublishedView.First(view, revision), memory);
     }
 
-    public void Leave(ConfigSubscription subscription)
+    public void Leave(ViewSubscription subscription)
     {
         subscription.Entry.Subscribers.Remove(subscription);
         if (subscription.Entry.Subscribers.Count == 0)
@@ -76,7 +76,7 @@ internal sealed class ViewFamily
     /// Resolves every view again, and returns the subscribers that need an update. If overlays ask for other labels
     /// than before, the subscribers are divided again. A view that cannot be resolved stays as it was.
     /// </summary>
-    public List<ConfigSubscription> Refresh(ConfigState state)
+    public List<ViewSubscription> Refresh(ConfigState state)
     {
         if (Key.Release != 0)
         {
@@ -101,7 +101,7 @@ internal sealed class ViewFamily
             return [];
         }
 
-        var behind = new List<ConfigSubscription>();
+        var behind = new List<ViewSubscription>();
         foreach (var entry in _entries.Values)
         {
             try
@@ -120,7 +120,7 @@ internal sealed class ViewFamily
         return behind;
     }
 
-    private List<ConfigSubscription> Divide(ConfigState state)
+    private List<ViewSubscription> Divide(ConfigState state)
     {
         var before = _entries.ToList();
         var subscriptions = before.SelectMany(static entry => entry.Value.Subscribers).ToList();
@@ -158,7 +158,7 @@ internal sealed class ViewFamily
     /// Makes the new view of a subscriber. The history of the view that the first subscriber had is kept, so others can
     /// get changes instead of the full view.
     /// </summary>
-    private void Succeed(ConfigSubscription subscription, ConfigState state)
+    private void Succeed(ViewSubscription subscription, ConfigState state)
     {
         var reduced = subscription.Labels.Only(_askedLabels);
         if (!_entries.ContainsKey(reduced))
@@ -205,7 +205,7 @@ internal sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView pu
     public PublishedView Published => _published;
 
     /// <summary>Guarded by the hub's lock.</summary>
-    public HashSet<ConfigSubscription> Subscribers { get; } = [];
+    public HashSet<ViewSubscription> Subscribers { get; } = [];
 
     /// <summary>Resolves the view again. True if its settings have changed.</summary>
     public bool Refresh(ConfigState state)

@@ -14,7 +14,7 @@ internal abstract class WatchConnection
     private const int Closed = 4;
 
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile ConfigSubscription[] _subscriptions = [];
+    private volatile ViewSubscription[] _subscriptions = [];
     private WatchEvent.Heartbeat? _heartbeat;
     private long _lastWrite;
     private PushCounts _pushes = new();
@@ -26,7 +26,7 @@ internal abstract class WatchConnection
     /// </summary>
     public Task Completion => _closed.Task;
 
-    public IReadOnlyList<ConfigSubscription> Subscriptions => _subscriptions;
+    public IReadOnlyList<ViewSubscription> Subscriptions => _subscriptions;
 
     /// <summary>When something was written last, as a timestamp of the hub's clock.</summary>
     public long LastWrite => Volatile.Read(ref _lastWrite);
@@ -40,10 +40,10 @@ internal abstract class WatchConnection
     public void Told(ApplyReport report) => _pushes.Told(report);
 
     /// <summary>Called under the hub's lock.</summary>
-    public void Add(ConfigSubscription subscription) => _subscriptions = [.. _subscriptions, subscription];
+    public void Add(ViewSubscription subscription) => _subscriptions = [.. _subscriptions, subscription];
 
     /// <summary>Called under the hub's lock.</summary>
-    public void Remove(ConfigSubscription subscription) =>
+    public void Remove(ViewSubscription subscription) =>
         _subscriptions = Array.FindAll(_subscriptions, other => other != subscription);
 
     public void AskHeartbeat(WatchEvent.Heartbeat heartbeat) => Volatile.Write(ref _heartbeat, heartbeat);

@@ -130,7 +130,7 @@ internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, Time
         hub.Signal(this);
     }
 
-    private ConfigSubscription? Find(int number) =>
+    private ViewSubscription? Find(int number) =>
         Subscriptions.FirstOrDefault(subscription => subscription.Number == number);
 
     private ApplyReport Report(WatchConfigRequest.Types.Report report) =>

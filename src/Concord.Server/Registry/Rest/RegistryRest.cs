@@ -233,7 +233,7 @@ internal static class RegistryRest
         var body = await RestRequests.JsonAsync(request, RegistryRestJson.Default.RegistrationBody, cancellation);
         var registration = Registration(service, id, body);
         var registered = await access
-            .Desk(request.HttpContext)
+            .Writer(request.HttpContext)
             .RegisterAsync(registration, body.Generation, body.TtlSeconds, cancellation);
         return TypedResults.Ok(new RegisteredBody(registered.Generation, registered.Revision, registered.TtlSeconds));
     }
@@ -248,7 +248,7 @@ internal static class RegistryRest
     ) =>
         Changed(
             await access
-                .Desk(http)
+                .Writer(http)
                 .DeregisterAsync(
                     RegistryNames.Service(service, "service"),
                     RegistryNames.Id(id, "id"),
@@ -268,7 +268,7 @@ internal static class RegistryRest
         TypedResults.Ok(
             new RenewedBody(
                 await access
-                    .Desk(http)
+                    .Writer(http)
                     .RenewAsync(
                         RegistryNames.Service(service, "service"),
                         RegistryNames.Id(id, "id"),
@@ -290,7 +290,7 @@ internal static class RegistryRest
         var body = await RestRequests.JsonAsync(request, RegistryRestJson.Default.StateBody, cancellation);
         return Changed(
             await access
-                .Desk(request.HttpContext)
+                .Writer(request.HttpContext)
                 .SetStateAsync(
                     RegistryNames.Service(service, "service"),
                     RegistryNames.Id(id, "id"),
@@ -320,7 +320,7 @@ internal static class RegistryRest
         );
         return Changed(
             await access
-                .Desk(request.HttpContext)
+                .Writer(request.HttpContext)
                 .MaintainAsync(
                     RegistryNames.Service(service, "service"),
                     RegistryNames.Id(id, "id"),
@@ -342,7 +342,7 @@ internal static class RegistryRest
     ) =>
         Changed(
             await access
-                .Desk(http)
+                .Writer(http)
                 .MaintainAsync(
                     RegistryNames.Service(service, "service"),
                     RegistryNames.Id(id, "id"),
@@ -365,7 +365,7 @@ internal static class RegistryRest
         var body = await RestRequests.JsonAsync(request, RegistryRestJson.Default.ServiceSettingsBody, cancellation);
         return Changed(
             await access
-                .Desk(request.HttpContext)
+                .Writer(request.HttpContext)
                 .ConfigureAsync(RegistryNames.Service(service, "service"), body.PanicPercent, cancellation),
             store
         );
@@ -387,7 +387,7 @@ internal static class RegistryRest
         );
         return Changed(
             await access
-                .Desk(request.HttpContext)
+                .Writer(request.HttpContext)
                 .MaintainZoneAsync(
                     RegistryNames.RequiredWord(zone, "zone"),
                     true,
@@ -407,7 +407,7 @@ internal static class RegistryRest
     ) =>
         Changed(
             await access
-                .Desk(http)
+                .Writer(http)
                 .MaintainZoneAsync(RegistryNames.RequiredWord(zone, "zone"), false, "", "", http.RequestAborted),
             store
         );

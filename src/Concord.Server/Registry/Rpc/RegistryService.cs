@@ -29,7 +29,7 @@ internal sealed class RegistryService(
     )
     {
         using var session = new RegistrationSession(
-            access.Desk(context.GetHttpContext()),
+            access.Writer(context.GetHttpContext()),
             new(store, time),
             store,
             time,
@@ -82,7 +82,7 @@ internal sealed class RegistryService(
         ServerCallContext context
     ) =>
         RegistryMessages.Registered(
-            await Desk(context)
+            await Writer(context)
                 .RegisterAsync(
                     RegistryRequests.Registration(request.Instance),
                     request.Generation,
@@ -94,14 +94,14 @@ internal sealed class RegistryService(
     public override async Task<RenewResponse> Renew(RenewRequest request, ServerCallContext context) =>
         new()
         {
-            TtlSeconds = await Desk(context)
+            TtlSeconds = await Writer(context)
                 .RenewAsync(Service(request.Service), Id(request.Id), request.Generation, context.CancellationToken),
         };
 
     public override async Task<SetStateResponse> SetState(SetStateRequest request, ServerCallContext context) =>
         new()
         {
-            Revision = await Desk(context)
+            Revision = await Writer(context)
                 .SetStateAsync(
                     Service(request.Service),
                     Id(request.Id),
@@ -115,7 +115,7 @@ internal sealed class RegistryService(
 
     public override async Task<DeregisterResponse> Deregister(DeregisterRequest request, ServerCallContext context)
     {
-        var revision = await Desk(context)
+        var revision = await Writer(context)
             .DeregisterAsync(Service(request.Service), Id(request.Id), request.Generation, context.CancellationToken);
         return new() { Removed = revision is not null, Revision = revision ?? store.View().Revision };
     }
@@ -125,10 +125,10 @@ internal sealed class RegistryService(
         ServerCallContext context
     )
     {
-        var desk = Desk(context);
+        var writer = Writer(context);
         var revision = request.TargetCase switch
         {
-            SetMaintenanceRequest.TargetOneofCase.Instance => await desk.MaintainAsync(
+            SetMaintenanceRequest.TargetOneofCase.Instance => await writer.MaintainAsync(
                 RegistryNames.Service(request.Instance.Service, "instance.service"),
                 RegistryNames.Id(request.Instance.Id, "instance.id"),
                 request.Enabled,
@@ -136,7 +136,7 @@ internal sealed class RegistryService(
                 request.Author,
                 context.CancellationToken
             ),
-            SetMaintenanceRequest.TargetOneofCase.Zone => await desk.MaintainZoneAsync(
+            SetMaintenanceRequest.TargetOneofCase.Zone => await writer.MaintainZoneAsync(
                 RegistryNames.RequiredWord(request.Zone, "zone"),
                 request.Enabled,
                 request.Reason,
@@ -159,7 +159,7 @@ internal sealed class RegistryService(
     ) =>
         new()
         {
-            Revision = await Desk(context)
+            Revision = await Writer(context)
                 .ConfigureAsync(Service(request.Service), request.PanicPercent, context.CancellationToken)
                 ?? store.View().Revision,
         };
@@ -307,7 +307,7 @@ internal sealed class RegistryService(
 
     public override async Task<ReportCheckResponse> ReportCheck(ReportCheckRequest request, ServerCallContext context)
     {
-        var revision = await Desk(context)
+        var revision = await Writer(context)
             .ReportAsync(
                 Service(request.Service),
                 Id(request.Id),
@@ -322,7 +322,7 @@ internal sealed class RegistryService(
     private static RpcException Stopping() =>
         new(new Status(StatusCode.Unavailable, "The server is stopping; use another member."));
 
-    private RegistryWriter Desk(ServerCallContext context) => access.Desk(context.GetHttpContext());
+    private RegistryWriter Writer(ServerCallContext context) => access.Writer(context.GetHttpContext());
 
     private static string Service(string text) => RegistryNames.Service(text, "service");
 

@@ -6,7 +6,7 @@ using Concord.Protocol.V1;
 using Grpc.Core;
 using InstanceFilter = Concord.Protocol.V1.InstanceFilter;
 
-namespace Concord.Agent.Faces;
+namespace Concord.Agent.Forwarding;
 
 /// <summary>
 /// One watch at the servers for each filter, shared by all processes of this host. Its messages go to all of them, and

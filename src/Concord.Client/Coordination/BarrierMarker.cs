@@ -6,10 +6,10 @@ namespace Concord.Client.Coordination;
 /// <summary>The marker of a barrier. It exists while a round is open.</summary>
 /// <param name="Round">The revision that created the marker.</param>
 /// <param name="Youngest">The revision that created the youngest place of the round.</param>
-internal sealed record BarrierWord(long Round, long Youngest)
+internal sealed record BarrierMarker(long Round, long Youngest)
 {
     /// <exception cref="InvalidOperationException">The key has another use.</exception>
-    public static BarrierWord From(KeyValue pair) =>
+    public static BarrierMarker From(KeyValue pair) =>
         long.TryParse(pair.Value.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var youngest)
             ? new(pair.CreateRevision, youngest)
             : throw new InvalidOperationException(

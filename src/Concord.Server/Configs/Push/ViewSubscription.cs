@@ -12,7 +12,7 @@ internal sealed record ApplyReport(string Version, long Release, bool Applied, s
 /// One view that one stream follows. Only the version that was sent last is kept for it. If a client is slow, it later
 /// gets one update from that version to the newest one.
 /// </summary>
-internal sealed class ConfigSubscription(
+internal sealed class ViewSubscription(
     WatchConnection connection,
     int number,
     Labels labels,

@@ -8,7 +8,7 @@ using Concord.Server.Configs;
 namespace Concord.Server.Redis;
 
 /// <summary>What all connections of Redis clients share.</summary>
-internal sealed class RedisDoor(
+internal sealed class RedisPort(
     ConfigStore store,
     HashCatalog hashes,
     HashNames names,
@@ -16,7 +16,7 @@ internal sealed class RedisDoor(
     CallerAuthenticator callers,
     CallMemory memory,
     TimeProvider time,
-    ILogger<RedisDoor> logger
+    ILogger<RedisPort> logger
 )
 {
     /// <summary>

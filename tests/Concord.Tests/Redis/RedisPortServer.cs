@@ -10,10 +10,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Redis;
 
-/// <summary>A server with a door for Redis clients. Releases are made by the server itself.</summary>
-internal sealed class RedisDoorServer : IAsyncDisposable
+/// <summary>A server with a port for Redis clients. Releases are made by the server itself.</summary>
+internal sealed class RedisPortServer : IAsyncDisposable
 {
-    private RedisDoorServer(ConcordServer server) => Server = server;
+    private RedisPortServer(ConcordServer server) => Server = server;
 
     public ConcordServer Server { get; }
 
@@ -21,7 +21,7 @@ internal sealed class RedisDoorServer : IAsyncDisposable
 
     private ConfigStore Store => Server.Services.GetRequiredService<ConfigStore>();
 
-    public static async Task<RedisDoorServer> StartAsync(Func<ServerOptions, ServerOptions>? configure = null)
+    public static async Task<RedisPortServer> StartAsync(Func<ServerOptions, ServerOptions>? configure = null)
     {
         var options = new ServerOptions
         {

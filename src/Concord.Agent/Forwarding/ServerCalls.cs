@@ -2,7 +2,7 @@ using Concord.Protocol.V1;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Concord.Agent.Faces;
+namespace Concord.Agent.Forwarding;
 
 /// <summary>
 /// Refuses calls that only servers answer: keys, leases, locks, users, the cluster. The agent does not pass on anything

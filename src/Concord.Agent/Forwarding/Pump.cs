@@ -1,6 +1,6 @@
 using Grpc.Core;
 
-namespace Concord.Agent.Faces;
+namespace Concord.Agent.Forwarding;
 
 /// <summary>Passes a stream on in both directions, until one side ends it.</summary>
 internal static class Pump

@@ -5,7 +5,7 @@ using Concord.Protocol.V1;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Concord.Agent.Faces;
+namespace Concord.Agent.Forwarding;
 
 /// <summary>Passes calls on to the servers, and answers from memory while they are unreachable.</summary>
 internal sealed class Upstream(ConcordClient client, AgentOptions options, AnswerStore store, AgentLog log)

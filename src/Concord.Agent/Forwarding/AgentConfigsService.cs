@@ -4,14 +4,14 @@ using Concord.Client.Connection;
 using Concord.Protocol.V1;
 using Grpc.Core;
 
-namespace Concord.Agent.Faces;
+namespace Concord.Agent.Forwarding;
 
 /// <summary>
 /// The configuration service for the processes of this host. Each process has its own stream to the servers, because
 /// they list which instance has applied which release. The agent remembers the views, and gives them to processes while
 /// the servers are unreachable.
 /// </summary>
-internal sealed class ConfigsFace(
+internal sealed class AgentConfigsService(
     Upstream upstream,
     AnswerStore store,
     TimeProvider time,

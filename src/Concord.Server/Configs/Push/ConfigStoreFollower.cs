@@ -6,7 +6,7 @@ using Concord.Store;
 namespace Concord.Server.Configs.Push;
 
 /// <summary>Follows the heads in the store and tells the hub what changed; runs the hub's senders.</summary>
-internal sealed class ConfigFollower(ConfigStore store, ConfigHub hub, ILogger<ConfigFollower> logger)
+internal sealed class ConfigStoreFollower(ConfigStore store, ConfigHub hub, ILogger<ConfigStoreFollower> logger)
     : BackgroundService
 {
     /// <summary>Sending only copies bytes, so more senders than processors would wait for each other.</summary>

@@ -3,13 +3,13 @@ using Concord.Client;
 using Concord.Protocol.V1;
 using Grpc.Core;
 
-namespace Concord.Agent.Faces;
+namespace Concord.Agent.Forwarding;
 
 /// <summary>
 /// The service registry for the processes of this host. Writes are passed on with the agent's name, answers to reads
 /// are remembered, and watches are shared.
 /// </summary>
-internal sealed class RegistryFace(
+internal sealed class AgentRegistryService(
     Upstream upstream,
     SharedWatches watches,
     SeenRegistrations seen,
