@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using Concord.Mvcc;
-using Concord.Mvcc.Encoding;
 
 namespace Concord.Tests.Mvcc;
 
