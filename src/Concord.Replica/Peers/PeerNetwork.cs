@@ -137,6 +137,14 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             TrafficOf(message.To).HeartbeatSent();
         }
 
+        if (
+            !isTaken
+            && message is RaftMessage.HeartbeatResponse or RaftMessage.RequestPreVoteResponse { Granted: true }
+        )
+        {
+            TryToldAddresses(message.To);
+        }
+
         return isTaken;
     }
 
@@ -163,16 +171,12 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
                 .Select(pair => pair.Key),
         ];
 
-    /// <summary>
-    /// The addresses of a member from the configuration, or else from its own hello. Empty if the member is unknown.
-    /// </summary>
+    /// <summary>The addresses that messages to a member go to. Empty if the member is unknown.</summary>
     public IReadOnlyList<string> AddressesOf(MemberId member)
     {
         lock (_lock)
         {
-            return _directory[member].PeerUrls is { Count: > 0 } agreed
-                ? agreed
-                : _toldAddresses.GetValueOrDefault(member) ?? [];
+            return UrlsOf(member);
         }
     }
 
@@ -358,6 +362,22 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
         }
     }
 
+    /// <summary>
+    /// The configuration here may be older than a member's move, and the newer one comes only after an answer. Call
+    /// this only for a member that leads, or whose log is as new as this one. Any other may be the process at the
+    /// address from before a move, whose vote would ignore what the member has acknowledged since.
+    /// </summary>
+    private void TryToldAddresses(MemberId member)
+    {
+        lock (_lock)
+        {
+            if (_senders.TryGetValue(member, out var sender) && _toldAddresses.TryGetValue(member, out var told))
+            {
+                sender.FallBackTo(told);
+            }
+        }
+    }
+
     private void Received(MemberId from, List<PeerMessage> messages, long bytes)
     {
         TrafficOf(from).Received(messages, bytes);
@@ -423,13 +443,6 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             {
                 senders.Add(member, new(_options, member, urls, TrafficOf(member), Report, _events));
             }
-        }
-
-        // The configuration here may be older than a member's move, and the newer one comes only after an answer. The
-        // addresses of a hello count only while its connection lasts, because a restarted member may tell a default.
-        foreach (var (member, sender) in senders)
-        {
-            sender.FallBackTo(_connected.ContainsKey(member) ? _toldAddresses.GetValueOrDefault(member) ?? [] : []);
         }
 
         var left = _senders.Where(pair => !wanted.Contains(pair.Key)).Select(pair => pair.Value).ToArray();

@@ -98,12 +98,12 @@ internal sealed class PeerSender : IDisposable
         }
     }
 
-    /// <summary>Sets addresses to try when the others fail. A connection that exists stays open.</summary>
+    /// <summary>Sets addresses for the next try to connect, after the others. Ignored while connected.</summary>
     public void FallBackTo(IReadOnlyList<string> urls)
     {
         lock (_lock)
         {
-            _fallback = urls;
+            _fallback = _connection is null ? urls : [];
         }
     }
 
@@ -227,6 +227,7 @@ internal sealed class PeerSender : IDisposable
         lock (_lock)
         {
             urls = [.. _urls.Union(_fallback)];
+            _fallback = [];
             _isMoved = false;
         }
 
@@ -280,6 +281,7 @@ internal sealed class PeerSender : IDisposable
         lock (_lock)
         {
             _connection = connection;
+            _fallback = [];
             _suspectUntil = 0;
             _isDropping = false;
             if (_stop.IsCancellationRequested)

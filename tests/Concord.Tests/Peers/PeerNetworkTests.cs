@@ -220,6 +220,7 @@ public sealed class PeerNetworkTests
         behind.Follow(behind, moved);
         await behind.ExpectAsync(moved.Id, PeerEvent.Unreachable);
         using var connection = PeerConnection.Open(new(behind.Url), Hello(told, behind.Id), told, Patience);
+        Assert.False(behind.Network.Send(new RaftMessage.HeartbeatResponse(behind.Id, moved.Id, new(1), 0)));
 
         await behind.ExpectAsync(moved.Id, PeerEvent.Connected);
         Assert.True(behind.Send(moved, 1));
