@@ -160,6 +160,51 @@ public sealed class AgentCheckTests : IAsyncDisposable
         Assert.Equal(0, _target.Looks);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_target_that_is_changed_past_the_agent_is_not_checked_on_its_host(bool leavesFirst)
+    {
+        await using var other = new Target();
+        await using var cluster = await ClusterProcesses.StartAsync(1, "--gossip-listen", "127.0.0.1:0");
+        await using var agent = await AgentProcess.StartAsync(_folder["agent"], "host-d", cluster.Addresses);
+        await agent.Process.WaitForLineAsync(static line =>
+            line.Contains("Checking 0 instances", StringComparison.Ordinal)
+        );
+        await using var process = Client([agent.Address]);
+        var change = new V1.RegisterInstanceRequest
+        {
+            Generation = await process.Registry.RegisterPersistentAsync(Instance("a"), Check(_target.Url), Patience),
+            Instance = new()
+            {
+                Service = "web",
+                Id = "a",
+                Persistent = true,
+                Check = new()
+                {
+                    Http = new() { Url = other.Url },
+                    IntervalMs = 1000,
+                },
+            },
+        };
+        var server = new V1.Registry.RegistryClient(cluster[0].Channel);
+        if (leavesFirst)
+        {
+            await server.RegisterInstanceAsync(change, cancellationToken: Patience);
+        }
+
+        var changed = await server.RegisterInstanceAsync(
+            change,
+            new CallOptions(new() { { "concord-node", "host-d" } }, cancellationToken: Patience)
+        );
+
+        Assert.True(changed.Generation > change.Generation);
+        await agent.Process.WaitForLineAsync(static line =>
+            line.Contains("checks there only what it has seen registered", StringComparison.Ordinal)
+        );
+        Assert.Equal(0, other.Looks);
+    }
+
     private static InstanceRegistration Instance(string id) =>
         new()
         {

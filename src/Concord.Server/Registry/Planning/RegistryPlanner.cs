@@ -48,7 +48,8 @@ internal static class RegistryPlanner
             );
         }
 
-        var number = generation != 0 ? generation : state.Revision + 1;
+        var number =
+            generation != 0 && !HasNewAgentCheck(registration, known!.Record) ? generation : state.Revision + 1;
         var record = InstanceRecord.Of(registration, number, now);
         var key = RegistryKeys.Instance(service, id);
         var writes = new List<Operation>();
@@ -92,6 +93,14 @@ internal static class RegistryPlanner
             IsAboutKnown = known is not null,
         };
     }
+
+    /// <summary>
+    /// An agent checks its own host for the generations that it has forwarded, and any caller can name that agent. So
+    /// such a generation must not get another target, not even by leaving the agent and returning to it.
+    /// </summary>
+    private static bool HasNewAgentCheck(Registration registration, InstanceRecord known) =>
+        registration is { Node: { } node, Check: { Kind: not HealthCheckKind.Ttl } check }
+        && (known.Node != node || (known.Check?.Kind, known.Check?.Target) != (check.Kind, check.Target));
 
     /// <summary>
     /// A renewal makes an instance passing only if a missing renewal was the reason for its state. Any other reason is
