@@ -138,8 +138,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
         }
 
         if (
-            !isTaken
-            && message is RaftMessage.HeartbeatResponse or RaftMessage.RequestPreVoteResponse { Granted: true }
+            !isTaken && message is RaftMessage.HeartbeatResponse or RaftMessage.RequestPreVoteResponse { Granted: true }
         )
         {
             TryToldAddresses(message.To);
