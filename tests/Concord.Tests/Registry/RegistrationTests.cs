@@ -406,26 +406,34 @@ public sealed class RegistrationTests : IAsyncDisposable
     public async Task Of_the_reports_of_an_instance_only_passing_ends_an_operators_drain(bool isOwn)
     {
         var instance = RegistryCentre.Instance("orders", "a");
-        var one = await _centre.Desk.RegisterAsync(instance, 0, 10, default);
+        var one = await _centre.Writer.RegisterAsync(instance, 0, 10, default);
         Task ReportAsync(InstanceState state, string reason) =>
-            _centre.Desk.SetStateAsync("orders", "a", one.Generation, state, reason, default, isOwn);
+            _centre.Writer.SetStateAsync("orders", "a", one.Generation, state, reason, default, isOwn);
         (InstanceState, string) Shown() => (_centre.Find("orders", "a")!.State, _centre.Find("orders", "a")!.Reason);
 
         await ReportAsync(InstanceState.Warning, "slow: 230 ms");
-        await _centre.Desk.SetStateAsync("orders", "a", 0, InstanceState.Draining, "new version", default);
+        await _centre.Writer.SetStateAsync("orders", "a", 0, InstanceState.Draining, "new version", default);
         await ReportAsync(InstanceState.Warning, "slow: 240 ms");
         Assert.Equal((InstanceState.Draining, "new version"), Shown());
 
         await ReportAsync(InstanceState.Critical, "database is gone");
-        await _centre.Desk.RegisterAsync(instance with { State = InstanceState.Critical }, one.Generation, 10, default);
+        await _centre.Writer.RegisterAsync(
+            instance with
+            {
+                State = InstanceState.Critical,
+            },
+            one.Generation,
+            10,
+            default
+        );
         Assert.Equal((InstanceState.Draining, "new version"), Shown());
 
         await ReportAsync(InstanceState.Passing, "");
         Assert.Equal((InstanceState.Passing, ""), Shown());
 
         // An operator may set any state.
-        await _centre.Desk.SetStateAsync("orders", "a", 0, InstanceState.Draining, "", default);
-        await _centre.Desk.SetStateAsync("orders", "a", 0, InstanceState.Warning, "on trial", default);
+        await _centre.Writer.SetStateAsync("orders", "a", 0, InstanceState.Draining, "", default);
+        await _centre.Writer.SetStateAsync("orders", "a", 0, InstanceState.Warning, "on trial", default);
         Assert.Equal((InstanceState.Warning, "on trial"), Shown());
     }
 
