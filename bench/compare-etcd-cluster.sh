@@ -5,8 +5,9 @@
 #
 #   bench/compare-etcd-cluster.sh
 #   ROUNDS=1 SECONDS_EACH=2 KILLS=3 bench/compare-etcd-cluster.sh    a quick look
+#   OTHER=/path/to/concord-server bench/compare-etcd-cluster.sh      also compares with another build of Concord
 #
-# Variables: ROUNDS (3), SECONDS_EACH (5), CLIENTS ("64 256"), KILLS (10), WARM_UP (8 s), MEMBERS (3), OUT, SKIP_BUILD.
+# Variables: ROUNDS (3), SECONDS_EACH (5), CLIENTS ("64 256"), KILLS (10), WARM_UP (8 s), MEMBERS (3), OTHER, OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
 command -v etcd >/dev/null && command -v etcdctl >/dev/null || { echo "etcd and etcdctl are not in PATH; install Debian's etcd-server and etcd-client to compare." >&2; exit 1; }
@@ -33,6 +34,7 @@ member() {
     --quota-backend-bytes 8589934592)
   case "$name" in
     concord) "$CONCORD" "${line[@]}" --log-level warn >>"$WORK/$name-$i.log" 2>&1 & ;;
+    other) "$OTHER" "${line[@]}" --log-level warn >>"$WORK/$name-$i.log" 2>&1 & ;;
     etcd) etcd "${line[@]}" --logger zap --log-level error >>"$WORK/$name-$i.log" 2>&1 & ;;
   esac
   PIDS[$i]=$!
@@ -116,6 +118,7 @@ for i in $(seq 1 "$ROUNDS"); do
   say "round $i of $ROUNDS"
   round concord
   round etcd
+  [ -z "${OTHER:-}" ] || round other
 done
 
 {
@@ -123,6 +126,7 @@ done
   echo
   machine
   echo "- etcd: $(etcd --version | head -1)"
+  [ -z "${OTHER:-}" ] || echo "- other: Concord $("$OTHER" --version)"
   echo "- rounds: $ROUNDS, in turns; $SECONDS_EACH s for each measurement; values of 256 bytes; every write flushed on a majority"
   echo "- clients and all members share the processors and the disk; the load generator is the same program"
   echo
