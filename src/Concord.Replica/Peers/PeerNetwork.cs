@@ -137,9 +137,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             TrafficOf(message.To).HeartbeatSent();
         }
 
-        if (
-            !isTaken && message is RaftMessage.HeartbeatResponse or RaftMessage.RequestPreVoteResponse { Granted: true }
-        )
+        if (!isTaken && message is RaftMessage.HeartbeatResponse)
         {
             TryToldAddresses(message.To);
         }
@@ -363,8 +361,8 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
 
     /// <summary>
     /// The configuration here may be older than a member's move, and the newer one comes only after an answer. Call
-    /// this only for a member that leads, or whose log is as new as this one. Any other may be the process at the
-    /// address from before a move, whose vote would ignore what the member has acknowledged since.
+    /// this only for a member that leads. Any other may be the process at the address from before a move, whose vote
+    /// would ignore what the member has acknowledged since.
     /// </summary>
     private void TryToldAddresses(MemberId member)
     {

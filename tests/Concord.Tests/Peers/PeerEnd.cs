@@ -97,6 +97,13 @@ internal sealed class PeerEnd : IDisposable
         while (await _events.Reader.ReadAsync(Patience) != (member, what)) { }
     }
 
+    public async Task<(MemberId Member, PeerEvent What)> NextEventAsync() => await _events.Reader.ReadAsync(Patience);
+
+    public void ForgetEvents()
+    {
+        while (_events.Reader.TryRead(out _)) { }
+    }
+
     public async Task<PeerMessage> ReceiveAsync() => await _messages.Reader.ReadAsync(Patience);
 
     public bool Send(PeerEnd to, long number, int bytes = 0)

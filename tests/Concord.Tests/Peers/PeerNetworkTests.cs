@@ -227,6 +227,44 @@ public sealed class PeerNetworkTests
         Assert.Equal(1, ((PeerMessage.Propose)await moved.ReceiveAsync()).Numbers[0]);
     }
 
+    /// <summary>The sender may be a process that was left at an old address, and its vote must not count.</summary>
+    [Fact]
+    public async Task A_told_address_is_not_tried_for_a_sender_that_does_not_lead()
+    {
+        using PeerEnd a = new(1),
+            b = new(2);
+        var told = b.Options with { AdvertiseUrls = [b.Url] };
+
+        // The agreed address belongs to another member, so each try to connect there is reported.
+        b.Url = a.Url;
+        a.Follow(a, b);
+        using var connection = PeerConnection.Open(new(a.Url), Hello(told, a.Id), told, Patience);
+        RaftMessage[] messages =
+        [
+            new RaftMessage.RequestPreVote(a.Id, b.Id, new(2), new(1), new(1)),
+            new RaftMessage.RequestVote(a.Id, b.Id, new(2), new(1), new(1), Transfer: false),
+            new RaftMessage.RequestPreVoteResponse(a.Id, b.Id, new(2), Granted: true),
+            new RaftMessage.RequestVoteResponse(a.Id, b.Id, new(2), Granted: false),
+            new RaftMessage.AppendEntriesResponse(a.Id, b.Id, new(2), Accepted: false, new(1), new(1), new(1)),
+            new RaftMessage.Heartbeat(a.Id, b.Id, new(2), new(1), 0),
+        ];
+        foreach (var message in messages)
+        {
+            Assert.False(a.Network.Send(message));
+        }
+
+        // The first try may have begun before the messages. The third shows that the second has failed everywhere.
+        a.ForgetEvents();
+        for (var i = 0; i < 3; i++)
+        {
+            Assert.Equal((b.Id, PeerEvent.Unreachable), await a.NextEventAsync());
+        }
+
+        // The told address works, and a leader is answered there.
+        Assert.False(a.Network.Send(new RaftMessage.HeartbeatResponse(a.Id, b.Id, new(2), 0)));
+        await a.ExpectAsync(b.Id, PeerEvent.Connected);
+    }
+
     [Fact]
     public void Anybody_may_ask_who_the_members_are()
     {

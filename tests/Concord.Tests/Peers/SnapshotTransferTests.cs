@@ -45,6 +45,38 @@ public sealed class SnapshotTransferTests
         Assert.Equal([new LogPosition(new(50), new(3))], target.Snapshots.List());
     }
 
+    /// <summary>A server that returns at another address needs the snapshot before it can announce it.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_snapshot_goes_to_a_told_address_only_where_a_store_decides(bool storeDecides)
+    {
+        using var storage = Open(1);
+        using var target = Open(2);
+        Write(storage, keys: 10);
+        using var receiver = Receiver(target);
+        using PeerEnd a = new(1),
+            b = new(2, snapshot: receiver.Receive);
+        var membership = Membership.Of(a.Id, b.Id);
+        if (storeDecides)
+        {
+            membership = Membership.Of(new MemberId(MemberId.FirstStore)) with { Learners = [a.Id, b.Id] };
+        }
+
+        // Nothing accepts the connection at the agreed address: it belongs to another member now.
+        var directory = Concord.Node.MemberDirectory.Empty.With(b.Id, new("n2", [a.Url], []));
+        a.Network.Follow(membership with { Context = directory.Encode() });
+        var cluster = b.Options.Identity.ClusterId;
+        var hello = new PeerHello(PeerVersions.Spoken, PeerLane.Messages, cluster, b.Id, a.Id, "n2", [b.Url]);
+        using var connection = PeerConnection.Open(new(a.Url), hello, b.Options, Patience);
+        using var sender = Sender(a, storage);
+
+        sender.Send(Message);
+
+        Assert.Equal(storeDecides, await _done.Reader.ReadAsync(Patience));
+        Assert.Equal(storeDecides, target.Snapshots.List().Contains(new LogPosition(new(50), new(3))));
+    }
+
     [Fact]
     public async Task A_transfer_that_breaks_off_goes_on_where_it_was()
     {
