@@ -127,6 +127,17 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         await Task.Yield();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(shared.Stop.Token, _stopping.Token);
         await using var follower = new InstancesFollower(upstream.Servers, shared.Filter, upstream.Headers);
+
+        // A member without a leader refuses a follower that has a newer view, but only if the follower names it.
+        if (store.Recall(Kind, shared.Filter, ListServiceInstancesResponse.Parser) is { View: not 0 } known)
+        {
+            follower.ContinueFrom(known);
+            lock (_lock)
+            {
+                shared.Table.Set(known);
+            }
+        }
+
         _ = OfferKnownAsync(shared, stop.Token);
         _ = KeepAsync(shared, stop.Token);
         try
@@ -171,7 +182,12 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                 {
                     if (!shared.HasView)
                     {
-                        shared.Table.Set(known);
+                        // The servers may still send a difference to the view that the watch continues from.
+                        if (shared.Table.View == 0)
+                        {
+                            shared.Table.Set(known);
+                        }
+
                         (shared.HasView, shared.IsFromDisk) = (true, true);
                         shared.Readers.ForEach(static reader => reader.SendWhole());
                     }
@@ -230,7 +246,6 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             {
                 case WatchServicesResponse.EventOneofCase.Full:
                     shared.Table.Set(message.Full);
-                    (shared.HasView, shared.IsFromDisk) = (true, false);
                     shared.Note();
                     shared.Readers.ForEach(static reader => reader.SendWhole());
                     break;
@@ -249,6 +264,14 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                     shared.Readers.ForEach(reader => reader.Send(message));
                     break;
             }
+
+            // The first message may be a difference to the view on disk, or a heartbeat that confirms it.
+            if (!shared.HasView)
+            {
+                shared.Readers.ForEach(static reader => reader.SendWhole());
+            }
+
+            (shared.HasView, shared.IsFromDisk) = (true, false);
         }
     }
 

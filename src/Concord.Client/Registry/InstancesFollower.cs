@@ -19,6 +19,10 @@ internal sealed class InstancesFollower(FailoverInvoker invoker, V1.InstanceFilt
     /// </summary>
     private ulong _view;
 
+    /// <summary>Continues from a view that the reader has already. To be called before the first read.</summary>
+    public void ContinueFrom(V1.ListServiceInstancesResponse known) =>
+        (_revision, _view) = (known.Revision, known.View);
+
     /// <summary>
     /// Returns the next message, or reports that the connection is lost. In that case, the next call continues at
     /// another server.

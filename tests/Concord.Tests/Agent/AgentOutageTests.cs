@@ -5,6 +5,7 @@ using Concord.Client;
 using Concord.Client.Connection;
 using Concord.Client.Subscriptions;
 using Concord.Protocol.V1;
+using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -106,6 +107,24 @@ public sealed class AgentOutageTests : IDisposable
             await call.ResponseStream.MoveNext(patience.Token);
             return call.ResponseStream.Current.Full;
         }
+    }
+
+    [Fact]
+    public async Task A_restarted_agent_does_not_take_older_instances_from_a_member_without_a_leader()
+    {
+        using var patience = new CancellationTokenSource(Wait.Bound);
+        await using var behind = await FakeConcord.StartAsync();
+        var (options, log) = (Options(new(behind.Endpoint)), new AgentLog(NullLogger.Instance));
+        var filter = new InstanceFilter { Service = "shop" };
+        var saved = new ListServiceInstancesResponse { Revision = 50, View = 1 };
+        var store = new AnswerStore(options, log);
+        store.Remember("Watch", filter, saved);
+        await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
+        using var watches = new SharedWatches(new(client, options, store, log), store, TimeProvider.System);
+
+        using var reader = watches.Open(filter, saved.Revision, saved.View);
+
+        Assert.Equal(saved, (await reader.NextAsync(patience.Token)).Full);
     }
 
     [Fact]

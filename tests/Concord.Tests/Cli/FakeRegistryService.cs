@@ -90,6 +90,12 @@ internal sealed class FakeRegistryService : Protocol.V1.Registry.RegistryBase
     )
     {
         var full = View(request.Filter);
+        if (request.KnownRevision > 42)
+        {
+            // As a member without a leader does.
+            throw new RpcException(new Status(StatusCode.Unavailable, "This member is behind the client."));
+        }
+
         await responseStream.WriteAsync(new() { Full = full });
         var (gone, come) = (
             full.Instances[^1],
