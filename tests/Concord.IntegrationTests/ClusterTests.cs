@@ -209,7 +209,7 @@ public sealed class ClusterTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterProcesses.StartAsync(3);
         var leader = await cluster.LeaderAsync();
-        await PutAsync(cluster[leader], "k", "old");
+        var frozen = (await PutAsync(cluster[leader], "k", "old")).Header.MemberId;
         cluster[leader].Process.Freeze();
         try
         {
@@ -223,7 +223,7 @@ public sealed class ClusterTests(ITestOutputHelper output)
             await PutAsync(other, "k", "new");
 
             async Task<bool> LeadsElsewhereAsync(StatusResponse status) =>
-                (await cluster.TryStatusAsync((leader + 2) % 3))?.Leader == status.Leader && status.RaftTerm > 1;
+                (await cluster.TryStatusAsync((leader + 2) % 3))?.Leader == status.Leader && status.Leader != frozen;
         }
         finally
         {
