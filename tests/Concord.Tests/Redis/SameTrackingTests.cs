@@ -136,8 +136,11 @@ public sealed class SameTrackingTests
 
         public static async Task<Pair> OpenAsync(Func<Task<RawRedisClient>> connect, int version)
         {
-            var (client, listener) = (await connect(), await connect());
+            var client = await connect();
             await client.AskAsync($"HELLO {version}");
+
+            // The listener comes second, so its number is not 1. Other answers have that number too.
+            var listener = await connect();
             return new(client, listener, (await listener.AskAsync("CLIENT ID"))[1..].TrimEnd());
         }
 
