@@ -9,8 +9,8 @@ namespace Concord.Node;
 /// <remarks>
 /// Servers need no disk there, so they come and go. A restarted container is a new member, often with another address,
 /// and nobody removes the old one. So a member that is silent for long is removed automatically, or earlier if a new
-/// one needs its place or has its address. It loses nothing by that: the store has all data, and a server that is back
-/// joins again, with the data that it has. Voters never leave by themselves, because a majority must not become smaller
+/// member needs its place or has its address. Nothing is lost, because the store has all data. A server that returns
+/// joins again with the data that it has. Voters never leave by themselves, because a majority must not become smaller
 /// without an operator's decision.
 /// </remarks>
 internal sealed class AbsentMembers(NodeOptions options, RaftCore raft)
@@ -42,7 +42,7 @@ internal sealed class AbsentMembers(NodeOptions options, RaftCore raft)
         _isUsed = isUsed;
     }
 
-    /// <summary>Members that have been silent for so long that they leave now.</summary>
+    /// <summary>Returns the members that have been silent for so long that they are removed now.</summary>
     public MemberId[] TakeLongAbsent()
     {
         if (!_isUsed || _ticks % options.ElectionTicks != 0)
@@ -59,10 +59,10 @@ internal sealed class AbsentMembers(NodeOptions options, RaftCore raft)
     }
 
     /// <summary>
-    /// Members that leave for a change: those whose address another one has now, and so many more that the list is not
-    /// too long.
+    /// Returns the absent members that must be removed for a change. These are the members whose address now belongs to
+    /// another member, and as many others as needed to keep the member list within its limit.
     /// </summary>
-    /// <param name="directory">With the names and addresses after the change.</param>
+    /// <param name="directory">The names and addresses after the change.</param>
     public MemberId[] MakeRoomFor(
         MemberDirectory directory,
         IReadOnlyList<MemberChange> changes,
@@ -100,7 +100,7 @@ internal sealed class AbsentMembers(NodeOptions options, RaftCore raft)
         return [.. leaving];
     }
 
-    /// <summary>The longest absent first.</summary>
+    /// <summary>The member that has been absent longest comes first.</summary>
     private IEnumerable<MemberId> SilentFor(int ticks) =>
         raft
             .Membership.Learners.Where(member => member != raft.Id && Silence(member) >= ticks)

@@ -1,8 +1,8 @@
 namespace Concord.Node;
 
 /// <summary>
-/// Rules that a replica breaks on purpose for the simulator's canaries, as <c>BrokenRules</c> does for Raft. Each of
-/// them was once broken by mistake, and no simulation noticed.
+/// Rules that a replica breaks on purpose, so that tests can check that the simulator finds the bugs.
+/// <c>BrokenRules</c> does the same for Raft. Each rule stands for a real bug that no simulation noticed.
 /// </summary>
 [Flags]
 internal enum BrokenNode

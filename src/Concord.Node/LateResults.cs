@@ -14,8 +14,8 @@ namespace Concord.Node;
 internal sealed class LateResults(int ticksKept)
 {
     /// <summary>
-    /// More than the entries in flight when a leader changes. A result can be as large as the key space, so the results
-    /// of a long log must not add up.
+    /// The most results that are kept. This is more than the entries in flight when the leader changes. A result can be
+    /// as large as the key space, so the results of a long log must not add up.
     /// </summary>
     private const int CountMax = 4096;
 

@@ -33,8 +33,8 @@ public sealed record MemberInfo(
     public bool HasStarted => ClientUrls.Count > 0;
 
     /// <summary>
-    /// The facts that differ from <paramref name="before"/>. Name and URLs that are the same are left out (empty), so
-    /// that this does not take back what others change at the same time.
+    /// Returns the values that differ from <paramref name="before"/>. An unchanged name or list of URLs is left empty,
+    /// so that the result does not undo what others change at the same time.
     /// </summary>
     public MemberInfo ChangesSince(MemberInfo before)
     {
@@ -47,7 +47,9 @@ public sealed record MemberInfo(
         };
     }
 
-    /// <summary>The same facts. Name and URLs that are left out stay as they are in <paramref name="known"/>.</summary>
+    /// <summary>
+    /// Returns a copy in which an empty name or list of URLs is filled in from <paramref name="known"/>.
+    /// </summary>
     public MemberInfo CompletedBy(MemberInfo known)
     {
         ArgumentNullException.ThrowIfNull(known);

@@ -34,7 +34,7 @@ internal sealed class MembershipChanges(NodeOptions options, RaftCore raft, Pend
         _absent.Tick();
         if (_absent.TakeLongAbsent() is { Length: > 0 } leaving)
         {
-            // This is refused while another change is in progress. Then they leave a little later.
+            // This is refused while another change is in progress. The members are then removed a little later.
             _ = _raft.ProposeMembership(
                 new([.. Removing(leaving)], Context: MemberDirectory.Of(_raft.Membership).Without(leaving).Encode())
             );
@@ -107,7 +107,7 @@ internal sealed class MembershipChanges(NodeOptions options, RaftCore raft, Pend
             _raft.Membership.IsDecidedByStores && changes.All(change => change.Kind != MemberChangeKind.AddVoter);
         foreach (var (member, facts) in info)
         {
-            // A member that says this of a voter does not know yet that it was promoted.
+            // A member that asks to promote a voter does not know yet that the promotion has happened.
             var isVoter = _raft.Membership.Voters.Contains(member) || staysInStore;
             directory = directory.With(
                 member,

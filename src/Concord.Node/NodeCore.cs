@@ -102,7 +102,8 @@ public sealed class NodeCore
     public Membership Membership => _raft.Membership;
 
     /// <summary>
-    /// The newest configuration that was committed and applied. It answers the question who the members are.
+    /// The newest configuration that was committed and applied. It is the member list that clients and other servers
+    /// see.
     /// </summary>
     public Membership AppliedMembership => _members.Applied;
 
@@ -132,7 +133,7 @@ public sealed class NodeCore
     /// <summary>For the simulator's checkers, which read every member's log after each step.</summary>
     internal RaftCore Raft => _raft;
 
-    /// <summary>For the simulator's canaries.</summary>
+    /// <summary>For the deliberate bugs that test the simulator.</summary>
     internal KeySpace Space => _state.Space;
 
     /// <summary>The view published last.</summary>
@@ -172,7 +173,8 @@ public sealed class NodeCore
 
     /// <summary>
     /// The largest command that the store of the cluster takes. The leader has to check it, because the member that a
-    /// client has asked may not know the store yet. A larger entry would never be committed, nor any after it.
+    /// client has asked may not know the store yet. A larger entry would never be committed, and neither would the
+    /// entries after it.
     /// </summary>
     public int CommandBytesMax { get; set; } = int.MaxValue;
 
@@ -609,8 +611,8 @@ public sealed class NodeCore
 
     /// <summary>
     /// Answers confirmed renewals that only wait for this leader's disk. The followers can commit without that disk,
-    /// also the end of a lease, so a slow flush would end leases that were renewed in time. A lease that lives in the
-    /// applied state still lives after the other entries, unless one of them ends it.
+    /// and that includes the end of a lease. So a slow flush would end leases that were renewed in time. A lease that
+    /// exists in the applied state still exists after the unapplied entries, unless one of them ends it.
     /// </summary>
     private void RenewBeforeApplying()
     {

@@ -42,11 +42,11 @@ public enum RequestOutcome : byte
     /// <summary>The learner lacks too much of the log to become a voter. Try again later.</summary>
     LearnerNotReady,
 
-    /// <summary>After the change, too few of the voters would ever have been started for a majority.</summary>
+    /// <summary>After the change, the voters that have ever been started would be too few for a majority.</summary>
     NotEnoughStarted,
 
     /// <summary>
-    /// After the change, the leader would hear too few of the voters for a majority. Bring them back first.
+    /// After the change, the voters that the leader hears would be too few for a majority. Bring the others back first.
     /// </summary>
     Unhealthy,
 }
@@ -66,14 +66,18 @@ public readonly record struct LeaseAnswer(RequestToken Token, RequestOutcome Out
 /// <summary>
 /// What the host has to do after it has given the node its inputs, in the order in which it may be done:
 /// <list type="number">
-/// <item><see cref="SendNow"/> may leave at once.</item>
-/// <item><see cref="Writes"/> go to the log in order. When one is flushed, its messages may leave and
-/// <see cref="NodeCore.Persisted"/> is called. The host need not wait for that.</item>
+/// <item><see cref="SendNow"/> may be sent at once.</item>
+/// <item>
+/// <see cref="Writes"/> go to the log in order. When one is flushed, its messages may be sent and
+/// <see cref="NodeCore.Persisted"/> is called. The host need not wait for that.
+/// </item>
 /// <item><see cref="Install"/> names a snapshot from the leader that is durable now. Load it, and call
 /// <see cref="NodeCore.Installed"/> before any other input.</item>
 /// <item><see cref="StateEffects.Views"/> are published; the last one is the newest. There is more than one only if a
 /// compaction lies between them, because watchers must not lose the changes from before it.</item>
-/// <item>The answers leave only then, because a caller whose write is done must find it in the published view.</item>
+/// <item>
+/// The answers are sent only after that, because a caller whose write is done must find it in the published view.
+/// </item>
 /// </list>
 /// A command is answered as done only when it is committed and applied. This replica's own log counts for the commit
 /// only after the flush was reported. The next <see cref="NodeCore.TakeEffects"/> reuses the object and its lists.

@@ -111,7 +111,9 @@ internal sealed class PendingCommands(BrokenNode broken = BrokenNode.None)
     /// <summary>The callers that wait for entries of one term, in log order.</summary>
     private sealed class TermQueue(Term term)
     {
-        /// <summary>Removed elements at the front of the list, beyond which the rest is moved.</summary>
+        /// <summary>
+        /// When more elements than this were removed from the front of the list, the rest may be moved to the front.
+        /// </summary>
         private const int GapMax = 1024;
 
         private readonly List<(LogIndex Index, RequestToken Token)> _waiting = [];

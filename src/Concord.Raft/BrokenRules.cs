@@ -1,8 +1,9 @@
 namespace Concord.Raft;
 
 /// <summary>
-/// Rules of the protocol that a core breaks on purpose, one at a time, for the simulator's canaries. A checker that
-/// never finds a fault proves nothing, and these rules cannot be broken from outside the core. Only tests can set them.
+/// Rules of the protocol that a core breaks on purpose, one at a time, so that tests can check that the simulator finds
+/// the bugs. A checker that never finds a fault proves nothing, and these rules cannot be broken from outside the core.
+/// Only tests can set them.
 /// </summary>
 [Flags]
 internal enum BrokenRules

@@ -1,14 +1,17 @@
 namespace Concord.Raft;
 
 /// <summary>
-/// What the host has to do after a step. The order is the protocol's safety; the lists make it hard to get wrong:
+/// What the host has to do after a step. The safety of the protocol depends on this order, and the separate lists make
+/// it hard to get wrong:
 /// <list type="number">
 /// <item><see cref="SendNow"/> depends only on what is durable already. Send it at once, also during a flush. A
 /// leader's AppendEntries are here (thesis 10.2.1), so that the leader and its followers flush at the same time. The
 /// leader's own log counts for the commit only after <see cref="RaftCore.Persisted"/>, also in a group of one.</item>
-/// <item><see cref="Write"/> must be made durable, writes in the order of their sequence numbers. Only then its
-/// <see cref="LogWrite.SendAfter"/> may leave, and <see cref="RaftCore.Persisted"/> is called. The host need not wait
-/// before the next step: several writes may be in flight.</item>
+/// <item>
+/// <see cref="Write"/> must be made durable, in the order of the sequence numbers. Only then may its
+/// <see cref="LogWrite.SendAfter"/> be sent, and <see cref="RaftCore.Persisted"/> is called. The host need not wait
+/// before the next step: several writes may be in flight.
+/// </item>
 /// <item><see cref="Install"/>, if any, replaces the state machine; then <see cref="Apply"/> is applied in order; then
 /// <see cref="RaftCore.Applied"/> is called. Both are committed and durable on this member already.</item>
 /// <item><see cref="Reads"/> are answered when the state machine has applied their index.</item>
@@ -28,7 +31,9 @@ public sealed class Effects
 
     public LogWrite? Write { get; internal set; }
 
-    /// <summary>A snapshot received from the leader, durable by now: load it, then report its index applied.</summary>
+    /// <summary>
+    /// A snapshot from the leader that is durable now. The host loads it, and then reports its index as applied.
+    /// </summary>
     public SnapshotMetadata? Install { get; internal set; }
 
     /// <summary>Committed entries, in order, each returned once.</summary>
@@ -40,8 +45,8 @@ public sealed class Effects
     public RoleChange? RoleChange { get; internal set; }
 
     /// <summary>
-    /// Configurations that took effect in this step, oldest first (the last is in force). Not committed yet: use them
-    /// to connect to new members, not as the record of who is a member (that is <see cref="Apply"/>).
+    /// Configurations that took effect in this step, oldest first. The last one is in force. They are not committed
+    /// yet. Use them to connect to new members, but take the list of members from <see cref="Apply"/>.
     /// </summary>
     public IReadOnlyList<MembershipEntry> Memberships => MembershipsList;
 
@@ -71,11 +76,14 @@ public sealed class Effects
 /// first of them on. The hard state comes last. After a crash, each of these steps has happened completely or not at
 /// all, in this order.
 /// </summary>
-/// <param name="Sequence">Rises by one; what <see cref="RaftCore.Persisted"/> reports.</param>
+/// <param name="Sequence">
+/// The number of the write, which <see cref="RaftCore.Persisted"/> reports. It rises by one with each write.
+/// </param>
 /// <param name="Snapshot">A received snapshot that is complete and becomes the member's own.</param>
-/// <param name="HardState">Null when unchanged. A write with a snapshot always has it, so that it can stand for all
-/// writes before it.</param>
-/// <param name="SendAfter">Messages that must not leave before the write is durable.</param>
+/// <param name="HardState">
+/// Null when unchanged. A write with a snapshot always has it, so that it can replace all writes before it.
+/// </param>
+/// <param name="SendAfter">Messages that must not be sent before the write is durable.</param>
 public sealed record LogWrite(
     ulong Sequence,
     SnapshotMetadata? Snapshot,
@@ -90,7 +98,7 @@ public sealed record LogWrite(
 
 public enum ReadOutcome
 {
-    /// <summary>Serve from the state machine once it has applied the index.</summary>
+    /// <summary>The read can be answered from the state machine when that has applied the index.</summary>
     Ready = 0,
 
     /// <summary>No leader is known, or it changed before it answered. Ask again with a new read.</summary>
@@ -105,7 +113,7 @@ public readonly record struct ReadResult(ulong ReadId, ReadOutcome Outcome, LogI
 
 public enum RaftRole
 {
-    /// <summary>Also a learner, which is a follower without a vote.</summary>
+    /// <summary>A follower. This includes a learner, which is a follower without a vote.</summary>
     Follower = 0,
     PreCandidate = 1,
     Candidate = 2,

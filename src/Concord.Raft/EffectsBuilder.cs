@@ -53,7 +53,8 @@ internal sealed class EffectsBuilder(MemberState state)
             && outbox.AfterPersist.Count == 0
         )
         {
-            // The leader asks again after each heartbeat, and on a full disk a write can wait for days.
+            // No second write is needed for the same acknowledgement. The leader asks again after each heartbeat, and
+            // on a full disk a write can wait for days.
             return null;
         }
 

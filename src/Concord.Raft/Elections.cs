@@ -2,7 +2,7 @@ namespace Concord.Raft;
 
 internal enum ElectionStep
 {
-    /// <summary>Nothing decided.</summary>
+    /// <summary>Nothing is decided yet.</summary>
     None,
 
     PreVoteWon,
@@ -10,7 +10,7 @@ internal enum ElectionStep
     Lost,
 }
 
-/// <summary>Candidates and voters: section 5.2 and 5.4.1, pre-vote (thesis 9.6).</summary>
+/// <summary>The rules for candidates and voters (sections 5.2 and 5.4.1), including pre-vote (thesis 9.6).</summary>
 internal sealed class Elections
 {
     private readonly MemberState _state;

@@ -55,8 +55,8 @@ internal sealed class Following(MemberState state)
     /// </summary>
     private void RequireSame(LogIndex index, Term term)
     {
-        // The term of an entry that a snapshot has replaced is not known. But terms never fall along a log, and a
-        // leader that was elected after the loss has a later one than the snapshot.
+        // The term of an entry that a snapshot has replaced is not known. But terms never decrease along a log. A
+        // leader that was elected after the loss has a later term than the snapshot.
         var log = state.Log;
         Invariant.Check(
             index > log.Committed || (log.TermAt(index) is { } own ? term == own : term <= log.BaseTerm),
@@ -71,7 +71,7 @@ internal sealed class Following(MemberState state)
             state.Log.CommitTo(heartbeat.Commit);
         }
 
-        // The answer leaves at once, so that a slow disk does not look like a dead member. It needs no flush: it only
+        // The answer is sent at once, so that a slow disk does not look like a dead member. It needs no flush: it only
         // tells that this member follows the leader in this term, and so has not elected a later one before.
         state.Outbox.Now.Add(
             new RaftMessage.HeartbeatResponse(state.Id, heartbeat.From, state.Term, heartbeat.ReadRound)

@@ -63,8 +63,8 @@ public readonly record struct MemberId(ulong Value) : IComparable<MemberId>
     public bool IsNone => Value == 0;
 
     /// <summary>
-    /// This voter is not a process. Its log and its votes are in a store outside of the cluster, and each server can
-    /// use them there. It never leads for long.
+    /// True if this voter is a store and not a process. Its log and its votes are in a store outside of the cluster,
+    /// and each server can use them there. It never leads for long.
     /// </summary>
     public bool IsStore => Value >= FirstStore;
 

@@ -57,14 +57,16 @@ internal sealed class MemberState
 
     public Outbox Outbox { get; } = new();
 
-    /// <summary>The hard state that was last handed to the host, and the last one reported durable.</summary>
+    /// <summary>
+    /// The hard state that was last given to the host, and the last one that the host reported as durable.
+    /// </summary>
     public HardState Written { get; set; }
 
     public HardState Durable { get; set; }
 
     /// <summary>
-    /// Ticks since the leader was heard, the vote given or the election started; for a leader since the last quorum
-    /// check.
+    /// Ticks since this member last heard the leader, gave a vote or started an election. On a leader: ticks since the
+    /// last quorum check.
     /// </summary>
     public int ElectionElapsed { get; set; }
 
@@ -78,7 +80,7 @@ internal sealed class MemberState
 
     public bool Breaks(BrokenRules rule) => (Options.Broken & rule) != 0;
 
-    /// <summary>Randomised in [T, 2T) so that split votes are rare and end soon (section 5.2).</summary>
+    /// <summary>The timeout is random in [T, 2T), so that split votes are rare and end soon (section 5.2).</summary>
     public void ResetElectionTimer() =>
         ResetElectionTimer(Options.ElectionTicks + _random.Below(Options.ElectionTicks));
 

@@ -31,7 +31,7 @@ public enum JointMode
 /// <summary>Changes that take effect together (section 6).</summary>
 /// <param name="Changes">Applied in order. Empty: leave the joint configuration, or change nothing but the
 /// context.</param>
-/// <param name="Context">Takes the place of <see cref="Membership.Context"/>; null keeps it.</param>
+/// <param name="Context">Replaces <see cref="Membership.Context"/>. Null keeps it.</param>
 public sealed record MembershipChange(
     IReadOnlyList<MemberChange> Changes,
     JointMode Mode = JointMode.Auto,

@@ -11,11 +11,11 @@ public static class MessageCodec
     public const byte Version = 1;
 
     /// <summary>
-    /// Bound for one entry's data, so that a damaged length cannot make a receiver allocate without end.
+    /// The most bytes of data in one entry. It stops a damaged length from causing an unlimited allocation.
     /// </summary>
     public const int MaxEntryBytes = 16 * 1024 * 1024;
 
-    /// <summary>Bound for the entries of one message; a leader's own limits are far below.</summary>
+    /// <summary>The most entries in one message. The limits of a leader are much lower.</summary>
     public const int MaxEntries = 1024 * 1024;
 
     private enum Kind : byte

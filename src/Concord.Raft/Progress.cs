@@ -41,7 +41,7 @@ internal sealed class Progress(MemberId id, LogIndex next)
     /// <summary>A probe was sent. The next one waits for its answer, or for the answer to a heartbeat.</summary>
     public bool ProbeSent { get; private set; }
 
-    /// <summary>Heard from since the last quorum check.</summary>
+    /// <summary>True if the member was heard since the last quorum check.</summary>
     public bool Active { get; set; }
 
     /// <summary>The newest read round that it confirmed.</summary>
@@ -176,7 +176,7 @@ internal sealed class Progress(MemberId id, LogIndex next)
 
 /// <summary>What the leader knows of one other member, for status output.</summary>
 /// <param name="Match">The last entry that is durable there.</param>
-/// <param name="Active">Heard from since the last quorum check.</param>
+/// <param name="Active">True if the member was heard since the last quorum check.</param>
 public readonly record struct FollowerStatus(
     MemberId Member,
     ReplicationMode Mode,

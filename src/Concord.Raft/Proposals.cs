@@ -28,8 +28,8 @@ public enum ProposalRefusal
 
 /// <summary>
 /// Where the entries were appended, from <see cref="FirstIndex"/> on, or why they were not. An appended entry is not
-/// committed yet, and another leader may still replace it. The entry that is applied there is the proposed one if index
-/// and term are the same.
+/// committed yet, and another leader may still replace it. The applied entry is the proposed one if it has the same
+/// index and term.
 /// </summary>
 /// <param name="Reason">A sentence for the user, if the refusal needs an explanation.</param>
 public readonly record struct ProposalResult(ProposalRefusal Refusal, LogIndex FirstIndex, Term Term, string? Reason)

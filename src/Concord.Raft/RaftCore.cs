@@ -94,7 +94,7 @@ public sealed class RaftCore
     /// <summary>One tick has passed. The host decides how long a tick is.</summary>
     public void Tick() => _roles.Tick();
 
-    /// <summary>A message for this member, in any order, any number of times.</summary>
+    /// <summary>Handles a message for this member. Messages may arrive in any order and any number of times.</summary>
     /// <exception cref="ArgumentException">The message is for another member: the transport must not mix them
     /// up.</exception>
     public void Receive(RaftMessage message)

@@ -88,8 +88,9 @@ internal sealed class RaftLog
         lastTerm > LastTerm || (lastTerm == LastTerm && lastIndex >= LastIndex);
 
     /// <summary>
-    /// The greatest index not above <paramref name="index"/> whose term is not above <paramref name="term"/>: where two
-    /// logs may agree, given that the other one has <paramref name="term"/> at <paramref name="index"/>.
+    /// The greatest index not above <paramref name="index"/> whose term is not above <paramref name="term"/>. If
+    /// another log has <paramref name="term"/> at <paramref name="index"/>, this is the last place where the two logs
+    /// may agree.
     /// </summary>
     public (LogIndex Index, Term Term) LastNotAbove(LogIndex index, Term term)
     {

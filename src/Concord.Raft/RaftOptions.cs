@@ -7,9 +7,9 @@ public enum ReadMode
     Quorum = 0,
 
     /// <summary>
-    /// A lease in ticks, renewed by each confirmed round (thesis section 6.4.1). Assumes that during one election
-    /// timeout no member's clock gains more than <see cref="RaftOptions.LeaseMarginTicks"/> on the leader's, pauses of
-    /// the process between the check and the read included. Where that does not hold, reads may be stale.
+    /// A lease in ticks, renewed by each confirmed round (thesis section 6.4.1). It assumes that during one election
+    /// timeout no member's clock gets ahead of the leader's by more than <see cref="RaftOptions.LeaseMarginTicks"/>.
+    /// Pauses of the process between the check and the read count too. If this assumption is wrong, reads may be stale.
     /// </summary>
     Lease = 1,
 }
@@ -18,9 +18,10 @@ public enum ReadMode
 public sealed record RaftOptions
 {
     /// <summary>
-    /// Where a store has the only vote, a new term is up to this much greater than the last one. After a failover, the
-    /// store may have forgotten an election, and make another server the leader. Both must not lead in the same term,
-    /// because entries of one term count as equal. With this many terms, that is unlikely enough, and terms stay small.
+    /// Where a store has the only vote, a new term is greater than the last one by a random step of at most this size.
+    /// After a failover, the store may have forgotten an election, and make another server the leader. Both must not
+    /// lead in the same term, because entries of one term count as equal. With this range, an equal term is unlikely
+    /// enough, and terms stay small.
     /// </summary>
     public const int TermStepMax = 4096;
 
@@ -61,8 +62,8 @@ public sealed record RaftOptions
     public int LeaseMarginTicks { get; init; } = 2;
 
     /// <summary>
-    /// Upper bound of the random delay before the pre-vote that follows a refused connection to the leader. Long enough
-    /// that members seldom collide, short against the election timeout that it saves.
+    /// Upper bound of the random delay before the pre-vote that follows a refused connection to the leader. It is long
+    /// enough that members seldom collide, and much shorter than the election timeout.
     /// </summary>
     public int QuickElectionTicks { get; init; } = 3;
 
@@ -74,7 +75,8 @@ public sealed record RaftOptions
     public int SlowFlushTicks { get; init; } = 50;
 
     /// <summary>
-    /// Payload of one AppendEntries: large enough to amortise its cost, small enough not to delay heartbeats.
+    /// The most payload bytes in one AppendEntries. This is large enough that the cost of a message is small per byte,
+    /// and small enough not to delay heartbeats.
     /// </summary>
     public int MaxMessageBytes { get; init; } = 1024 * 1024;
 
@@ -87,7 +89,9 @@ public sealed record RaftOptions
     /// <summary>Bytes in flight to one follower. This bounds the send buffers for a slow one.</summary>
     public long MaxInflightBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>Proposed but uncommitted bytes: bounds the leader's memory while there is no quorum.</summary>
+    /// <summary>
+    /// The most bytes that are proposed and not committed. This limits the leader's memory while there is no quorum.
+    /// </summary>
     public long MaxUncommittedBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
@@ -119,7 +123,7 @@ public sealed record RaftOptions
     /// <summary>Members of all kinds. More voters make commits slower, not safer.</summary>
     public int MaxMembers { get; init; } = UsualMembersMax;
 
-    /// <summary>None, except in the simulator's canaries.</summary>
+    /// <summary>None, except in tests that check that the simulator finds these bugs.</summary>
     internal BrokenRules Broken { get; init; }
 
     /// <summary>All faults, each with the field and the remedy. Empty if there is none.</summary>

@@ -1,13 +1,14 @@
 namespace Concord.Raft;
 
 /// <summary>
-/// The leader's linearizable reads (section 8; thesis 6.4). A reader waits until the leader has committed an entry of
-/// its term, then for a round: the commit index is noted, heartbeats carry the round's number, and once a quorum has
-/// repeated this number or a later one, no other leader can have committed anything before the round began. All readers
-/// that wait when a round begins share it, and one confirmed round confirms the earlier ones.
+/// The leader's linearizable reads (section 8; thesis 6.4). A reader first waits until the leader has committed an
+/// entry of its term. Then it waits for a round. In a round, the leader notes the commit index and sends heartbeats
+/// with the round's number. When a quorum has repeated this number or a later one, no other leader can have committed
+/// anything before the round began. All readers that wait when a round begins share it. One confirmed round also
+/// confirms the earlier ones.
 /// <para>
-/// A round's number is never used twice in the life of the process, and answers count only in the term they were asked
-/// in, so an answer that was held up (by a pause, say) cannot confirm a later round. Rounds end with the leadership.
+/// A process never uses the number of a round twice, and an answer counts only in the term of its question. So a
+/// delayed answer, for example after a pause, cannot confirm a later round. All rounds end when the leadership ends.
 /// </para>
 /// </summary>
 internal sealed class ReadRounds

@@ -36,8 +36,9 @@ internal sealed class Replication
     }
 
     /// <summary>
-    /// Every follower is probed from the log's end, and the term gets its first entry (section 8). The very first entry
-    /// of a group repeats the configuration it was founded with, so that members that join later find it in the log.
+    /// Probes every follower from the end of the log, and appends the first entry of the term (section 8). The very
+    /// first entry of a group repeats the configuration it was founded with, so that members that join later find it in
+    /// the log.
     /// </summary>
     public void Begin()
     {
@@ -77,7 +78,7 @@ internal sealed class Replication
     }
 
     /// <summary>
-    /// Whether a proposal of so many bytes may wait for a quorum beside the others. A single proposal always may,
+    /// Whether there is room for a proposal of this size among the uncommitted entries. A single proposal always fits,
     /// however large it is.
     /// </summary>
     public bool HasRoom(long bytes) =>
@@ -250,9 +251,9 @@ internal sealed class Replication
     }
 
     /// <summary>
-    /// Two signs tell that a follower is running: it was heard since the last quorum check, and no message to it was
-    /// lost since its last answer. One alone is not enough. Right after a check, nobody was heard yet. And a follower
-    /// that has just ended still counts as heard.
+    /// Two signs show that a follower is running: it was heard since the last quorum check, and no message to it was
+    /// lost since its last answer. One sign alone is not enough. Right after a check, nobody was heard yet. And a
+    /// follower that has just stopped still counts as heard.
     /// </summary>
     private static (int Signs, long Match) Fitness(Progress follower) =>
         ((follower.Active ? 1 : 0) + (follower.Mode == ReplicationMode.Replicate ? 1 : 0), follower.Match.Value);
@@ -327,7 +328,7 @@ internal sealed class Replication
     /// <summary>
     /// The last entry that a member may get now. While a cluster moves from servers to a store or back, the store gets
     /// an entry only when a majority of the servers has it. Otherwise the store could have the only copy of an entry
-    /// that it may not decide alone, and nobody could be elected without that entry.
+    /// that it cannot commit alone, and nobody could be elected without that entry.
     /// </summary>
     private LogIndex LastFor(MemberId member)
     {
@@ -383,8 +384,8 @@ internal sealed class Replication
     }
 
     /// <summary>
-    /// The follower's hint names a term; entries of later terms than that cannot be in its log there, so whole terms of
-    /// the leader's log are skipped, as the follower has skipped whole terms of its own (section 5.3).
+    /// The follower's hint names a term. Up to the index of the hint, its log has no entries of later terms. So the
+    /// leader skips whole terms of its log, as the follower has done in its own log (section 5.3).
     /// </summary>
     private void Refused(Progress follower, RaftMessage.AppendEntriesResponse response)
     {

@@ -37,9 +37,9 @@ internal sealed class Roles
     public LeadershipTransfer Transfer => _transfer;
 
     /// <summary>
-    /// Whether this member may start an election. The newest configuration must allow it to lead or, while that is not
-    /// committed, the one before: a member that is not in its newest configuration may have the only log that is
-    /// complete enough to win (thesis 4.2.2). Its own vote does not count then.
+    /// Whether this member may start an election. The newest configuration must allow it to lead. While that one is not
+    /// committed, the one before it is enough. A member that is not in its newest configuration may have the only log
+    /// that is complete enough to win (thesis 4.2.2). Its own vote does not count then.
     /// </summary>
     public bool CanStand =>
         _state.Memberships.AnySince(_state.Log.Committed, membership => membership.MayLead(_state.Id));
@@ -99,7 +99,8 @@ internal sealed class Roles
     }
 
     /// <summary>
-    /// False if this member is not a follower, or with read leases, which rely on members that keep to their leader.
+    /// False if this member is not a follower. Also false with read leases, because they require that members stay with
+    /// their leader.
     /// </summary>
     public bool ForgetLeader()
     {

@@ -5,10 +5,10 @@ namespace Concord.Replica;
 
 /// <summary>
 /// Helps members whose disks are full of data. Deletions are log entries too, and such a member has no room for them.
-/// So when the state has shrunk, each member writes a snapshot, and the leader sends its own to the members with a full
-/// disk, even if its log still has the entries they lack. Used by the replica's turns only.
+/// So each member writes a snapshot when the state has shrunk. The leader sends its snapshot to the members with a full
+/// disk, even if its log still has the entries they lack. Only the replica's turns use this class.
 /// </summary>
-/// <param name="conditions">Null if there are no other members, as is <paramref name="send"/>.</param>
+/// <param name="conditions">Null if there are no other members. Then <paramref name="send"/> is null too.</param>
 internal sealed class FullDiskHelper(
     NodeCore node,
     MemberConditions? conditions,

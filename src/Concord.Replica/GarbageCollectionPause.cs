@@ -3,9 +3,9 @@ using System.Runtime;
 namespace Concord.Replica;
 
 /// <summary>
-/// Pauses garbage collection while a large state is loaded. Nearly nothing of it is garbage, yet dozens of collections
-/// that stop all threads took a fifth of the time. Collections happen as usual for allocations beyond the limit, and
-/// for all allocations if there is not enough memory.
+/// Pauses garbage collection while a large state is loaded. The load makes almost no garbage. Without the pause, dozens
+/// of collections stop all threads and take a fifth of the time. Collections happen as usual for allocations beyond the
+/// limit, and for all allocations if there is not enough memory.
 /// </summary>
 internal readonly struct GarbageCollectionPause : IDisposable
 {

@@ -6,8 +6,8 @@ namespace Concord.Replica;
 /// <summary>
 /// Asks Linux to use pages of 2 MiB for the managed heap. The first access to a page costs a page fault. A restart with
 /// a large key space accesses hundreds of megabytes, which are more than a hundred thousand pages of 4 KiB. On a
-/// virtual machine, these faults take up to a second, and with huge pages some hundredths. The runtime only has a
-/// setting for pages that the administrator has reserved (GCLargePages).
+/// virtual machine, these faults take up to a second. With huge pages, they take a few hundredths of a second. The
+/// runtime only has a setting for pages that the administrator has reserved (GCLargePages).
 /// </summary>
 internal static partial class HugePages
 {

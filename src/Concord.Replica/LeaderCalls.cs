@@ -27,7 +27,9 @@ internal sealed class LeaderCalls
     /// <summary>Calls that were sent to a leader and are not answered yet.</summary>
     private readonly Dictionary<long, MemberId> _sent = [];
 
-    /// <summary>Members that are shutting down. They got the farewell, so they are sent no more calls.</summary>
+    /// <summary>
+    /// Members that are shutting down. This replica has sent them a Farewell message, so it sends them no more calls.
+    /// </summary>
     private readonly HashSet<MemberId> _leaving = [];
 
     private readonly List<long> _numbers = [];
@@ -36,7 +38,9 @@ internal sealed class LeaderCalls
     private int _commandBytes;
     private Queue<long> _postponed = new();
 
-    /// <summary>Ticks until calls to former leaders are given up; 0 if there are none.</summary>
+    /// <summary>
+    /// Ticks until this replica stops waiting for the replies of former leaders; 0 if it waits for none.
+    /// </summary>
     private int _ticksToSilence;
 
     /// <param name="patienceTicks">How long to wait for the replies of a former leader. After a transfer of leadership
@@ -157,7 +161,9 @@ internal sealed class LeaderCalls
         }
     }
 
-    /// <summary>Answers a change of membership that has an outcome, here or at the leader.</summary>
+    /// <summary>
+    /// Answers the caller of a membership change. The outcome comes from this member or from the leader.
+    /// </summary>
     public void Settle(long number, RequestOutcome outcome, string? reason)
     {
         switch (outcome)
@@ -188,8 +194,8 @@ internal sealed class LeaderCalls
     }
 
     /// <summary>
-    /// A member is shutting down. It still answers the calls that it was sent. The farewell tells it that no more will
-    /// come.
+    /// A member is shutting down. It still answers the calls that it was sent. The Farewell message tells it that no
+    /// more will come.
     /// </summary>
     public void Leaves(MemberId member)
     {
@@ -355,7 +361,7 @@ internal sealed class LeaderCalls
                     LeavesOut = true,
                 };
 
-                // A leader of an earlier version would erase what is left out, so it gets everything.
+                // A leader of an earlier version would erase the omitted fields, so it gets all fields.
                 var isUnderstood = _network?.ReceiversOf(news).Contains(leader) == true;
                 return TrySend(
                     leader,

@@ -11,7 +11,9 @@ internal sealed class LeadershipHandOver(NodeCore node)
     private MemberId _target;
     private bool _isAnyRight;
 
-    /// <param name="target">None for the best successor. Then any other leader is right.</param>
+    /// <param name="target">
+    /// The new leader. None selects the best successor, and then any new leader counts as success.
+    /// </param>
     /// <param name="done">Gets <see cref="TransferResult.Started"/> when the target leads, null if it did not take over
     /// in time, and otherwise the reason for the refusal.</param>
     public void Start(MemberId target, TaskCompletionSource<TransferResult?> done)

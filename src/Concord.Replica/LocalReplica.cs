@@ -34,8 +34,8 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     private static readonly TimeSpan AnnounceRetry = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
-    /// Room beyond the quota for some hundred thousand changes of the states of instances, until an operator has made
-    /// room.
+    /// The bytes allowed beyond the quota. They are enough for some hundred thousand changes of instance states, until
+    /// an operator has made room.
     /// </summary>
     private const long OverQuotaBytesMax = 64 << 20;
 
@@ -171,7 +171,9 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     /// <summary>The committed configuration, as this member knows it.</summary>
     internal Membership Membership => _shared.Facts.Membership;
 
-    /// <summary>This member has got the log of the cluster. A new one only knows what it was started with.</summary>
+    /// <summary>
+    /// True if this member has received the log of the cluster. Before that, it only knows its start settings.
+    /// </summary>
     internal bool HasJoined => _shared.Facts.AppliedIndex > 0;
 
     /// <summary>Writes are refused because the key space has reached its quota.</summary>
@@ -243,13 +245,12 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     /// <summary>Returns a view with every write that was acknowledged before this call (linearizable read).</summary>
     /// <remarks>
     /// A cluster of one member needs no read round, and not even a turn of the replica. Only this replica acknowledges
-    /// writes, and only after it has published the view that holds them (see <see cref="ReplicaLoop"/>). So a caller
-    /// that comes after an acknowledgement reads a view that is at least as new: the volatile write of the view comes
-    /// before the acknowledgement, which comes before this volatile read. The view also has all writes from before the
-    /// last restart, because a replica counts as the sole voter only when it has applied an entry of its present term,
-    /// and so everything before it. No other member can acknowledge a write either: when a member is added, this
-    /// replica stops counting as the sole voter in the same turn, and the new member can only acknowledge what a later
-    /// turn has appended.
+    /// writes. It first publishes the view that holds them (see <see cref="ReplicaLoop"/>). So a caller that comes
+    /// after an acknowledgement reads a view that is at least as new. The volatile write of the view comes before the
+    /// acknowledgement, which comes before this volatile read. The view also has all writes from before the last
+    /// restart. A replica counts as the sole voter only when it has applied an entry of its present term, and with it
+    /// all earlier entries. No other member can acknowledge a write either. When a member is added, this replica stops
+    /// counting as the sole voter in the same turn. The new member can only acknowledge what a later turn has appended.
     /// </remarks>
     /// <exception cref="StoreException">No leader, stopped or timed out.</exception>
     public ValueTask<KeySpaceView> ReadAsync(CancellationToken cancellation)
@@ -269,8 +270,8 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     /// applied.
     /// </summary>
     /// <remarks>
-    /// The continuation runs on a thread that completes many calls one after the other. It must not block, least of all
-    /// for another call of this replica.
+    /// The continuation runs on a thread that completes many calls one after the other. It must not block. Above all,
+    /// it must not wait for another call of this replica.
     /// </remarks>
     /// <exception cref="StoreException">The command was refused, or its outcome is unknown because the call timed
     /// out.</exception>
@@ -310,7 +311,7 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
 
     /// <summary>
     /// Like <see cref="ProposeAsync(Command, CancellationToken)"/>, but succeeds also while growing writes are refused.
-    /// It is for the few bytes that record this fact.
+    /// It is for tiny writes, such as the record of the alarm that refuses them.
     /// </summary>
     internal ValueTask<CommandResult> ProposeAnywayAsync(Command command, CancellationToken cancellation) =>
         Propose(command, isBrief: false, cancellation);
@@ -363,8 +364,10 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     /// has ended. It may be called on every member.
     /// </summary>
     /// <param name="info">Names and addresses of members, including new ones.</param>
-    /// <param name="known">What the caller knew of these members. Facts that are the same in <paramref name="info"/>
-    /// are not changed, because somebody else may have changed them since.</param>
+    /// <param name="known">
+    /// The names and addresses that the caller knew before. Values that are the same in <paramref name="info"/> are not
+    /// written, because somebody else may have changed them since.
+    /// </param>
     /// <exception cref="StoreException">The change is not possible (<see cref="StoreFailure.InvalidChange"/>), or its
     /// outcome is unknown.</exception>
     internal async Task ChangeMembershipAsync(
@@ -393,7 +396,9 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
         await Submit(ReplicaRequest<bool>.Of(call), cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The same for a caller that decides about all facts of the members that it names.</summary>
+    /// <summary>
+    /// Changes the members of the cluster, and overwrites all names and addresses that the caller gives.
+    /// </summary>
     internal Task ChangeMembershipAsync(
         IReadOnlyList<MemberChange> changes,
         IReadOnlyDictionary<MemberId, MemberInfo> info,
@@ -441,11 +446,13 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     }
 
     /// <summary>
-    /// Whether the cluster has removed this member. The others stop sending to a removed member, so it has to ask them,
-    /// as an outsider would.
+    /// Whether the cluster has removed this member. The others stop sending to a removed member, so it has to ask them
+    /// like a server that is not a member.
     /// </summary>
-    /// <param name="since">An entry that this member has applied while it belonged to the cluster. One of the others
-    /// may not have come so far, and may not know yet that this member was added.</param>
+    /// <param name="since">
+    /// An entry that this member has applied while it belonged to the cluster. Another member may not have applied this
+    /// entry yet, and so may not know yet that this member was added.
+    /// </param>
     internal Task<bool> HasLeftAsync(IReadOnlyList<ClusterMember> others, long since, CancellationToken cancellation) =>
         Task.Run(
             () =>
@@ -490,7 +497,7 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
                 var known = MemberDirectory.Of(_shared.Facts.Membership)[self];
 
                 // Where a store has the only vote, a server may come back with another address. Nobody depends on its
-                // vote, so nobody has to agree to that before.
+                // vote, so the others need not agree to the new address first.
                 var keepsAddress = known.PeerUrls.Count > 0 && !_shared.Facts.Membership.IsDecidedByStores;
                 var wanted = known with
                 {

@@ -43,8 +43,10 @@ internal sealed class LogWriter
     private long _began;
     private bool _isRoomMade;
 
-    /// <param name="send">Sends the messages that waited for their write. It is called on the writer's thread, to save
-    /// the way through a turn.</param>
+    /// <param name="send">
+    /// Sends the messages that waited for their write. It is called on the writer's thread, so that the messages need
+    /// not wait for a turn.
+    /// </param>
     /// <param name="inbox">Is notified on the writer's thread when a flush begins, and what is durable after
     /// it.</param>
     /// <param name="failed">Called once, when nothing more can be written.</param>
@@ -141,9 +143,9 @@ internal sealed class LogWriter
     }
 
     /// <summary>
-    /// The first of the three steps of the thread, for the simulator, which lets time pass between them: jobs are done
-    /// and writes taken; the writes are appended; they are flushed, their messages sent and their end reported. False
-    /// if there is nothing to append.
+    /// The first of the three steps of the thread. The simulator calls them and lets time pass between them. Step 1
+    /// does the jobs and takes the writes. Step 2 appends the writes. Step 3 flushes them, sends their messages and
+    /// reports that they are durable. Returns false if there is nothing to append.
     /// </summary>
     internal bool StepTake() => Take();
 
@@ -228,8 +230,8 @@ internal sealed class LogWriter
     }
 
     /// <summary>
-    /// On a full disk, skips the waiting writes that a received snapshot covers. They would wait for the room that only
-    /// the snapshot makes.
+    /// On a full disk, skips the waiting writes that a received snapshot covers. Otherwise they would wait for disk
+    /// space that only this snapshot can free.
     /// </summary>
     private void SkipCoveredWrites()
     {
@@ -375,7 +377,7 @@ internal sealed class LogWriter
             _storage.AdoptSnapshot(snapshot);
             if (IsDiskShort)
             {
-                // Otherwise the older snapshot and the log since then would keep the room that this one makes.
+                // Otherwise the older snapshot and the log after it would keep the disk space that this snapshot frees.
                 TryMakeRoom();
             }
         }

@@ -41,7 +41,7 @@ internal sealed class MemberConditions(IPeerNetwork network, TimeProvider time, 
     /// <summary>The members that have reported a condition lately. May be read on any thread.</summary>
     public IReadOnlyDictionary<MemberId, MemberCondition> Others => _others;
 
-    /// <summary>One of them has no room on its disk. Only for the replica's turns.</summary>
+    /// <summary>True if one of the other members has a full disk. Only the replica's turns may read it.</summary>
     public bool IsSomebodyFull { get; private set; }
 
     public void Receive(PeerMessage.Condition told)

@@ -27,8 +27,8 @@ internal sealed class PeerMessageHandler(
     private readonly Dictionary<long, (MemberId From, long Number)> _served = [];
 
     /// <summary>
-    /// The snapshot that the node will ask to install as soon as it is durable. Its state is in memory already, and the
-    /// file may be gone by then: on a full disk the log writer removes it as soon as a newer one is there.
+    /// The snapshot that the node will ask to install as soon as it is durable. Its state is in memory already. The
+    /// file may be gone by then, because on a full disk the log writer removes it as soon as a newer snapshot exists.
     /// </summary>
     public PeerMessage.Snapshot? Received { get; private set; }
 
@@ -53,7 +53,7 @@ internal sealed class PeerMessageHandler(
                 writer.Received(snapshot.Message.Snapshot);
                 break;
             case PeerMessage.Propose propose:
-                // The reply leaves before the entries, which are sent when the effects are performed.
+                // The reply is sent before the entries. The entries are sent later, when the effects are performed.
                 var (outcome, first, term) = node.ProposeFor(propose.Commands);
                 network.Send(
                     propose.From,

@@ -8,10 +8,11 @@ public sealed class MemberRemovedException(string message) : Exception(message);
 
 /// <summary>
 /// Decides whether this member was removed from the cluster. A removed member does not learn it from the log, because
-/// nobody sends it the entry. The others refuse its connections and say why. The member believes them if it has heard
-/// no leader for an election timeout, and if the voters that do not say so are not a majority. A single member may be
-/// wrong: an operator may have forced it to continue alone although the others were healthy. The delay also lets the
-/// answer to the removal leave. Only the replica's turns use this class.
+/// nobody sends it the entry. The others refuse its connections and say why. The member believes them on two
+/// conditions: it has heard no leader for an election timeout, and the voters that have not reported the removal are
+/// not a majority. A single member may be wrong: an operator may have forced it to continue alone although the others
+/// were healthy. The delay also gives time to send the answer to the removal request. Only the replica's turns use this
+/// class.
 /// </summary>
 /// <param name="removed">Called once, when the removal is certain.</param>
 /// <param name="believesOne">See <see cref="ReplicaSteps.BelievesOneMember"/>.</param>
@@ -60,8 +61,8 @@ internal sealed class RemovalMonitor(
     }
 
     /// <summary>
-    /// The members that do not say so are not a majority in the configuration that this member knows. That is the
-    /// newest in its log. If several members are removed together, they get the new configuration, but do not learn
+    /// True if the voters that have not reported the removal are not a majority. This uses the newest configuration in
+    /// this member's log. If several members are removed together, they get the new configuration, but do not learn
     /// that it was committed. If a store has the only vote, the servers count instead.
     /// </summary>
     private bool IsCertain() =>

@@ -15,7 +15,8 @@ internal sealed class ReplicaCalls(ReplicaShared shared, ReplicaOptions options)
     private static readonly TimeSpan SlowRead = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// More brief calls than this are worth waking a thread, because the thread of the turn has its own work.
+    /// With more brief calls than this, another thread is woken to complete them, because the thread of the turn has
+    /// its own work.
     /// </summary>
     private const int HereMax = 4;
 

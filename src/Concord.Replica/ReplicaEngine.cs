@@ -10,7 +10,7 @@ using Concord.Store;
 namespace Concord.Replica;
 
 /// <summary>The parts that the replica's loop passes work to.</summary>
-/// <param name="Network">Null in a cluster of one member, as is <paramref name="SendSnapshot"/>.</param>
+/// <param name="Network">Null in a cluster of one member. Then <paramref name="SendSnapshot"/> is null too.</param>
 /// <param name="SendSnapshot">Begins to send a snapshot. <see cref="ReplicaLoop.SnapshotDone"/> gets the
 /// outcome.</param>
 /// <param name="LoadSnapshot">Reads the state from a snapshot on the disk.</param>
@@ -35,8 +35,8 @@ internal sealed class ReplicaEngine : IDisposable
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromMilliseconds(700);
 
     /// <summary>
-    /// How long a stop waits for the farewells of the others. That takes one round trip, unless a member is frozen or
-    /// cut off and its connection still seems to exist.
+    /// How long a stop waits for the Farewell messages of the others. That takes one round trip, unless a member is
+    /// frozen or cut off and its connection still seems to exist.
     /// </summary>
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromMilliseconds(300);
 
@@ -45,7 +45,7 @@ internal sealed class ReplicaEngine : IDisposable
     private readonly SnapshotWorker _snapshots;
     private readonly PeerNetwork? _network;
 
-    /// <summary>The network, also that of the simulator. Null in a cluster of one member.</summary>
+    /// <summary>The real network, or the simulated one. Null in a cluster of one member.</summary>
     private readonly IPeerNetwork? _others;
     private readonly SnapshotSender? _outgoing;
     private readonly SnapshotReceiver? _incoming;

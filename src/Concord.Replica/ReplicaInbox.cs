@@ -25,7 +25,7 @@ internal sealed class ReplicaTurn
 /// messages of other members.
 /// </summary>
 /// <remarks>
-/// A thread that adds input calls <see cref="InputAdded"/>, and so mostly takes the turn itself.
+/// A thread that adds input calls <see cref="InputAdded"/>, so that thread usually runs the turn itself.
 /// </remarks>
 internal sealed class ReplicaInbox(long messageBytesMax)
 {
@@ -55,7 +55,7 @@ internal sealed class ReplicaInbox(long messageBytesMax)
     public Action? Woken { get; set; }
 
     /// <summary>
-    /// Commands may wait for each other during a flush. This is set while no other member has to be sent a command
+    /// True if commands may be collected during a flush. This is allowed while no other member has to get a command
     /// before it is durable here.
     /// </summary>
     public bool MayBatch { get; set; }
@@ -92,7 +92,7 @@ internal sealed class ReplicaInbox(long messageBytesMax)
                 && _requests.Count % CommandsPerTurn != 0
             )
             {
-                // Persisted causes a turn when the flush has ended.
+                // No turn is needed now. Persisted starts one when the flush has ended.
                 return true;
             }
         }

@@ -13,8 +13,8 @@ namespace Concord.Replica;
 /// never waits for a disk, a client, a watcher or another member.
 /// </summary>
 /// <remarks>
-/// There is one turn at a time, and only the thread that has the turn may use the node. Mostly that is the thread that
-/// has brought the work (<see cref="TakeTurns"/>): a caller, the log writer, or the reader of a connection. Waking
+/// There is one turn at a time, and only the thread that has the turn may use the node. Usually that is the thread that
+/// has added the input (<see cref="TakeTurns"/>): a caller, the log writer, or the reader of a connection. Waking
 /// another thread would cost more than the turn, and a single write would wait for two such wake-ups. The loop's own
 /// thread does the ticks, rare work, and work that arrives faster than the other threads do it.
 /// </remarks>
@@ -31,10 +31,12 @@ internal sealed class ReplicaLoop
     /// </summary>
     private const int TrimPerTurn = 512;
 
-    /// <summary>The same when there is nothing else to do.</summary>
+    /// <summary>Compacted versions that one turn drops when there is nothing else to do.</summary>
     private const int TrimWhenIdle = 8192;
 
-    /// <summary>A turn that applies for longer delays other calls. etcd warns at the same limit.</summary>
+    /// <summary>
+    /// A turn that spends more time on applying entries delays other calls. etcd warns at the same limit.
+    /// </summary>
     private static readonly TimeSpan SlowApply = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
@@ -402,7 +404,8 @@ internal sealed class ReplicaLoop
 
     private void TakeIn()
     {
-        // A late tick represents time that has passed already. It must not count against a renewal of this turn.
+        // A late tick represents time that has passed already. It must not shorten a lease that is renewed in this
+        // turn.
         Tick(_calls.TurnBegan);
         if (_turn.Persisted != 0)
         {
@@ -414,7 +417,7 @@ internal sealed class ReplicaLoop
             _peerMessages!.Receive(message);
         }
 
-        // These follow the messages, because the end of a connection is noticed after its last message.
+        // These calls run after the messages, because the end of a connection is noticed after its last message.
         foreach (var (call, _) in _turn.Calls)
         {
             call();
@@ -539,7 +542,7 @@ internal sealed class ReplicaLoop
         _appliedInTurn += effects.AppliedEntries;
         if (effects.RoleChange is { } change)
         {
-            // The same leader counts again after a time without one, as in etcd.
+            // As in etcd, it also counts as a change when the same leader returns after a time without a leader.
             _metrics.LeaderChanges.Add(change.Leader.IsNone || change.Leader == _lastLeader ? 0 : 1);
             _lastLeader = change.Leader;
             _events.RoleChanged(change.Role.ToString(), change.Term.Value, change.Leader.ToString());
@@ -547,7 +550,9 @@ internal sealed class ReplicaLoop
         }
     }
 
-    /// <summary>Updates what this member answers to the question who the members are, if that has changed.</summary>
+    /// <summary>
+    /// Updates the member list that this member gives to servers that ask for it, if the list has changed.
+    /// </summary>
     private void PublishFacts()
     {
         if (

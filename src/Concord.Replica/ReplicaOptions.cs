@@ -63,8 +63,8 @@ public sealed record ReplicaOptions
     public int RequestBytesMax { get; init; } = 1_572_864;
 
     /// <summary>
-    /// The most calls in progress. They are a fraction of a second of work. A call that would wait longer is better
-    /// refused at once.
+    /// The most calls in progress. This many take a fraction of a second. It is better to refuse a call at once than to
+    /// let it wait longer.
     /// </summary>
     public int PendingMax { get; init; } = 10_000;
 
@@ -84,7 +84,7 @@ public sealed record ReplicaOptions
     /// <summary>How often a write to a full disk is tried again.</summary>
     public TimeSpan DiskFullRetry { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How often the members compare hashes of their states. Each time reads all data.</summary>
+    /// <summary>How often the members compare hashes of their states. Each comparison reads all data.</summary>
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     public TimeSpan WatchProgressInterval { get; init; } = TimeSpan.FromMinutes(10);

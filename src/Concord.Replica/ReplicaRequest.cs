@@ -16,7 +16,7 @@ internal enum RequestKind : byte
 }
 
 /// <summary>A change of the cluster's members, or of their names and addresses.</summary>
-/// <param name="Info">All that shall be known of the members.</param>
+/// <param name="Info">The complete names and addresses that the members should have.</param>
 internal sealed record MembershipCall(
     IReadOnlyList<MemberChange> Changes,
     JointMode Mode,
@@ -24,8 +24,8 @@ internal sealed record MembershipCall(
 )
 {
     /// <summary>
-    /// <see cref="Info"/> without the facts that the caller does not change. Somebody else may change them at the same
-    /// time.
+    /// <see cref="Info"/> without the values that the caller does not change. Somebody else may change those at the
+    /// same time.
     /// </summary>
     public IReadOnlyDictionary<MemberId, MemberInfo> News { get; init; } = Info;
 }
@@ -44,7 +44,7 @@ internal abstract class ReplicaRequest
     public LeaseId Lease { get; protected set; }
 
     /// <summary>
-    /// The caller continues with a few microseconds of work and never waits, so any thread may do it.
+    /// True if the caller's continuation takes a few microseconds and never waits, so that any thread may run it.
     /// </summary>
     public bool IsBrief { get; set; }
 

@@ -45,11 +45,14 @@ internal sealed record ReplicaSteps
     public Func<NodeOptions, NodeOptions> Node { get; init; } = static options => options;
 
     /// <summary>
-    /// A canary, which the simulator must find: the member believes that it was removed as soon as one other member
-    /// says so.
+    /// A deliberate bug that the simulator must find: the member believes that it was removed as soon as one other
+    /// member says so.
     /// </summary>
     public bool BelievesOneMember { get; init; }
 
-    /// <summary>A canary: the time of a lease comes with a view that may not have the lease yet.</summary>
+    /// <summary>
+    /// A deliberate bug that the simulator must find: the remaining time of a lease is returned with a view that may
+    /// not have the lease yet.
+    /// </summary>
     public bool LooksUpLeasesAtOnce { get; init; }
 }

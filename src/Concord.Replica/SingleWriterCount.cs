@@ -1,7 +1,7 @@
 namespace Concord.Replica;
 
 /// <summary>
-/// A counter that one thread changes and any thread reads. It costs a call no lock and no locked instruction.
+/// A counter that one thread changes and any thread reads. It needs no lock and no atomic instruction.
 /// </summary>
 internal sealed class SingleWriterCount
 {

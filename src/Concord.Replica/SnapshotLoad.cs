@@ -21,7 +21,10 @@ internal sealed class SnapshotLoad(ReplicaLog events, CancellationToken cancella
     private SnapshotMetadata? _underWay;
     private Task<KeySpace>? _loading;
 
-    /// <summary>Begins with the load of the newest snapshot. The code that starts the replica ends it.</summary>
+    /// <summary>
+    /// The pause of garbage collection. It begins when the newest snapshot starts to load. The code that starts the
+    /// replica ends it.
+    /// </summary>
     public GarbageCollectionPause Pause { get; private set; }
 
     /// <summary>

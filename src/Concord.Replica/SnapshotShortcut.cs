@@ -9,8 +9,8 @@ namespace Concord.Replica;
 internal static class SnapshotShortcut
 {
     /// <summary>
-    /// The most bytes that are appended at once. A member with more entries after the snapshot has room for them, or
-    /// gets a newer snapshot.
+    /// The most bytes that are appended at once. A member with more entries after the snapshot either has room for them
+    /// or gets a newer snapshot.
     /// </summary>
     private const long BytesMax = 32 << 20;
 
@@ -30,9 +30,9 @@ internal static class SnapshotShortcut
     }
 
     /// <summary>
-    /// Joins all writes into one that begins with the snapshot, if their entries reach to its index and beyond. The log
-    /// is then the same as if all of them had been written and this member had made the snapshot itself, so all their
-    /// messages stay true.
+    /// Joins all writes into one that begins with the snapshot, if their entries include its index and later ones. The
+    /// log is then the same as if all of them had been written and this member had made the snapshot itself. So all
+    /// their messages stay true.
     /// </summary>
     /// <param name="snapshot">A committed snapshot whose file is complete. The log may still have its entries
     /// instead.</param>

@@ -16,11 +16,11 @@ public sealed class StateDivergedException(string message) : Exception(message);
 /// the majority's stops.
 /// </summary>
 /// <remarks>
-/// The hash covers all versions of keys up to the revision that the compaction left. It does not depend on how many old
-/// versions have been trimmed yet. Users and roles have no history, so the hash covers their present state. A member
-/// can therefore compute the hash later than the others, unless a compaction or a change of users came between: then it
-/// skips the round. Hashing reads all data, on a dedicated thread with low priority. A lock guards the state of the
-/// round.
+/// The hash covers all versions of keys up to the revision, except those that a compaction has removed. It does not
+/// depend on how many old versions have been trimmed yet. Users and roles have no history, so the hash covers their
+/// present state. A member can therefore compute the hash later than the others. If a compaction or a change of users
+/// happened meanwhile, it skips the round. Hashing reads all data, on a dedicated thread with low priority. A lock
+/// guards the state of the round.
 /// </remarks>
 /// <param name="runOnThread">See <see cref="ReplicaSteps.RunOnThread"/>.</param>
 internal sealed class StateCheck(

@@ -3,8 +3,8 @@ using Concord.Mvcc;
 namespace Concord.Node.State;
 
 /// <summary>
-/// Counts the leases down and answers calls about them, on the one replica that does. The state of that replica is
-/// complete: every end of a lease that another replica has proposed is applied already.
+/// Counts the leases down and answers calls about them, on the one replica that is responsible for leases. The state of
+/// that replica is complete: every end of a lease that another replica has proposed is applied already.
 /// </summary>
 internal sealed class LeaseKeeper(NodeOptions options)
 {
@@ -67,7 +67,8 @@ internal sealed class LeaseKeeper(NodeOptions options)
     /// </summary>
     /// <remarks>
     /// A lease with a revocation in the log may be granted again under the same number right after it. If the expiry
-    /// were proposed too, it would come after both and end the new lease. So such a lease is left to the revocation.
+    /// were proposed too, it would come after both and end the new lease. So no expiry is proposed for such a lease,
+    /// and the revocation ends it.
     /// </remarks>
     public IReadOnlyList<LeaseId>? TakeExpired(Func<IReadOnlySet<LeaseId>> underWay)
     {

@@ -34,7 +34,7 @@ public sealed class StateMachine
     /// <summary>This replica counts the leases down and answers calls about them. Only one replica does.</summary>
     public bool KeepsLeases => _leases.IsActive;
 
-    /// <summary>For the simulator's canaries.</summary>
+    /// <summary>For the deliberate bugs that test the simulator.</summary>
     internal KeySpace Space => _space;
 
     /// <summary>Applies the next command in the agreed order. Its bytes must not change afterwards.</summary>
@@ -86,8 +86,8 @@ public sealed class StateMachine
     }
 
     /// <summary>
-    /// Drops some of the versions that a compaction has made superfluous, for idle moments. Does nothing while the
-    /// whole state is read, because that view may be older than the compaction.
+    /// Drops some of the versions that are not needed after a compaction. Call it when the replica is idle. Does
+    /// nothing while the whole state is read, because that view may be older than the compaction.
     /// </summary>
     /// <returns>False when there is nothing to do now.</returns>
     public bool Trim(int versionsMax, StateEffects effects)

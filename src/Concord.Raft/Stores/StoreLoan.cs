@@ -1,16 +1,17 @@
 namespace Concord.Raft.Stores;
 
 /// <summary>
-/// Lets the store lead for a moment, to bring the log of this server up to date. It is needed when the last leader has
-/// ended and no server has all entries that the store has acknowledged. A new server, or one that has lost its disk,
-/// starts in this way too. The store elects itself, which nobody else can prevent because it has the only vote. It
-/// sends the missing entries, and then transfers the leadership to the server (thesis 3.10).
+/// Lets the store lead for a moment, to bring the log of this server up to date. The code calls this a loan. It is
+/// needed when the last leader has ended and no server has all entries that the store has acknowledged. A new server,
+/// or one that has lost its disk, starts in this way too. The store elects itself, which nobody else can prevent
+/// because it has the only vote. It sends the missing entries, and then transfers the leadership to the server (thesis
+/// 3.10).
 /// </summary>
 internal sealed class StoreLoan(StoreVoterOptions options)
 {
     /// <summary>
-    /// What one answer should have at most. A store has a few seconds for an answer, and the clients of some limit its
-    /// size.
+    /// The most bytes that one answer should have. A store has only a few seconds for an answer, and the clients of
+    /// some stores limit its size.
     /// </summary>
     private const long AnswerBytes = 8 << 20;
 
@@ -56,7 +57,7 @@ internal sealed class StoreLoan(StoreVoterOptions options)
     private long _nextLook;
     private long _pausedUntil;
 
-    /// <summary>The store has to make the next step, not the server.</summary>
+    /// <summary>True if the next step is a step of the store, not of the server.</summary>
     public bool HasWork =>
         _isActive && (IsLifeDue || (!_isLoading && ((_agreed is not null && _ticks >= _nextLook) || _mustProbe)));
 
@@ -72,8 +73,8 @@ internal sealed class StoreLoan(StoreVoterOptions options)
     private bool IsLifeDue => _ticks - _lifeShown >= options.LifeTicks;
 
     /// <summary>
-    /// A term that no leader has had. A store that has lost its last writes does not know all earlier terms, so this
-    /// skips some terms.
+    /// Returns a term that no leader has had. A store that has lost its last writes does not know all earlier terms, so
+    /// this skips some terms.
     /// </summary>
     /// <param name="floor">The lowest term that the server will accept.</param>
     public Term NewTerm(StoreRecord record, Term floor) =>
@@ -292,8 +293,8 @@ internal sealed class StoreLoan(StoreVoterOptions options)
     }
 
     /// <summary>
-    /// A block has some bytes or some megabytes, so the last answer tells how many to ask for. If there was none, it
-    /// may have been too large.
+    /// A block can have a few bytes or several megabytes, so the last answer decides how many blocks to ask for. If no
+    /// answer came, it may have been too large.
     /// </summary>
     private int CountAfter(IReadOnlyList<RaftMessage.AppendEntries> blocks)
     {

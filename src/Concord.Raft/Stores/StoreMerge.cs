@@ -1,8 +1,8 @@
 namespace Concord.Raft.Stores;
 
 /// <summary>
-/// Merges messages with entries into a record, as a follower does with its log (figure 2). They all share one block,
-/// as far as it has room. The answers may leave when the record is written.
+/// Merges messages with entries into a record, as a follower does with its log (figure 2). They all share one block, as
+/// far as it has room. The answers may be sent when the record is written.
 /// </summary>
 internal sealed class StoreMerge
 {

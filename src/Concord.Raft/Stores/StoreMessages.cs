@@ -8,7 +8,7 @@ public abstract record StoreRequest
 {
     private StoreRequest() { }
 
-    /// <summary>Read the record and the sign of life.</summary>
+    /// <summary>Read the record and the liveness counter, which the leader changes to show that it is alive.</summary>
     public sealed record Read : StoreRequest;
 
     /// <summary>Replace the record and add a block, if the record still has this version.</summary>
@@ -17,9 +17,9 @@ public abstract record StoreRequest
     public sealed record Write(long Version, StoreRecord Record, StoreBlock? Block) : StoreRequest;
 
     /// <summary>
-    /// Ask whether the record still has this version. An old copy of the record must not answer this.
+    /// Ask whether the record still has this version. The answer must not come from an outdated copy of the record.
     /// </summary>
-    /// <param name="ShowsLife">Also change the sign of life, so that others see that the leader is alive.</param>
+    /// <param name="ShowsLife">Also change the liveness counter, so that others see that the leader is alive.</param>
     public sealed record Confirm(long Version, bool ShowsLife) : StoreRequest;
 
     /// <summary>Read the blocks from <paramref name="First"/> up to, but not including, <paramref name="End"/>. The
@@ -36,7 +36,7 @@ public abstract record StoreAnswer
     private StoreAnswer() { }
 
     /// <param name="Record">Null if the store is empty.</param>
-    /// <param name="Life">Changes when a leader shows that it is alive.</param>
+    /// <param name="Life">The liveness counter. It changes when a leader shows that it is alive.</param>
     public sealed record Found(long Version, StoreRecord? Record, long Life) : StoreAnswer;
 
     /// <summary>It is done, and the record has this version now.</summary>
@@ -86,11 +86,12 @@ public sealed record StoreVoterOptions
     public required MemberId Store { get; init; }
 
     /// <summary>
-    /// Ticks without a sign of life after which the leader counts as dead: an election timeout, as between servers.
+    /// Ticks without a change of the liveness counter after which the leader counts as dead. This is an election
+    /// timeout, as between servers.
     /// </summary>
     public int SilenceTicks { get; init; } = 10;
 
-    /// <summary>The ticks between two signs of life, and between two checks for one.</summary>
+    /// <summary>The ticks between two changes of the liveness counter, and between two checks of it.</summary>
     public int LifeTicks { get; init; } = 3;
 
     /// <summary>
@@ -111,8 +112,8 @@ public sealed record StoreVoterOptions
     public ulong Seed { get; init; }
 
     /// <summary>
-    /// Leaders since the last snapshot after which the store needs another one. The record lists their terms, and each
-    /// write contains the record. Without writes, no snapshot would be due for a long time.
+    /// After this many leaders since the last snapshot, the store needs a new snapshot. The record lists their terms,
+    /// and each write contains the record. Without writes, no snapshot would be due for a long time.
     /// </summary>
     public int TermsMax { get; init; } = 1000;
 
@@ -135,6 +136,8 @@ internal enum BrokenStoreRules
     /// <summary>A lost answer counts as success.</summary>
     TrustsLostWrites = 4,
 
-    /// <summary>A loan does not begin a new term, so the former leader can still write.</summary>
+    /// <summary>
+    /// The store leads for a moment without beginning a new term, so the former leader can still write.
+    /// </summary>
     LendsWithoutTerm = 8,
 }

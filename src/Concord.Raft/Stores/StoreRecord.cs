@@ -5,7 +5,9 @@ namespace Concord.Raft.Stores;
 /// <summary>The first entry of a term in a log.</summary>
 public readonly record struct TermStart(LogIndex First, Term Term);
 
-/// <summary>Where an entry is: no block before <paramref name="Block"/> is needed to read the log from it on.</summary>
+/// <summary>
+/// The place of an entry. The log from this entry on can be read without the blocks before <paramref name="Block"/>.
+/// </summary>
 public readonly record struct BlockMark(long Block, LogIndex First);
 
 /// <summary>
@@ -21,8 +23,9 @@ public readonly record struct BlockMark(long Block, LogIndex First);
 /// on.</param>
 /// <param name="FirstBlock">The first block that is still needed.</param>
 /// <param name="NextBlock">The number of the next block. Numbers are not used again.</param>
-/// <param name="Marks">Where to begin reading. Two of them are at least <see cref="BlocksPerMark"/> blocks
-/// apart.</param>
+/// <param name="Marks">
+/// The places where a read of the log can begin. They are at least <see cref="BlocksPerMark"/> blocks apart.
+/// </param>
 public sealed record StoreRecord(
     ulong ClusterId,
     MemberId Id,
@@ -44,14 +47,17 @@ public sealed record StoreRecord(
     public const int BlocksPerMark = 64;
 
     /// <summary>
-    /// Each write to the store has all marks, so their number must not grow with the log. This many show the place of
-    /// an entry closely enough: a server without a log reads one percent too much.
+    /// Each write to the store has all marks, so their number must not grow with the log. This many marks locate an
+    /// entry well enough: a server without a log reads one percent too much.
     /// </summary>
     private const int MarksMax = 128;
 
     private const byte Version = 1;
 
-    /// <summary>More would not fit into one value of some stores. A snapshot shortens all lists.</summary>
+    /// <summary>
+    /// The most elements in a list of the record. More would not fit into one value of some stores. A snapshot shortens
+    /// all lists.
+    /// </summary>
     private const int ListMax = 100_000;
 
     private const int NameBytesMax = 100;
@@ -239,7 +245,7 @@ public sealed record StoreRecord(
         };
     }
 
-    /// <summary>The block from which on the log must be read to get an entry.</summary>
+    /// <summary>The first block that must be read to get an entry.</summary>
     public long BlockOf(LogIndex index)
     {
         var block = FirstBlock;

@@ -8,8 +8,8 @@ namespace Concord.Raft.Stores;
 public sealed class StoreSnapshots
 {
     /// <summary>
-    /// Election timeouts between a failed copy and the next one. The store may be full, and then the log needs the room
-    /// that the unfinished copy has left.
+    /// Election timeouts between a failed copy and the next one. The store may be full, and then the log needs the
+    /// space that the unfinished copy used.
     /// </summary>
     private const int PauseTimeouts = 30;
 
@@ -34,8 +34,8 @@ public sealed class StoreSnapshots
     internal bool HasSaved => _saved is not null;
 
     /// <summary>
-    /// Whether the snapshot was delivered that the leader has sent to the store. The host must tell its member. Null if
-    /// there is no new result.
+    /// Whether the leader's snapshot was delivered to the store. The host must tell its member. Null if there is no new
+    /// result.
     /// </summary>
     public bool? Delivered { get; private set; }
 
@@ -152,8 +152,8 @@ public sealed class StoreSnapshots
         return null;
     }
 
-    /// <summary>Nobody knows whether the record has this snapshot now.</summary>
-    /// <param name="before">The name of the one that it had.</param>
+    /// <summary>Called when it is unknown whether the record now has this snapshot.</summary>
+    /// <param name="before">The name of the snapshot that the record had before.</param>
     internal void PutBack(SnapshotMetadata snapshot, string name, string before)
     {
         _saved = (snapshot, name);

@@ -1,10 +1,10 @@
 namespace Concord.Raft.Stores;
 
 /// <summary>
-/// A voter of a Raft group whose memory is a store outside of the cluster: a Redis, an etcd or a ZooKeeper that a fleet
-/// already runs. The store only keeps a record and replaces it on a condition. This class has the rules of the voter.
-/// Each server has one for its own member, and all of them work on the same record. So the votes of the store are as
-/// safe as those of a process that answers one message after the other.
+/// A voter of a Raft group that keeps its state in a store outside of the cluster: a Redis, an etcd or a ZooKeeper that
+/// a fleet already runs. The store only keeps a record and replaces it with compare-and-swap. This class has the rules
+/// of the voter. Each server has an instance for its own member, and all of them work on the same record. So the votes
+/// of the store are as safe as those of a process that answers one message after the other.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -13,9 +13,10 @@ namespace Concord.Raft.Stores;
 /// meanwhile shares the next one.
 /// </para>
 /// <para>
-/// An answer to the member may use what was read earlier, because it is then the same as an answer that was sent
-/// earlier and has arrived late. There are two exceptions. A heartbeat is answered after a request that began later,
-/// because the answer proves that nobody else leads. And a vote is answered when it is written.
+/// An answer to the member may use a record that was read earlier. Such an answer is the same as one that was delayed
+/// in the network. There are two exceptions. A heartbeat is answered only after a request to the store that began after
+/// the heartbeat arrived, because the answer proves that nobody else leads. And a vote is answered only when it is
+/// written.
 /// </para>
 /// <para>
 /// A request whose answer was lost is not repeated. The record is read again, and the messages are handled again. If
@@ -24,7 +25,9 @@ namespace Concord.Raft.Stores;
 /// </remarks>
 public sealed class StoreVoter
 {
-    /// <summary>More than an entry adds to its command. Each store has room for that.</summary>
+    /// <summary>
+    /// An upper bound for the bytes that an entry adds to its command. Every store has room for that.
+    /// </summary>
     private const int CommandHeaderBytesMax = 1024;
 
     private readonly StoreVoterOptions _options;
@@ -34,7 +37,9 @@ public sealed class StoreVoter
     /// <summary>Servers that have accepted a connection of this one.</summary>
     private readonly HashSet<MemberId> _met = [];
 
-    /// <summary>The leader among them does not run any more.</summary>
+    /// <summary>
+    /// Servers whose process has ended. If one of them was the leader, an election need not wait for a timeout.
+    /// </summary>
     private readonly HashSet<MemberId> _gone = [];
     private readonly List<RaftMessage> _messages = [];
     private RaftMessage.Heartbeat? _heartbeat;
@@ -48,17 +53,18 @@ public sealed class StoreVoter
     private Action<StoreAnswer>? _then;
 
     /// <summary>
-    /// The newest term that the store had, the last entry that it had in it, and whether this server led then.
+    /// The newest term that was seen in the store, the store's last entry in that term, and whether this server was the
+    /// leader then.
     /// </summary>
     private (Term Term, LogIndex Last, bool IsOwn) _newest;
 
-    /// <summary>The sign of life that was seen last, and the tick at which it was new.</summary>
+    /// <summary>The value of the liveness counter that was seen last, and the tick at which it was new.</summary>
     private (long Version, long Life, long Since)? _seen;
 
-    /// <summary>The record was read after the candidate has asked.</summary>
+    /// <summary>True if the record was read after the candidate asked for the vote.</summary>
     private bool _isFresh;
 
-    /// <summary>When the candidate has asked.</summary>
+    /// <summary>The tick at which the candidate asked for the vote.</summary>
     private long _asked;
     private long _ticks;
     private long _read;
@@ -161,8 +167,8 @@ public sealed class StoreVoter
     }
 
     /// <summary>
-    /// The host of this member refuses connections. If it has accepted one before, its process has ended, and its
-    /// silence needs no proof. Otherwise it may have a wrong address, or there is a firewall.
+    /// The host of this member refuses connections. If it has accepted one before, its process has ended, and there is
+    /// no need to wait for a timeout. Otherwise it may have a wrong address, or there is a firewall.
     /// </summary>
     public void Gone(MemberId member)
     {
@@ -237,8 +243,8 @@ public sealed class StoreVoter
     }
 
     /// <summary>
-    /// The log begins before the cluster has moved here. A new server that is interrupted while it reads that part
-    /// would ask the voters of that time for the rest.
+    /// True if the log begins before the cluster moved to this store. If a new server were interrupted while it reads
+    /// that part, it would ask the voters of that time for the rest.
     /// </summary>
     private static bool BeginsElsewhere(StoreRecord record) =>
         record.DecidesAlone
@@ -291,7 +297,7 @@ public sealed class StoreVoter
         });
     }
 
-    /// <summary>The store has had a newer state, as far as this server knows.</summary>
+    /// <summary>True if this server has seen a newer state in the store than this record.</summary>
     private bool IsOld(StoreRecord record) =>
         record.Term < _newest.Term || (record.Term == _newest.Term && record.Last < _newest.Last);
 
@@ -299,10 +305,10 @@ public sealed class StoreVoter
         (record.Term, record.Last, record.Vote == _options.Server);
 
     /// <summary>
-    /// The store has an older state than when this server led. Either an old copy has answered, and the write fails. Or
-    /// the store has lost acknowledged writes. This server has them. So the store elects itself, compares the logs, and
-    /// lets this server lead, which then writes back what is missing. The others have to wait for this server, because
-    /// they may lack some of it.
+    /// The store has an older state than when this server led. There are two possible causes. An outdated copy has
+    /// answered, and then the write fails. Or the store has lost acknowledged writes, which this server has. So the
+    /// store elects itself, compares the logs and lets this server lead. This server then writes back what is missing.
+    /// The others have to wait for it, because they may lack some of these writes.
     /// </summary>
     private StoreRequest Recover(long version, StoreRecord record)
     {
@@ -352,7 +358,7 @@ public sealed class StoreVoter
         return record;
     }
 
-    /// <summary>Writes a new record. The answers leave when that is done.</summary>
+    /// <summary>Writes a new record. The answers are sent when that is done.</summary>
     private StoreRequest Write(
         long version,
         StoreRecord record,
@@ -362,7 +368,8 @@ public sealed class StoreVoter
         Action failed
     )
     {
-        // The write begins after this heartbeat has arrived, so its success proves as much as a question.
+        // The write begins after this heartbeat has arrived, so its success confirms the leader, and no separate
+        // request is needed.
         var heartbeat = record.Term == _heartbeat?.Term ? _heartbeat : null;
         _heartbeat = heartbeat is null ? _heartbeat : null;
         _lifeShown = _ticks;
@@ -639,9 +646,10 @@ public sealed class StoreVoter
     }
 
     /// <summary>
-    /// Nobody else leads, as far as the store shows, or the leader has asked for this election. The last leader is this
-    /// server itself or has ended, or it has shown no sign of life for an election timeout. Or the store itself leads
-    /// to bring another server up to date, and this server is up to date already.
+    /// True if an election is allowed: the leader has asked for it, or nobody else leads as far as the store shows.
+    /// Nobody leads if the last leader is this server, has ended, or has shown no activity for an election timeout. An
+    /// election is also allowed if the store itself leads to bring another server up to date, and this server is up to
+    /// date already.
     /// </summary>
     private bool MayElect(StoreRecord record, bool isUpToDate) =>
         _vote is { Transfer: true }

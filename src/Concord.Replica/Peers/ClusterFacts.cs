@@ -29,7 +29,7 @@ internal sealed record ClusterFacts(
         output.End();
     }
 
-    /// <exception cref="PeerProtocolException">Malformed.</exception>
+    /// <exception cref="PeerProtocolException">The payload is malformed.</exception>
     public static ClusterFacts Decode(ReadOnlyMemory<byte> payload)
     {
         var reader = new PeerReader(payload);

@@ -6,8 +6,8 @@ namespace Concord.Replica.Peers;
 
 /// <summary>
 /// Collects frames for one write to a connection. A frame has the u32 length of the payload, the u32 CRC-32C of the
-/// payload (both little-endian) and the payload. The checksum is needed because TCP's own misses about one damaged
-/// packet in ten million, and the log must have none.
+/// payload (both little-endian) and the payload. The checksum is needed because the checksum of TCP misses about one
+/// damaged packet in ten million, and no damaged data may reach the log.
 /// </summary>
 internal sealed class FrameBuffer : IBufferWriter<byte>
 {

@@ -23,7 +23,7 @@ internal sealed class FrameReader(Stream stream)
     /// <summary>
     /// Reads the next frame. The payload is valid until the next call. False at the end of the connection.
     /// </summary>
-    /// <param name="bytesMax">A longer frame is refused before there is memory for it.</param>
+    /// <param name="bytesMax">A longer frame is refused before memory is allocated for it.</param>
     /// <exception cref="PeerProtocolException">The frame is damaged or incomplete.</exception>
     /// <exception cref="IOException">The connection broke.</exception>
     public bool TryRead(out ReadOnlyMemory<byte> payload, int bytesMax = FrameBuffer.PayloadBytesMax)

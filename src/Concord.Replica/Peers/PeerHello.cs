@@ -28,9 +28,11 @@ internal enum PeerLane : byte
 /// fields keep their places, new fields come at the end, and a reader ignores fields that it does not know.
 /// </summary>
 /// <param name="Versions">The protocol versions that the sender speaks, see <see cref="PeerCodec"/>.</param>
-/// <param name="ClusterId">Zero with a question.</param>
-/// <param name="From">Zero with a question.</param>
-/// <param name="To">The member that the sender wants to reach. Zero with a question.</param>
+/// <param name="ClusterId">Zero if the connection only asks for the cluster's members.</param>
+/// <param name="From">Zero if the connection only asks for the cluster's members.</param>
+/// <param name="To">
+/// The member that the sender wants to reach. Zero if the connection only asks for the cluster's members.
+/// </param>
 /// <param name="PeerUrls">The sender's addresses, for a receiver that does not know it yet.</param>
 internal sealed record PeerHello(
     PeerVersions Versions,

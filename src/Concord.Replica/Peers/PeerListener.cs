@@ -219,7 +219,8 @@ internal sealed class PeerListener : IDisposable
         var hello = PeerHello.Decode(first);
         lock (_lock)
         {
-            // This comes before the check, so that a member that is removed at this moment is either refused or closed.
+            // The member is recorded before the check. So if it is removed at this moment, its connection is either
+            // refused or closed.
             _members[Thread.CurrentThread] = hello.From;
         }
 
@@ -256,8 +257,8 @@ internal sealed class PeerListener : IDisposable
             return;
         }
 
-        // This comes before the welcome: once the member has it, this side must be able to answer, and may need the new
-        // address.
+        // This runs before the welcome is sent. After the welcome, this side must be able to answer the member, and may
+        // need its new address.
         _handlers.Connected(hello);
         _events.Accepted(hello.From.ToString(), hello.Name, address);
         Receive(connection, hello.From, frame);

@@ -50,7 +50,8 @@ internal abstract record PeerMessage
     ) : PeerMessage
     {
         /// <summary>
-        /// Only changed facts of the members are in it. This is not sent, it only says who can be sent the message.
+        /// True if the message omits the names and addresses that do not change. This flag is not sent. It only decides
+        /// which protocol versions can receive the message.
         /// </summary>
         public bool LeavesOut { get; init; }
     }

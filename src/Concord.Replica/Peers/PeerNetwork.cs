@@ -360,9 +360,10 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
     }
 
     /// <summary>
-    /// The configuration here may be older than a member's move, and the newer one comes only after an answer. Call
-    /// this only for a member that leads. Any other may be the process at the address from before a move, whose vote
-    /// would ignore what the member has acknowledged since.
+    /// Lets the sender also try the addresses from the member's hello. The local configuration may be older than the
+    /// member's change of address, and the newer one only arrives after this member has answered. Call this only for a
+    /// member that leads. Any other sender may be the old process at the address from before the change. Its vote would
+    /// ignore what the member has acknowledged since.
     /// </summary>
     private void TryToldAddresses(MemberId member)
     {
@@ -385,7 +386,8 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
         _traffic.GetOrAdd(member, static (member, metrics) => new(member, metrics.RoundTrip), _metrics);
 
     /// <summary>
-    /// The connection from a member has ended. Its answers came over it, so the connection to it is suspect too.
+    /// The connection from a member has ended. Its answers came over it, so the connection to the member may be broken
+    /// too.
     /// </summary>
     private void Suspect(MemberId member)
     {
@@ -456,8 +458,9 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
     }
 
     /// <summary>
-    /// Where a store has the only vote, servers may come back with other addresses. This member may not know them yet,
-    /// and learns them only if it can answer.
+    /// The addresses at which a member is tried. Where a store has the only vote, servers may come back with other
+    /// addresses. So the addresses from the hello count too: this member only learns the new configuration if it can
+    /// answer.
     /// </summary>
     private IReadOnlyList<string> UrlsOf(MemberId member)
     {

@@ -27,7 +27,7 @@ internal sealed record PeerOptions
     public PeerTls? Tls { get; init; }
 
     /// <summary>
-    /// The most bytes that wait to be sent to one member. It is more than Raft sends to a follower without an answer.
+    /// The most bytes that wait to be sent to one member. This is more than Raft sends to a follower without an answer.
     /// Raft messages beyond it are dropped, and Raft repeats them. Calls beyond it are refused, so that their clients
     /// learn of it.
     /// </summary>
@@ -39,18 +39,18 @@ internal sealed record PeerOptions
     /// </summary>
     public long ReceivedBytesMax { get; init; } = 64L << 20;
 
-    /// <summary>Needed because a host that is off does not answer at all.</summary>
+    /// <summary>The timeout for connecting. It is needed because a host that is off does not answer at all.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// For hello and welcome, which take one round trip, or three with TLS. It also limits how long a write to a dead
-    /// host can block.
+    /// The timeout for the hello and the welcome, which take one round trip, or three with TLS. It also limits how long
+    /// a write to a dead host can block.
     /// </summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// The first pause before a new try to connect. It doubles each time, and half of it is random, so that members do
-    /// not connect in step.
+    /// not all connect at the same moment.
     /// </summary>
     public TimeSpan RetryMin { get; init; } = TimeSpan.FromMilliseconds(10);
 

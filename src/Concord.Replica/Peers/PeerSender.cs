@@ -11,7 +11,8 @@ namespace Concord.Replica.Peers;
 internal sealed class PeerSender : IDisposable
 {
     /// <summary>
-    /// How long a connection is suspect. When a process ends, its connections are not all closed at the same moment.
+    /// How long the thread keeps checking a connection that may be broken. When a process ends, its connections are not
+    /// all closed at the same moment.
     /// </summary>
     private static readonly TimeSpan SuspicionTime = TimeSpan.FromSeconds(2);
 
@@ -38,8 +39,8 @@ internal sealed class PeerSender : IDisposable
     private bool _isEnding;
 
     /// <summary>
-    /// Until this time the thread checks again and again whether the other side has closed the connection. 0 if it is
-    /// not suspect.
+    /// Until this time the thread checks again and again whether the other side has closed the connection. 0 if no
+    /// check is needed.
     /// </summary>
     private long _suspectUntil;
     private bool _isDropping;

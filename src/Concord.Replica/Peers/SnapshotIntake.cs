@@ -21,8 +21,8 @@ internal sealed class SnapshotIntake(
     private Partial? _partial;
 
     /// <summary>
-    /// There is a part of a snapshot, and this member has got the entries up to there in another way. May be read on
-    /// any thread.
+    /// True if a partly received snapshot is no longer needed, because this member has applied its entries in another
+    /// way. May be read on any thread.
     /// </summary>
     public bool IsOvertaken => _partial is { } partial && partial.Offer.Snapshot.Index <= applied();
 

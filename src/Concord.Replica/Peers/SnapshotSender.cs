@@ -185,8 +185,8 @@ internal sealed class SnapshotSender : IDisposable
             checksum = Crc32C.Append(checksum, chunk.Span);
             var known = (int)Math.Clamp(offset - (file.BodyBytes - chunk.Length), 0, chunk.Length);
 
-            // A known chunk is sent as an empty piece. Reading many of them can take longer than the other side waits
-            // on a silent connection.
+            // A chunk that the receiver already has is sent as an empty piece. Otherwise the receiver could time out
+            // while this side reads many such chunks.
             frames.Clear();
             SnapshotLane.WritePiece(chunk.Span[known..], frames);
             connection.Send(frames);

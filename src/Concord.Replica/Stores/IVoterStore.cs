@@ -6,7 +6,9 @@ namespace Concord.Replica.Stores;
 /// <summary>The store does not answer, or it refuses a request. The message says what to do.</summary>
 public sealed class VoterStoreException(string message, Exception? inner = null) : Exception(message, inner)
 {
-    /// <summary>There was no answer, and there may be one later. Otherwise a person has to change something.</summary>
+    /// <summary>
+    /// True if the store did not answer, so a later try may succeed. If false, a person has to change something.
+    /// </summary>
     public bool IsAway { get; init; }
 }
 
@@ -29,7 +31,7 @@ public interface IVoterStore : IDisposable
     void Ask(StoreRequest request, Action<StoreAnswer> answer);
 
     /// <summary>Saves a part of a snapshot. It returns when the part is saved.</summary>
-    /// <exception cref="VoterStoreException">It may be saved or not.</exception>
+    /// <exception cref="VoterStoreException">It is unknown whether the part was saved.</exception>
     void SavePiece(string snapshot, int number, ReadOnlyMemory<byte> piece);
 
     /// <summary>Returns a part of a snapshot, or null if it does not exist.</summary>

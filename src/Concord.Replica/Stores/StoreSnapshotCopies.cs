@@ -21,7 +21,7 @@ internal sealed class StoreSnapshotCopies
     private const string Names = "names";
 
     /// <summary>
-    /// Names that the list has at most. There are more only if the store has refused copies for hours, and those were
+    /// The most names in the list. There are more only if the store has refused copies for hours, and those copies were
     /// removed already.
     /// </summary>
     private const int NamesMax = 100;
@@ -50,7 +50,7 @@ internal sealed class StoreSnapshotCopies
         _thread = new("concord store snapshots", ThreadPriority.BelowNormal, runOnThread);
     }
 
-    /// <param name="done">Is called on any thread, once, with the report to the voter.</param>
+    /// <param name="done">Called once, on any thread, with the report for the voter.</param>
     public void Begin(IVoterStore store, SnapshotWork work, Action<Action<StoreSnapshots>> done) =>
         _thread.Do(() =>
         {
@@ -134,8 +134,8 @@ internal sealed class StoreSnapshotCopies
     }
 
     /// <summary>
-    /// Adds a name to the list, and removes the snapshots that servers have left because they ended too early. The
-    /// snapshot of the record is only replaced by newer ones. So the others that are not newer are of no use.
+    /// Adds a name to the list, and removes unused snapshots of servers that stopped too early. Only a newer snapshot
+    /// can replace the one that the record names. So all other snapshots that are not newer are useless.
     /// </summary>
     private static void RemoveLeftOnes(IVoterStore store, StoreRecord record, string name)
     {

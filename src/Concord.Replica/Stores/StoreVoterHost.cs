@@ -68,7 +68,7 @@ internal sealed class StoreVoterHost
     /// </summary>
     public string? Problem => _problem;
 
-    /// <summary>The store needs a snapshot, and this server has no newer one yet.</summary>
+    /// <summary>True if the store needs a snapshot, and this server has no newer one yet.</summary>
     public bool WantsSnapshot =>
         _voter.NeedsSnapshot && _node.NewestSnapshot.Index <= (_voter.Record?.Snapshot.Index ?? LogIndex.Zero);
 
