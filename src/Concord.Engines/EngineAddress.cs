@@ -27,7 +27,9 @@ public sealed record EngineAddress(string Url)
         return problem.Length == 0 ? new(url) : null;
     }
 
-    /// <param name="cluster">Tells the data of several clusters in one store apart.</param>
+    /// <param name="cluster">
+    /// The name that separates the data of this cluster from other clusters in the same store.
+    /// </param>
     /// <param name="report">Gets the reason why a request has failed, on any thread; null when the store answers
     /// again.</param>
     public EngineStore Open(string cluster, Action<VoterStoreException?> report) =>

@@ -12,7 +12,8 @@ namespace Concord.Engines;
 public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterStore
 {
     /// <summary>
-    /// For one request. The servers elect a leader again after a second or two, and the next one needs the connection.
+    /// The timeout for one request. The servers elect a leader again after a second or two, and the next leader needs
+    /// the connection.
     /// </summary>
     protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
@@ -20,7 +21,8 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     protected const int BlocksPerRead = 64;
 
     /// <summary>
-    /// A server that does not lead any more writes nothing, so reads are proof enough after this time.
+    /// This long after a refused write, a successful read is enough to count the store as available. A server that no
+    /// longer leads makes no writes that could show it.
     /// </summary>
     private static readonly TimeSpan RefusedMax = TimeSpan.FromSeconds(5);
 
@@ -109,7 +111,8 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
         RunAsync(FindRisksAsync, cancellation);
 
     /// <summary>
-    /// Which part of the data the store does not have, although its record says so. Null if it has everything.
+    /// Returns the part of the data that the record names but the store does not have. Null if the store has
+    /// everything.
     /// </summary>
     /// <exception cref="VoterStoreException">There was no answer, or the store refuses.</exception>
     public Task<string?> FindMissingAsync(StoreRecord record, CancellationToken cancellation)
@@ -132,8 +135,8 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     }
 
     /// <summary>
-    /// Whether this store has a key that was written at this revision. If so, the address leads to the asking cluster
-    /// itself.
+    /// Whether this store has a key that was written at this revision. If so, the address points to the cluster that
+    /// asks, and not to another store.
     /// </summary>
     /// <exception cref="VoterStoreException">There was no answer, or the store refuses.</exception>
     public virtual Task<bool> HasAsync(ReadOnlyMemory<byte> key, long revision, CancellationToken cancellation) =>

@@ -82,7 +82,7 @@ internal sealed class EtcdStore : EngineStore
 
         if (version == 0 && block is null)
         {
-            // Somebody may have deleted the record alone.
+            // Somebody may have deleted only the record and left the other keys.
             request.Success.Add(
                 new RequestOp
                 {
@@ -188,7 +188,7 @@ internal sealed class EtcdStore : EngineStore
 
     private ByteString Key(string name) => ByteString.CopyFromUtf8(_prefix + name);
 
-    /// <summary>In hexadecimal with all digits, so that the keys sort like the numbers.</summary>
+    /// <summary>The number is hexadecimal with all digits, so that the keys sort like the numbers.</summary>
     private ByteString BlockKey(long number) => Key($"log/{number.ToString("x16", CultureInfo.InvariantCulture)}");
 
     private ByteString PieceKey(string snapshot, int number) =>

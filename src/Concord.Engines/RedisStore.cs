@@ -17,7 +17,7 @@ internal sealed class RedisStore : EngineStore
     /// <summary>
     /// Arguments: the expected version, the next one, the record, and if there is a block, its number and data, and the
     /// first number that is still needed. If there was no record, there may still be an old log, because somebody has
-    /// deleted the record alone.
+    /// deleted only the record.
     /// </summary>
     private static readonly byte[] WriteScript = Encoding.ASCII.GetBytes(
         """
@@ -44,7 +44,7 @@ internal sealed class RedisStore : EngineStore
     private readonly RedisAddress _address;
     private readonly StoreConnection<RespClient> _connection;
 
-    /// <summary>For snapshots, so that they do not delay the log.</summary>
+    /// <summary>A separate connection for snapshots, so that they do not delay the log.</summary>
     private readonly StoreConnection<RespClient> _pieces;
     private readonly byte[] _record;
     private readonly byte[] _log;
@@ -94,8 +94,8 @@ internal sealed class RedisStore : EngineStore
         CancellationToken stop
     )
     {
-        // If Redis loses writes, others follow. Their versions must differ from the lost ones. Otherwise a server that
-        // was disconnected would mistake the new record for the one that it knows.
+        // If Redis loses writes, new writes replace them. Their versions must differ from the lost ones. Otherwise a
+        // server that was disconnected would mistake the new record for the one that it knows.
         var next = version + RandomNumberGenerator.GetInt32(1, 1 << 20);
         var trims = firstNeeded > _trimmed;
         var answer = await AskAsync(
@@ -217,7 +217,7 @@ internal sealed class RedisStore : EngineStore
             var refusal = RedisLogin.Refusal(_address, answer, "read and write its keys");
             throw new VoterStoreException($"{refusal.Message} {refusal.Remedy}", refusal)
             {
-                // Redis reads its files when it starts.
+                // Redis is still reading its files after a start.
                 IsAway = answer.Text.StartsWith("LOADING", StringComparison.Ordinal),
             };
         }
@@ -248,7 +248,7 @@ internal sealed class RedisStore : EngineStore
     {
         var risks = new List<EngineRisk>();
 
-        // Most managed ones forbid CONFIG. INFO says whether there is a log, but not how often it is flushed.
+        // Most managed Redis services forbid CONFIG. INFO says whether there is a log, but not how often it is flushed.
         var persistence = await InfoAsync("persistence", stop).ConfigureAwait(false);
         var flushing = await _connection
             .ReadAsync(
@@ -296,7 +296,7 @@ internal sealed class RedisStore : EngineStore
             );
         }
 
-        // Most managed ones forbid CONFIG, and report their policy here.
+        // Most managed Redis services forbid CONFIG, but report their policy in INFO.
         var memory = await InfoAsync("memory", stop).ConfigureAwait(false);
         if (
             memory.TryGetValue("maxmemory_policy", out var policy)

@@ -12,7 +12,7 @@ namespace Concord.Engines;
 /// </summary>
 internal sealed class ZooKeeperStore : EngineStore
 {
-    /// <summary>Deletes that share a transaction.</summary>
+    /// <summary>The most deletes in one transaction.</summary>
     private const int DeletesMax = 500;
 
     private readonly ZooKeeperAddress _address;
@@ -90,7 +90,8 @@ internal sealed class ZooKeeperStore : EngineStore
                 ];
                 if (IsAny(version))
                 {
-                    // Another node takes part in the transaction, so that still only one server wins.
+                    // Version -1 matches anything. So the transaction also changes a second node, which lets only one
+                    // server win.
                     var turn = await client.ExistsAsync(Turn, patience).ConfigureAwait(false);
                     changes.Add(new SetNode(Turn, null, turn?.Version ?? 0));
                 }
@@ -112,7 +113,7 @@ internal sealed class ZooKeeperStore : EngineStore
         );
 
     /// <summary>
-    /// Always changes the sign of life. A transaction that only checks can damage the data of older servers
+    /// Always changes the liveness counter. A transaction that only checks can damage the data of older servers
     /// (ZOOKEEPER-2623), and a plain read proves nothing.
     /// </summary>
     protected override Task<StoreAnswer> ConfirmAsync(long version, bool showsLife, CancellationToken stop) =>
@@ -140,7 +141,7 @@ internal sealed class ZooKeeperStore : EngineStore
                     )
                     .ConfigureAwait(false);
 
-                // A server that is behind lacks the last ones.
+                // A server that is behind lacks the last blocks.
                 return Blocks(found.TakeWhile(static node => node is not null).Select(static node => node!.Data ?? []));
             },
             stop
@@ -231,16 +232,16 @@ internal sealed class ZooKeeperStore : EngineStore
     private IReadOnlyList<AccessRule> Rules => _address.Digest.Length > 0 ? AccessRule.Creator : AccessRule.Open;
 
     /// <summary>
-    /// ZooKeeper counts the versions of a node from 0 to the greatest number, and then on from the least one. Here 0
-    /// stands for no record.
+    /// ZooKeeper counts the versions of a node from 0 to the greatest number, and then continues with the lowest
+    /// negative one. Here 0 stands for no record.
     /// </summary>
     private static long VersionOf(int number) => (uint)number + 1L;
 
     private static int NumberOf(long version) => unchecked((int)(uint)(version - 1));
 
     /// <summary>
-    /// The number -1 matches every version, so it proves nothing. The next write leads past it. It comes once in four
-    /// billion writes.
+    /// The number -1 matches every version, so it proves nothing. The next write changes the version to another number.
+    /// This happens once in four billion writes.
     /// </summary>
     private static bool IsAny(long version) => version > 0 && NumberOf(version) == NodeChange.AnyVersion;
 
@@ -276,7 +277,7 @@ internal sealed class ZooKeeperStore : EngineStore
         }
     }
 
-    /// <summary>Creates what is missing of the nodes that hold others. Several servers may do this at once.</summary>
+    /// <summary>Creates the missing parent nodes. Several servers may do this at once.</summary>
     private async Task CreateFoldersAsync(ZooKeeperClient client, CancellationToken cancellation)
     {
         var (_, missing) = await ZooKeeperPath.FindAsync(client, _root, cancellation).ConfigureAwait(false);
@@ -310,8 +311,8 @@ internal sealed class ZooKeeperStore : EngineStore
 
     /// <summary>
     /// Removes some of the blocks that nobody needs. After a snapshot there may be hundreds of thousands, and a write
-    /// must not wait for all of them. Their names are listed the first time, because the server before may have left
-    /// some, and if another server has led meanwhile and has removed some.
+    /// must not wait for all of them. The first call lists their names, because the previous leader may have left some.
+    /// The names are listed again if another server has led meanwhile and has removed some.
     /// </summary>
     private async Task RemoveOldAsync(ZooKeeperClient client, long firstNeeded, CancellationToken cancellation)
     {

@@ -4,7 +4,8 @@ using Concord.Mvcc;
 namespace Concord.EtcdBackend;
 
 /// <summary>
-/// The pairs of the bucket <c>key</c>: all changes in order, and at the end the present revision if it has no change.
+/// The pairs of the bucket <c>key</c>: all changes in order, and at the end an entry for the present revision if no key
+/// changed in it.
 /// </summary>
 internal sealed class VersionPairs(RevisionOrder order, long revision) : BoltPairs
 {

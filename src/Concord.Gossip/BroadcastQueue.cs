@@ -64,7 +64,8 @@ internal sealed class BroadcastQueue(int countMax)
             }
             else
             {
-                // The first of this tier that fits, or the first of the next tier.
+                // Continue with the first rumour that fits and was sent equally often, or else with the first that was
+                // sent more often.
                 i = LowerBound(next.Transmits, left, long.MaxValue);
             }
         }

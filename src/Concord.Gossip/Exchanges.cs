@@ -68,7 +68,9 @@ internal sealed class Exchanges
         }
     }
 
-    /// <summary>Among all living members, about one tries each dead member in an interval.</summary>
+    /// <summary>
+    /// The chance is such that in each interval, about one of the living members tries each dead member.
+    /// </summary>
     private bool DrawsReconnect() =>
         _state.Members.Dead > 0 && _state.Random.Below(_state.Members.Living) < _state.Members.Dead;
 

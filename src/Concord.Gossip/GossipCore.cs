@@ -2,10 +2,10 @@ namespace Concord.Gossip;
 
 /// <summary>
 /// One member of a gossip group as a synchronous, deterministic state machine: the host calls inputs, then takes the
-/// <see cref="GossipEffects"/> and performs them. In this project "SWIM" is Das, Gupta, Motivala, "SWIM: Scalable
-/// Weakly-consistent Infection-style Process Group Membership Protocol" (DSN 2002), "Lifeguard" Dadgar, Phillips,
-/// Currey, "Lifeguard: Local Health Awareness for More Accurate Failure Detection" (DSN-W 2018), and "memberlist" the
-/// Go library whose parameters are the usual ones.
+/// <see cref="GossipEffects"/> and performs them. In this project "SWIM" refers to Das, Gupta, Motivala, "SWIM:
+/// Scalable Weakly-consistent Infection-style Process Group Membership Protocol" (DSN 2002), "Lifeguard" to Dadgar,
+/// Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate Failure Detection" (DSN-W 2018), and
+/// "memberlist" to the Go library whose parameters are widely used.
 /// <para>
 /// Time is a number of milliseconds, given with each input, that never goes back. After a pause, the host must first
 /// pass in the received messages, and then call <see cref="Advance"/>. Otherwise answers that have arrived count as
@@ -14,7 +14,7 @@ namespace Concord.Gossip;
 /// </summary>
 public sealed class GossipCore
 {
-    /// <summary>The most seeds of one join. A handful is enough, since each knows all members.</summary>
+    /// <summary>The most seeds of one join. A few are enough, because each seed knows all members.</summary>
     public const int SeedsMax = 32;
 
     private readonly CoreState _state;
@@ -102,7 +102,7 @@ public sealed class GossipCore
         FinishLeaving();
     }
 
-    /// <summary>One packet.</summary>
+    /// <summary>Handles one received packet.</summary>
     /// <param name="from">The address for answers.</param>
     public void Receive(long now, GossipAddress from, IReadOnlyList<GossipMessage> messages)
     {
@@ -117,8 +117,8 @@ public sealed class GossipCore
     }
 
     /// <summary>
-    /// A request on a stream. The answer is in <see cref="GossipEffects.StreamReplies"/>; if there is none, close the
-    /// connection.
+    /// Handles a request on a stream. The answer is in <see cref="GossipEffects.StreamReplies"/>. If there is none,
+    /// close the connection.
     /// </summary>
     public void StreamReceived(long now, ulong connection, GossipMessage message)
     {
@@ -139,7 +139,8 @@ public sealed class GossipCore
     public void StreamFailed(long now, ulong id) => Answer(now, id, null);
 
     /// <summary>
-    /// Exchanges states with the seeds; ends with <see cref="GossipEvent.JoinFinished"/>. One join at a time.
+    /// Exchanges states with the seeds. <see cref="GossipEvent.JoinFinished"/> reports the end. Only one join may run
+    /// at a time.
     /// </summary>
     /// <exception cref="ArgumentException">No seeds, or too many.</exception>
     /// <exception cref="InvalidOperationException">A join is in progress, or the member has left.</exception>
@@ -164,7 +165,7 @@ public sealed class GossipCore
     }
 
     /// <summary>
-    /// Leaves the group; ends with <see cref="GossipEvent.LeaveFinished"/>. Continue with inputs until then.
+    /// Leaves the group. <see cref="GossipEvent.LeaveFinished"/> reports the end. Continue to give inputs until then.
     /// </summary>
     public void Leave(long now)
     {
@@ -176,8 +177,8 @@ public sealed class GossipCore
         }
     }
 
-    /// <summary>Gives this member other metadata.</summary>
-    /// <exception cref="ArgumentException">They are too large.</exception>
+    /// <summary>Replaces the metadata of this member.</summary>
+    /// <exception cref="ArgumentException">The metadata is too large.</exception>
     /// <exception cref="InvalidOperationException">The member has left.</exception>
     public void Update(long now, ReadOnlyMemory<byte> metadata)
     {
@@ -260,7 +261,7 @@ public sealed class GossipCore
                 _events.Received(happened);
                 break;
             default:
-                // A full state comes only by stream; in a packet it is ignored.
+                // A full state is only accepted on a stream. In a packet it is ignored.
                 break;
         }
     }

@@ -1,6 +1,8 @@
 namespace Concord.Gossip;
 
-/// <summary>Counts for metrics what has happened since the start and is not reported as an event.</summary>
+/// <summary>
+/// Counters for metrics. They count what has happened since the start and is not reported as an event.
+/// </summary>
 public sealed class GossipCounters
 {
     public long Probes { get; internal set; }
@@ -10,17 +12,20 @@ public sealed class GossipCounters
 
     public long ProbesIndirect { get; internal set; }
 
-    /// <summary>Pings for another name: somebody has an old address.</summary>
+    /// <summary>Pings that were meant for another member. Their sender has an old address.</summary>
     public long PingsForOthers { get; internal set; }
 
-    /// <summary>Requests to probe for others beyond <see cref="GossipOptions.RelaysMax"/>.</summary>
+    /// <summary>
+    /// Requests to probe for other members that were refused because of <see cref="GossipOptions.RelaysMax"/>.
+    /// </summary>
     public long RelaysRefused { get; internal set; }
 
-    /// <summary>Members not taken because the table is full.</summary>
+    /// <summary>Members that were not added because the table is full.</summary>
     public long MembersRefused { get; internal set; }
 
     /// <summary>
-    /// User events that came too late, or whose time is too far ahead, to be told apart from repeated ones.
+    /// User events that were refused because they came too late or their time is too far ahead. They cannot be
+    /// distinguished from repeated ones.
     /// </summary>
     public long UserEventsRefused { get; internal set; }
 

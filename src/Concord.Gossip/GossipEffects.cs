@@ -1,12 +1,12 @@
 namespace Concord.Gossip;
 
 /// <summary>
-/// What the host has to do after an input. The order of the lists does not matter to the protocol. The object and its
-/// lists are used again by a later <see cref="GossipCore.TakeEffects"/>; what is in them is immutable and may be kept.
+/// What the host has to do after an input. The order of the lists does not matter to the protocol. A later
+/// <see cref="GossipCore.TakeEffects"/> reuses the object and its lists. Their elements are immutable and may be kept.
 /// </summary>
 public sealed class GossipEffects
 {
-    /// <summary>Lists that grew beyond this are released: a join brings thousands of events once.</summary>
+    /// <summary>Lists that grew beyond this are released, because only a join brings thousands of events.</summary>
     private const int KeptMax = 64;
 
     internal List<OutgoingPacket> PacketsList { get; } = [];
@@ -17,7 +17,7 @@ public sealed class GossipEffects
 
     internal List<GossipEvent> EventsList { get; } = [];
 
-    /// <summary>One datagram each, at once.</summary>
+    /// <summary>The packets to send at once, each as one datagram.</summary>
     public IReadOnlyList<OutgoingPacket> Packets => PacketsList;
 
     public IReadOnlyList<StreamRequest> StreamRequests => StreamRequestsList;
@@ -50,15 +50,16 @@ public sealed class GossipEffects
     }
 }
 
-/// <param name="Messages">All in one datagram.</param>
-/// <param name="Bytes">Size by <see cref="PacketCodec"/>, before encryption.</param>
+/// <param name="Messages">The messages. They all go into one datagram.</param>
+/// <param name="Bytes">The size after encoding by <see cref="PacketCodec"/>, before encryption.</param>
 public readonly record struct OutgoingPacket(GossipAddress To, IReadOnlyList<GossipMessage> Messages, int Bytes);
 
 /// <summary>
-/// Connect, send the message, and give the answer to <see cref="GossipCore.StreamAnswered"/>, or say
-/// <see cref="GossipCore.StreamFailed"/>. An answer later than <see cref="GossipOptions.StreamTimeout"/> is too late.
+/// Connect, send the message, and give the answer to <see cref="GossipCore.StreamAnswered"/>, or call
+/// <see cref="GossipCore.StreamFailed"/> if that fails. An answer later than <see cref="GossipOptions.StreamTimeout"/>
+/// is too late.
 /// </summary>
 public readonly record struct StreamRequest(ulong Id, GossipAddress To, GossipMessage Message);
 
-/// <summary>Answers what <see cref="GossipCore.StreamReceived"/> brought on that connection.</summary>
+/// <summary>The answer to the request that <see cref="GossipCore.StreamReceived"/> got on this connection.</summary>
 public readonly record struct StreamReply(ulong Connection, GossipMessage Message);

@@ -8,14 +8,14 @@ public abstract record GossipEvent
 {
     private GossipEvent() { }
 
-    /// <summary>Heard of for the first time, or back after it was dead or had left.</summary>
+    /// <summary>A member is new, or it is back after it was dead or had left.</summary>
     public sealed record MemberJoined(MemberInfo Member) : GossipEvent;
 
     public sealed record MemberUpdated(MemberInfo Member, MemberInfo Before) : GossipEvent;
 
     public sealed record MemberSuspected(MemberInfo Member, string From) : GossipEvent;
 
-    /// <summary>It refuted a suspicion.</summary>
+    /// <summary>A member has refuted a suspicion.</summary>
     public sealed record MemberRefuted(MemberInfo Member) : GossipEvent;
 
     /// <param name="From">The member whose suspicion timed out.</param>
@@ -23,19 +23,23 @@ public abstract record GossipEvent
 
     public sealed record MemberLeft(MemberInfo Member) : GossipEvent;
 
-    /// <summary>Dead or gone for so long that its record was dropped.</summary>
+    /// <summary>A member was dead or had left for so long that its record was dropped.</summary>
     public sealed record MemberForgotten(MemberInfo Member) : GossipEvent;
 
-    /// <summary>A second process uses the name of a living member. It is ignored: give it another name.</summary>
+    /// <summary>
+    /// A second process uses the name of a living member. That process is ignored and needs another name.
+    /// </summary>
     public sealed record NameConflict(MemberInfo Member, GossipAddress Other) : GossipEvent;
 
-    /// <summary>Other members took this one for suspect or dead. It has refuted that with a new incarnation.</summary>
+    /// <summary>
+    /// Other members considered this one suspect or dead. It has refuted that with a new incarnation.
+    /// </summary>
     public sealed record SelfRefuted(uint Incarnation) : GossipEvent;
 
     /// <summary>A member answers by stream but not by packet: packets between the two are blocked.</summary>
     public sealed record PacketsBlocked(MemberInfo Member) : GossipEvent;
 
-    /// <summary>A user event, once, the member's own included.</summary>
+    /// <summary>A user event was received. Each is reported once. This includes the member's own events.</summary>
     public sealed record UserEventReceived(GossipMessage.UserEvent Event) : GossipEvent;
 
     /// <param name="Contacted">The number of seeds that answered. 0 means that the join failed.</param>

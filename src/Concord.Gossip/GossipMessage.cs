@@ -18,10 +18,12 @@ public abstract record GossipMessage
     public sealed record Ack(uint Sequence) : GossipMessage;
 
     /// <summary>
-    /// Ping <paramref name="Target"/> for me (SWIM section 3.1, ping-req). The helper pings the address that it knows,
-    /// so nobody can be made to send to an address that an attacker has chosen.
+    /// Asks a helper to ping <paramref name="Target"/> (SWIM section 3.1, ping-req). The helper pings the address that
+    /// it knows, so an attacker cannot choose the address.
     /// </summary>
-    /// <param name="WantsNack">Answer also when the target does not (Lifeguard, local health aware probe).</param>
+    /// <param name="WantsNack">
+    /// The helper must answer also if the target does not (Lifeguard, local health aware probe).
+    /// </param>
     public sealed record PingRequest(uint Sequence, string Target, bool WantsNack) : GossipMessage;
 
     /// <summary>The helper is alive, but the target did not answer it.</summary>
@@ -33,7 +35,7 @@ public abstract record GossipMessage
     /// <summary>A rumour with what a member tells about itself.</summary>
     public sealed record Alive(uint Incarnation, MemberInfo Member) : GossipMessage;
 
-    /// <summary>A rumour: a member is gone. From the member itself, it left.</summary>
+    /// <summary>A rumour: a member is gone. If the rumour comes from the member itself, it has left.</summary>
     public sealed record Dead(uint Incarnation, string Name, string From) : GossipMessage;
 
     /// <summary>Everything that the sender knows. The answer has the same form. Only streams carry it.</summary>
@@ -42,10 +44,12 @@ public abstract record GossipMessage
 
     /// <summary>A named payload for every member.</summary>
     /// <param name="Time">Lamport time at which it was sent.</param>
-    /// <param name="Origin">Member that sent it: two may send at the same Lamport time.</param>
+    /// <param name="Origin">
+    /// The member that sent it. It is needed because two members may send at the same Lamport time.
+    /// </param>
     public sealed record UserEvent(ulong Time, string Origin, string Name, ReadOnlyMemory<byte> Payload) : GossipMessage
     {
-        /// <summary>In UTF-8.</summary>
+        /// <summary>The most bytes of a name in UTF-8.</summary>
         public const int NameBytesMax = 64;
 
         /// <summary>An event only says that something has changed. It does not carry the data.</summary>

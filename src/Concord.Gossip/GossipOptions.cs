@@ -7,30 +7,32 @@ namespace Concord.Gossip;
 /// </summary>
 public sealed record GossipOptions
 {
-    /// <summary>This member as it presents itself.</summary>
+    /// <summary>The name, address and metadata of this member.</summary>
     public required MemberInfo Self { get; init; }
 
     /// <summary>Source of every random choice. Must differ between members and between starts of one.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>Each such interval one member is probed (SWIM's protocol period).</summary>
+    /// <summary>One member is probed in each of these intervals (SWIM's protocol period).</summary>
     public int ProbeInterval { get; init; } = 1000;
 
-    /// <summary>Wait for the direct answer: the 99th percentile of the round trip, with room.</summary>
+    /// <summary>How long to wait for the direct answer: the 99th percentile of the round trip, plus a margin.</summary>
     public int ProbeTimeout { get; init; } = 500;
 
     /// <summary>Helpers of an indirect probe (SWIM's k).</summary>
     public int IndirectProbes { get; init; } = 3;
 
-    /// <summary>A target that does not answer is also probed by stream: many networks lose datagrams only.</summary>
+    /// <summary>
+    /// A target that does not answer is also probed by stream, because many networks lose only datagrams.
+    /// </summary>
     public bool StreamProbe { get; init; } = true;
 
-    /// <summary>Lifeguard's alpha: the least suspicion time is this × log10(n) × probe interval.</summary>
+    /// <summary>Lifeguard's alpha: the shortest suspicion time is this × log10(n) × probe interval.</summary>
     public int SuspicionMultiplier { get; init; } = 4;
 
     /// <summary>
-    /// Lifeguard's beta: the suspicion time before others confirm, as a multiple of the least. 1: fixed time, as in
-    /// SWIM.
+    /// Lifeguard's beta: the suspicion time before others confirm, as a multiple of the shortest time. 1 means a fixed
+    /// time, as in SWIM.
     /// </summary>
     public int SuspicionMaxMultiplier { get; init; } = 6;
 
@@ -60,7 +62,9 @@ public sealed record GossipOptions
     /// <summary>Members that get rumours per interval.</summary>
     public int GossipTargets { get; init; } = 3;
 
-    /// <summary>How long a dead member still gets rumours: one that only seemed dead hears of it and objects.</summary>
+    /// <summary>
+    /// How long a dead member still gets rumours. A member that only seemed dead then learns of it and can refute it.
+    /// </summary>
     public int GossipToTheDead { get; init; } = 30_000;
 
     /// <summary>
@@ -78,8 +82,9 @@ public sealed record GossipOptions
     public int ForgetDead { get; init; } = 24 * 3600 * 1000;
 
     /// <summary>
-    /// A dead member's name may be taken by another address after this: a container that comes back elsewhere. Longer
-    /// than a refutation takes, or a wrong suspicion could give a living member's name away.
+    /// After this time, another address may take the name of a dead member, such as a container that restarts
+    /// elsewhere. The time must be longer than a refutation takes. Otherwise a wrong suspicion could cost a living
+    /// member its name.
     /// </summary>
     public int ReclaimDead { get; init; } = 30_000;
 
@@ -103,13 +108,15 @@ public sealed record GossipOptions
     public int LeaveTimeout { get; init; } = 5_000;
 
     /// <summary>
-    /// One datagram: below the usual 1,500 bytes of an Ethernet frame with room for headers and tunnels, since a
-    /// datagram in pieces is lost with any of them. Subtract <see cref="PacketKeyring.Overhead"/> when packets are
-    /// encrypted.
+    /// The size of one datagram. It is below the usual 1,500 bytes of an Ethernet frame, with room for headers and
+    /// tunnels. A fragmented datagram is lost if any fragment is lost. Subtract <see cref="PacketKeyring.Overhead"/>
+    /// when packets are encrypted.
     /// </summary>
     public int PacketBytes { get; init; } = 1400;
 
-    /// <summary>Members in the table, dead ones included: bounds memory against made-up names.</summary>
+    /// <summary>
+    /// The most members in the table, including dead ones. This limits the memory that forged names can use.
+    /// </summary>
     public int MembersMax { get; init; } = 65_536;
 
     /// <summary>

@@ -1,15 +1,16 @@
 namespace Concord.Gossip;
 
 /// <summary>
-/// How soon a silent member is declared dead. All members of a group should have the same: the slowest set the pace.
+/// How soon a silent member is declared dead. All members of a group should have the same profile, because the slowest
+/// ones determine the speed.
 /// </summary>
 public enum GossipProfile
 {
-    /// <summary>A probe a second: for any network of one data centre, and hosts that are busy.</summary>
+    /// <summary>One probe per second. It suits any network in one data centre, and busy hosts.</summary>
     Lan,
 
     /// <summary>
-    /// Two probes a second and shorter suspicion: for a quiet network of short round trips (below 50 ms).
+    /// Two probes per second and a shorter suspicion. It suits a quiet network with round trips below 50 ms.
     /// </summary>
     Fast,
 }

@@ -5,7 +5,10 @@ namespace Concord.Gossip;
 /// </summary>
 public sealed class MemberInfo
 {
-    /// <summary>In UTF-8. A name goes along with every rumour about its member, so it must not fill a packet.</summary>
+    /// <summary>
+    /// The most bytes of a name in UTF-8. A name is part of every rumour about its member, so it must not fill a
+    /// packet.
+    /// </summary>
     public const int NameBytesMax = 128;
 
     /// <summary>Small enough to fit into a packet together with a name and another rumour.</summary>

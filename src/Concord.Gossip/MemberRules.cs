@@ -9,13 +9,14 @@ namespace Concord.Gossip;
 internal sealed class MemberRules(CoreState state)
 {
     /// <summary>
-    /// The limit for one received packet. If the sender is wrong about more members, it learns the rest the next time.
+    /// The most corrections for one received packet. If the sender is wrong about more members, it learns the rest the
+    /// next time.
     /// </summary>
     private const int CorrectionsMax = 16;
 
     /// <summary>
-    /// A death that was learned from others is remembered for this part of the usual time. With the whole time, members
-    /// that come and go would pass it on for ever, and a table full of dead members has no room for living ones.
+    /// A death that was learned from others is remembered for this part of the usual time. With the whole time, new
+    /// members would pass it on for ever. And a table full of dead members has no room for living ones.
     /// </summary>
     private const int LearnedPart = 4;
 
@@ -25,7 +26,7 @@ internal sealed class MemberRules(CoreState state)
 
     private readonly List<GossipMessage> _corrections = [];
 
-    // Never later than the first suspicion that runs out.
+    // This time is never later than the end of the first suspicion.
     private long _nextDue = long.MaxValue;
 
     public long NextDue => _nextDue;
@@ -115,8 +116,9 @@ internal sealed class MemberRules(CoreState state)
     }
 
     /// <summary>
-    /// Merges another member's whole table. A death counts only as a suspicion: a living member can object, and a dead
-    /// one is found dead again. A member that was unknown here cannot be suspected: it is noted as dead or ignored.
+    /// Merges another member's whole table. A death in it counts only as a suspicion. So a living member can refute it,
+    /// and a dead one is declared dead again. A dead member that is unknown here cannot be suspected. It is recorded as
+    /// dead or ignored.
     /// </summary>
     public void Merge(ReadOnlySpan<MemberState> others)
     {
@@ -161,8 +163,8 @@ internal sealed class MemberRules(CoreState state)
 
     /// <summary>
     /// Tells the sender of a packet that a member it accused lives under a newer incarnation. Otherwise a sender that
-    /// missed the refutation would declare a living member dead: the accused has objected already, and the others
-    /// ignore old rumours.
+    /// missed the refutation would declare a living member dead: the accused member has sent its refutation already,
+    /// and the others ignore old rumours.
     /// </summary>
     public void Correct(GossipAddress sender)
     {
@@ -201,7 +203,7 @@ internal sealed class MemberRules(CoreState state)
         );
     }
 
-    /// <summary>Declares members dead that did not object in time.</summary>
+    /// <summary>Declares members dead that did not refute their suspicion in time.</summary>
     public void Advance()
     {
         if (state.Now < _nextDue)
@@ -305,8 +307,8 @@ internal sealed class MemberRules(CoreState state)
             return;
         }
 
-        // Not refuted, or two processes with the same name would refute each other for ever. An earlier run of this
-        // member does not count as another process.
+        // This is not refuted. Otherwise two processes with the same name would refute each other for ever. An earlier
+        // run of this member does not count as another process.
         if (member.Address != state.Self.Address && !state.Options.IsLaterRun(member, state.Self))
         {
             state.Tell(new GossipEvent.NameConflict(state.Self, member.Address));

@@ -36,7 +36,10 @@ internal sealed class MemberTable
     /// <summary>All known members, including dead ones and this one.</summary>
     public int Count => _used - _free.Count;
 
-    /// <summary>Alive or suspect, this one included unless it left: n of the papers' formulas.</summary>
+    /// <summary>
+    /// The number of members that are alive or suspect, including this one unless it has left. This is n in the
+    /// formulas of the papers.
+    /// </summary>
     public int Living => _counts[(int)MemberStatus.Alive] + _counts[(int)MemberStatus.Suspect];
 
     public int Dead => _counts[(int)MemberStatus.Dead];
@@ -127,8 +130,8 @@ internal sealed class MemberTable
     }
 
     /// <summary>
-    /// Begins a new round: removes dead members whose time is over and shuffles the others (SWIM section 4.3: each
-    /// member is probed once a round, so at the latest 2n − 1 probes after the last time).
+    /// Begins a new round: removes dead members whose time is over and shuffles the others (SWIM section 4.3). Each
+    /// member is probed once per round, so at the latest 2n − 1 probes after its last probe.
     /// </summary>
     /// <param name="isOver">Whether a dead or left member can be removed.</param>
     public void Shuffle(ref SplitMix random, Func<int, bool> isOver, List<MemberInfo> forgotten)
@@ -224,7 +227,7 @@ internal sealed class MemberTable
     }
 
     /// <summary>
-    /// Closes the gap, so that no search ends early: following entries move up if their place allows.
+    /// Closes the gap, so that no search ends early. The following entries move up if their hash allows it.
     /// </summary>
     private void Unlink(int slot)
     {

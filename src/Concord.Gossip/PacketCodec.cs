@@ -14,21 +14,22 @@ public static class PacketCodec
 {
     public const byte Version = 1;
 
-    /// <summary>What a packet has besides its messages.</summary>
+    /// <summary>The bytes that a packet has besides its messages.</summary>
     public const int HeaderBytes = 1 + sizeof(ulong) + ChecksumBytes;
 
-    /// <summary>The largest message that travels in packets fits.</summary>
+    /// <summary>The smallest allowed packet size. The largest message that is sent in packets fits into it.</summary>
     public const int PacketBytesMin = 768;
 
     /// <summary>The largest UDP payload over IPv4.</summary>
     public const int DatagramBytesMax = 65_507;
 
     /// <summary>
-    /// A full state: <see cref="MembersMax"/> members of usual size, and far below what would hurt a server.
+    /// The most bytes on a stream. This is enough for a full state with <see cref="MembersMax"/> members of usual size,
+    /// and far too little to harm a server.
     /// </summary>
     public const int StreamBytesMax = 64 * 1024 * 1024;
 
-    /// <summary>Members of a full state.</summary>
+    /// <summary>The most members in a full state.</summary>
     public const int MembersMax = 262_144;
 
     private const int ChecksumBytes = sizeof(uint);
@@ -308,7 +309,7 @@ public static class PacketCodec
         return new(clock, members);
     }
 
-    /// <summary>CRC-32C (RFC 3720 appendix B.4), by the processor where it can.</summary>
+    /// <summary>CRC-32C (RFC 3720 appendix B.4), computed with the processor's instruction if there is one.</summary>
     private static uint Checksum(ReadOnlySpan<byte> bytes)
     {
         uint crc = uint.MaxValue;

@@ -3,13 +3,14 @@ using System.Security.Cryptography;
 namespace Concord.Gossip;
 
 /// <summary>
-/// Seals packets with AES-GCM (NIST SP 800-38D): what is not sealed under a known key is refused. Several keys are
-/// known at a time, so that they can be exchanged while the cluster runs: <see cref="Install"/> the new key at every
-/// member, then <see cref="Use"/> it at every member, then <see cref="Remove"/> the old one.
+/// Encrypts and authenticates ("seals") packets with AES-GCM (NIST SP 800-38D). A packet that is not sealed with a
+/// known key is refused. Several keys are known at a time, so that they can be replaced while the cluster runs:
+/// <see cref="Install"/> the new key at every member, then <see cref="Use"/> it at every member, then
+/// <see cref="Remove"/> the old one.
 /// <para>
 /// Layout: <see cref="Sealed"/>, nonce (12), ciphertext, tag (16); the first byte is authenticated too. The caller
-/// brings the nonce, 96 random bits: a repetition becomes too likely after 2³² packets under one key (SP 800-38D
-/// section 8.3), so keys must be changed before that. Not thread-safe.
+/// provides the nonce, which is 96 random bits. A repetition becomes too likely after 2³² packets under one key (SP
+/// 800-38D section 8.3), so keys must be changed before that. Not thread-safe.
 /// </para>
 /// </summary>
 public sealed class PacketKeyring : IDisposable
@@ -22,7 +23,10 @@ public sealed class PacketKeyring : IDisposable
     /// <summary>How much longer a packet gets.</summary>
     public const int Overhead = 1 + NonceBytes + TagBytes;
 
-    /// <summary>Opening tries every key: two during an exchange, a few more when one was left half done.</summary>
+    /// <summary>
+    /// Decryption tries every key. There are two while a key is being replaced, and a few more if a replacement was not
+    /// finished.
+    /// </summary>
     public const int KeysMax = 8;
 
     private const int TagBytes = 16;
@@ -34,13 +38,15 @@ public sealed class PacketKeyring : IDisposable
     public PacketKeyring(ReadOnlySpan<byte> primary) => Install(primary);
 
     /// <summary>
-    /// Eight bytes of each key's SHA-256 as hexadecimal digits, the primary first: tells keys apart without telling
-    /// them.
+    /// Eight bytes of each key's SHA-256 as hexadecimal digits, the primary key first. They identify the keys without
+    /// revealing them.
     /// </summary>
     public IReadOnlyList<string> Fingerprints => [.. _keys.Select(key => key.Fingerprint)];
 
-    /// <summary>Accepts what is sealed under this key from now on. Installing a known key changes nothing.</summary>
-    /// <exception cref="ArgumentException">No AES key by its length.</exception>
+    /// <summary>
+    /// Accepts packets that are sealed with this key from now on. Installing a known key changes nothing.
+    /// </summary>
+    /// <exception cref="ArgumentException">The length is not that of an AES key.</exception>
     /// <exception cref="InvalidOperationException">There are too many keys.</exception>
     public void Install(ReadOnlySpan<byte> key)
     {
@@ -79,7 +85,9 @@ public sealed class PacketKeyring : IDisposable
         _keys.Insert(0, primary);
     }
 
-    /// <summary>Refuses what is sealed under this key from now on. Removing an unknown key changes nothing.</summary>
+    /// <summary>
+    /// Refuses packets that are sealed with this key from now on. Removing an unknown key changes nothing.
+    /// </summary>
     /// <exception cref="InvalidOperationException">It is the one in use.</exception>
     public void Remove(ReadOnlySpan<byte> key)
     {
@@ -96,7 +104,7 @@ public sealed class PacketKeyring : IDisposable
         }
     }
 
-    /// <param name="nonce">Never given twice under one key.</param>
+    /// <param name="nonce">It must never be used twice with the same key.</param>
     /// <param name="output">Exactly <see cref="Overhead"/> longer than <paramref name="packet"/>.</param>
     public void Seal(ReadOnlySpan<byte> packet, ReadOnlySpan<byte> nonce, Span<byte> output)
     {

@@ -10,19 +10,19 @@ public enum PacketRefusal
     Size = 1,
 
     /// <summary>
-    /// Of another version of the format, or sealed although it should not be, or the other way round.
+    /// The packet has another version of the format. Or it is encrypted although it should not be, or the reverse.
     /// </summary>
     Version = 2,
 
-    /// <summary>The checksum differs: damaged on its way.</summary>
+    /// <summary>The checksum is wrong, so the packet was damaged in transit.</summary>
     Checksum = 3,
 
     /// <summary>The packet comes from another cluster that knows this address.</summary>
     Cluster = 4,
 
-    /// <summary>The content breaks a rule of the format: nothing of the packet is taken.</summary>
+    /// <summary>The content breaks a rule of the format. The whole packet is ignored.</summary>
     Content = 5,
 
-    /// <summary>Sealed under no key of this keyring, or changed on its way.</summary>
+    /// <summary>The packet is not sealed with a key of this keyring, or it was changed in transit.</summary>
     Seal = 6,
 }

@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace Concord.Gossip;
 
-/// <summary>Writes into memory that is large enough: sizes are known before.</summary>
+/// <summary>
+/// Writes a packet into a buffer. The buffer must be large enough, and the sizes are known in advance.
+/// </summary>
 internal ref struct PacketWriter(Span<byte> destination)
 {
     private readonly Span<byte> _destination = destination;

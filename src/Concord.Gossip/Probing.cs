@@ -135,7 +135,7 @@ internal sealed class Probing
     {
         probe.IsIndirect = true;
 
-        // If this member was held up, its helpers still get their full time before it accuses.
+        // If this member was delayed, its helpers still get their full time before it accuses the target.
         probe.Deadline = Math.Max(probe.Deadline, _state.Now + probe.Deadline - probe.Timeout);
         _state.Counters.ProbesIndirect++;
         int target = _state.Members.Find(probe.Target.Name);
@@ -190,7 +190,7 @@ internal sealed class Probing
 
         public bool IsIndirect { get; set; }
 
-        /// <summary>The number of helpers that answer in any case.</summary>
+        /// <summary>The number of helpers that must answer even if the target does not.</summary>
         public int Asked { get; set; }
 
         public int Nacks { get; set; }

@@ -1,8 +1,8 @@
 namespace Concord.Gossip;
 
 /// <summary>
-/// Rumours that cannot be attached to a probe get packets of their own: memberlist's gossip besides SWIM's
-/// piggy-backing. The first leaves at once, the next ones an interval apart.
+/// Rumours that cannot be attached to a probe get packets of their own, as in memberlist. SWIM only attaches them to
+/// probes. The first packet is sent at once, and the next ones after an interval each.
 /// </summary>
 internal sealed class Rumours(CoreState state)
 {
@@ -22,7 +22,7 @@ internal sealed class Rumours(CoreState state)
         state.Pick(state.Options.GossipTargets, Hears, _targets);
         foreach (int target in _targets)
         {
-            // Empty once the last rumour was sent often enough.
+            // The queues become empty when the last rumour was sent often enough.
             if (state.Rumours.Count + state.UserRumours.Count > 0)
             {
                 state.Send(state.Members.Info(target).Address);

@@ -6,7 +6,7 @@ namespace Concord.Gossip;
 /// </summary>
 internal sealed class Streams(CoreState state, MemberRules rules, UserEvents events)
 {
-    // At most a probe, an exchange, a reconnection and the seeds of one join.
+    // This has at most one probe, one exchange, one reconnection and the seeds of one join.
     private readonly List<Pending> _pending = [];
     private ulong _id;
     private Joining? _joining;
@@ -29,7 +29,7 @@ internal sealed class Streams(CoreState state, MemberRules rules, UserEvents eve
         }
     }
 
-    /// <summary>An answer, or null for a failure. If it is too late, it is ignored.</summary>
+    /// <summary>Handles an answer, or null for a failure. An answer that is too late is ignored.</summary>
     /// <returns>The sequence of the probe that this answers, if any.</returns>
     public uint? Answered(ulong id, GossipMessage? answer)
     {
@@ -61,7 +61,7 @@ internal sealed class Streams(CoreState state, MemberRules rules, UserEvents eve
             case GossipMessage.Ping ping when ping.Target == state.Name:
                 return new GossipMessage.Ack(ping.Sequence);
             case GossipMessage.PushPull theirs:
-                // It is merged before the answer is made, so that the answer contains this member's objections.
+                // It is merged before the answer is made, so that the answer contains this member's refutations.
                 Merge(theirs);
                 return Everything();
             default:
@@ -162,7 +162,7 @@ internal sealed class Streams(CoreState state, MemberRules rules, UserEvents eve
 
         public int Failed { get; private set; }
 
-        /// <summary>True when every seed is accounted for.</summary>
+        /// <summary>True when every seed has answered or failed.</summary>
         public bool Count(bool contacted)
         {
             Contacted += contacted ? 1 : 0;

@@ -9,7 +9,9 @@ internal sealed class Suspicion(SuspicionTiming timing, long start, string accus
     /// <summary>When the suspect is declared dead.</summary>
     public long Due { get; private set; } = start + timing.Timeout(0);
 
-    /// <summary>Counts an accusation; false if it is not independent, or no more are needed.</summary>
+    /// <summary>
+    /// Counts an accusation. False if this member has accused already, or if no more accusations are needed.
+    /// </summary>
     public bool Confirm(string from)
     {
         if (_accusers.Count > timing.Confirmations || _accusers.Contains(from))

@@ -22,7 +22,7 @@ internal readonly record struct SuspicionTiming(long Min, long Max, int Confirma
         return new(min, min * options.SuspicionMaxMultiplier, tooFew ? 0 : k);
     }
 
-    /// <param name="confirmations">Independent ones so far, the first accuser not counted.</param>
+    /// <param name="confirmations">The number of independent confirmations so far, without the first accuser.</param>
     public long Timeout(int confirmations)
     {
         if (Confirmations == 0)

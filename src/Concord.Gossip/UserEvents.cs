@@ -10,16 +10,17 @@ internal sealed class UserEvents(CoreState state)
     public const int Window = 512;
 
     /// <summary>
-    /// Different events of one Lamport time: each needs a member of its own that sends at the same moment.
+    /// The most events with the same Lamport time. Each of them comes from a different member that sends at the same
+    /// moment.
     /// </summary>
     private const int PerTimeMax = 64;
 
-    /// <summary>How far one message may move the clock: a made-up time must not use it up.</summary>
+    /// <summary>How far one message may move the clock. A forged time must not move the clock to its limit.</summary>
     private const ulong StepMax = uint.MaxValue;
 
     private List<GossipMessage.UserEvent>?[] _seen = [];
 
-    /// <summary>The time of the next event from here.</summary>
+    /// <summary>The Lamport time of the next event that this member sends.</summary>
     public ulong Clock { get; private set; }
 
     public void Send(string name, ReadOnlyMemory<byte> payload) => Take(new(Clock, state.Name, name, payload));

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Concord.Gossip;
 
-/// <summary>Names as UTF-8. Strict: what is not Unicode would be another name at the other end.</summary>
+/// <summary>
+/// Encodes names as UTF-8. Invalid Unicode is refused, because the receiver would read a different name.
+/// </summary>
 internal static class WireText
 {
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);

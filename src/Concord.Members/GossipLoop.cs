@@ -23,9 +23,9 @@ internal sealed class GossipLoop : IAsyncDisposable
     private const int InboxMax = 1024;
 
     /// <summary>
-    /// How many packets are handled before timed actions. If the process was held up, the packets that have arrived
-    /// come first, or answers would seem to be missing. The limit exists because a flood of packets must not delay
-    /// timed actions for ever.
+    /// How many packets are handled before timed actions. If the process was paused, the packets that have arrived come
+    /// first, or answers would seem to be missing. The limit exists because a flood of packets must not delay timed
+    /// actions for ever.
     /// </summary>
     private const int PacketsPerRound = 4096;
 

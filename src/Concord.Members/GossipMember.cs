@@ -157,8 +157,8 @@ public sealed class GossipMember : IAsyncDisposable
 
         try
         {
-            // A handful is enough, since each knows all members. They are chosen at random, so that not everybody asks
-            // the first ones.
+            // A few seeds are enough, because each knows all members. They are chosen at random, so that not everybody
+            // asks the first ones.
             GossipAddress[] some = [.. seeds.Distinct().Where(seed => seed != Address)];
             Random.Shared.Shuffle(some);
             some = some[..Math.Min(some.Length, GossipCore.SeedsMax)];
@@ -357,7 +357,8 @@ public sealed class GossipMember : IAsyncDisposable
     {
         var results = new ConcurrentBag<KeyringResult>();
 
-        // Suspected members may still live. Dead ones must get the change from their operator, by the key file.
+        // Suspected members may still be alive. For dead members, the operator has to make the change in their key
+        // file.
         var others = _members
             .Values.Where(member =>
                 member.Info.Name != Name && member.Status is MemberStatus.Alive or MemberStatus.Suspect

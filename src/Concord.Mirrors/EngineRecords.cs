@@ -3,18 +3,24 @@ using System.Text.Json.Serialization;
 
 namespace Concord.Mirrors;
 
-/// <summary>Where an operator wants the changes of the cluster to be ordered.</summary>
+/// <summary>The store that should order the changes of the cluster, as an operator has requested it.</summary>
 /// <param name="Url">The store, with user and password if it asks for them. Empty: the servers themselves.</param>
-/// <param name="AcceptsFailover">The store may take back acknowledged writes after a failover.</param>
+/// <param name="AcceptsFailover">
+/// The operator accepts that the store may lose acknowledged writes in a failover.
+/// </param>
 public sealed record EngineWish(string Url, bool AcceptsFailover = false);
 
 /// <summary>Where the changes are ordered now, or will be soon.</summary>
 /// <param name="Url">The store, with user and password. Empty: the servers themselves.</param>
 /// <param name="Store">The store as a member; 0 for the servers.</param>
-/// <param name="Cluster">Tells the data of several clusters in one store apart.</param>
+/// <param name="Cluster">
+/// The name that separates the data of this cluster from other clusters in the same store.
+/// </param>
 /// <param name="IsDone">The changes are ordered there now.</param>
 /// <param name="Error">Why the move is stuck; null if it makes progress, or if there is none.</param>
-/// <param name="Risks">What the store cannot promise, one sentence or more on each line. Null if nothing.</param>
+/// <param name="Risks">
+/// The guarantees that the store cannot give, with one or more sentences on each line. Null if there are none.
+/// </param>
 /// <param name="Owner">The id of the cluster. A restored backup has the records of another one.</param>
 public sealed record EngineState(
     string Url,

@@ -5,9 +5,8 @@ using Grpc.Core;
 namespace Concord.Mirrors;
 
 /// <summary>
-/// Keys under a prefix in etcd, one for each setting, and a key outside of it that names their release:
-/// <c>concord/mirrors/PREFIX</c> has the revision and the source. Only what differs is written, in one transaction
-/// that compares what was read.
+/// A mirror in etcd. Each setting is a key under a prefix. The key <c>concord/mirrors/PREFIX</c> names their release by
+/// its revision and source. One transaction writes only the differences, if nothing has changed since the read.
 /// </summary>
 public sealed class EtcdKeys : IMirrorStore
 {
@@ -15,8 +14,8 @@ public sealed class EtcdKeys : IMirrorStore
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Bytes of all keys under the prefix, which is more than a view can hold. Under a short prefix there may be the
-    /// whole etcd, which does not fit into this process.
+    /// The most bytes of all keys under the prefix. This is more than a view can hold. A short prefix may cover all
+    /// data in etcd, which does not fit into this process.
     /// </summary>
     private const int AnswerBytesMax = 64 * 1024 * 1024;
 
@@ -26,7 +25,10 @@ public sealed class EtcdKeys : IMirrorStore
     private readonly ByteString _end;
     private readonly ByteString _mark;
 
-    /// <summary>What was read last, the revision of etcd then, and that of the mark.</summary>
+    /// <summary>
+    /// The keys from the last read, the revision of etcd at that time, and the revision of the key that names the
+    /// release.
+    /// </summary>
     private Dictionary<ByteString, ByteString> _found = [];
     private long _read;
     private long _marked;
@@ -68,7 +70,7 @@ public sealed class EtcdKeys : IMirrorStore
         RunAsync(
             async (keys, options) =>
             {
-                // Both answers are of one revision. A single transaction would be simpler, but a full etcd 3.4 refuses
+                // Both reads use the same revision. A single transaction would be simpler, but a full etcd 3.4 refuses
                 // every transaction.
                 var settings = await keys.RangeAsync(new() { Key = _prefix, RangeEnd = _end }, options);
                 var mark = (

@@ -8,7 +8,7 @@ namespace Concord.Mirrors;
 /// The members of an etcd. Calls go to the one that has answered last, and after a failure to the next one. It signs in
 /// if the address has a user.
 /// </summary>
-/// <param name="patience">For one call.</param>
+/// <param name="patience">The timeout for one call.</param>
 /// <param name="answerBytesMax">The largest answer; null for no limit.</param>
 internal sealed class EtcdMembers(EtcdAddress address, TimeSpan patience, int? answerBytesMax) : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan patience, int? a
     /// </summary>
     private static readonly TimeSpan ReconnectMax = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>One for each member. They connect when they are used.</summary>
+    /// <summary>There is one channel for each member. A channel connects when it is first used.</summary>
     private readonly GrpcChannel[] _channels =
     [
         .. address.Urls.Select(url =>
@@ -104,12 +104,14 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan patience, int? a
         }
     }
 
-    /// <summary>Tokens end after some minutes, with the server's process, and when users change.</summary>
+    /// <summary>
+    /// Tokens become invalid after some minutes, when the server's process ends, and when users change.
+    /// </summary>
     private static bool IsTokenOver(Status status) =>
         status.StatusCode == StatusCode.Unauthenticated
         || status.Detail.Contains("revision of auth store is old", StringComparison.Ordinal);
 
-    /// <summary>Another member may answer.</summary>
+    /// <summary>True if this member is unavailable, so that another member may answer.</summary>
     private static bool IsAway(Status status) =>
         status.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Unavailable || status.DebugException is not null;
 }

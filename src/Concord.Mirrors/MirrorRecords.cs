@@ -3,10 +3,10 @@ using System.Text.Json.Serialization;
 
 namespace Concord.Mirrors;
 
-/// <summary>One view that is kept in another store, as somebody asked for it.</summary>
+/// <summary>The definition of a mirror: one view that is copied into another store.</summary>
 /// <param name="Url">The address of the store, with user and password if it asks for them.</param>
-/// <param name="Key">Where the services of that store look.</param>
-/// <param name="Separator">Between the parts of a setting's name.</param>
+/// <param name="Key">The key at which services read their settings from that store.</param>
+/// <param name="Separator">The separator between the parts of a setting's name.</param>
 /// <param name="Replaces">Also replace settings that Concord did not write.</param>
 /// <param name="Document">The format of one document with all settings; null to store each setting separately.</param>
 public sealed record MirrorRecord(
@@ -21,11 +21,12 @@ public sealed record MirrorRecord(
 
 /// <summary>The state of a mirror, as its writer has last seen it.</summary>
 /// <param name="Revision">The revision of the release that the store holds; 0 if it holds none yet.</param>
-/// <param name="Error">Why it holds no newer one; null if all is well.</param>
+/// <param name="Error">Why the store holds no newer release; null if there is no problem.</param>
 /// <param name="TimeUnixMs">When this was written.</param>
 /// <param name="Mended">How often somebody else had changed the settings there.</param>
-/// <param name="BehindSinceUnixMs">When the first release was published that the store does not hold; null if it holds
-/// the newest.</param>
+/// <param name="BehindSinceUnixMs">
+/// The time at which the oldest release that the store lacks was published; null if it holds the newest.
+/// </param>
 /// <param name="Cluster">The id of the cluster that keeps the mirror. A restored backup is another cluster.</param>
 public sealed record MirrorState(
     long Revision,
@@ -38,7 +39,7 @@ public sealed record MirrorState(
     string? Cluster = null
 )
 {
-    /// <summary>Another Concord was found in the place. The mirror rests until somebody adds it again.</summary>
+    /// <summary>Another Concord writes to the same place. The mirror is paused until somebody adds it again.</summary>
     public bool HasYielded { get; init; }
 }
 
@@ -48,8 +49,8 @@ public sealed record MirrorState(
 internal sealed partial class MirrorJson : JsonSerializerContext;
 
 /// <summary>
-/// Where mirrors are in Concord's own store: <c>/concord/mirrors/NAME</c> has the definition,
-/// <c>/concord/mirror-states/NAME</c> the state. Only the root role writes there, or sees the passwords in the
+/// The keys of mirrors in Concord's own store: <c>/concord/mirrors/NAME</c> has the definition,
+/// <c>/concord/mirror-states/NAME</c> has the state. Only the root role writes there, or sees the passwords in the
 /// addresses.
 /// </summary>
 public static class MirrorRecords
@@ -59,8 +60,8 @@ public static class MirrorRecords
     public const string StatePrefix = "/concord/mirror-states/";
 
     /// <summary>
-    /// A random text that tells the mirrors of this Concord from those of others. The id of the cluster does not:
-    /// servers that are started with the same flags have the same one.
+    /// A random text that distinguishes the mirrors of this Concord from those of others. The id of the cluster is not
+    /// enough, because servers that are started with the same flags have the same id.
     /// </summary>
     public const string IdentityKey = "/concord/mirror-identity";
 

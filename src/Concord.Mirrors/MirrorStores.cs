@@ -1,6 +1,6 @@
 namespace Concord.Mirrors;
 
-/// <summary>Which kinds of stores there are.</summary>
+/// <summary>The kinds of stores that can hold a mirror.</summary>
 public static class MirrorStores
 {
     /// <summary>Why settings cannot be kept at an address under a key; null if they can.</summary>
@@ -44,8 +44,9 @@ public static class MirrorStores
     /// <summary>The usual separator between the parts of a setting's name in that store.</summary>
     public static string SeparatorOf(string url) => KindOf(url) == "redis" ? ":" : "/";
 
-    /// <param name="key">Where the services of that store look: a hash in Redis, a prefix in etcd, a node in
-    /// ZooKeeper.</param>
+    /// <param name="key">
+    /// Where services read their settings: a hash in Redis, a prefix in etcd, a node in ZooKeeper.
+    /// </param>
     /// <exception cref="MirrorException">There is a <see cref="Problem"/>.</exception>
     public static IMirrorStore Open(string url, string key) =>
         Problem(url, key) is { } problem

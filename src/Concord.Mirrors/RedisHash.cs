@@ -3,21 +3,21 @@ using Concord.Resp;
 namespace Concord.Mirrors;
 
 /// <summary>
-/// A hash in Redis, and a key beside it that says which release it holds: <c>{orders}:concord</c> has the revision and
-/// the source. Both are written in one transaction, which Redis runs only if nobody has changed them since they were
-/// read.
+/// A mirror in Redis. The settings are in a hash. A second key, such as <c>{orders}:concord</c>, names their release by
+/// its revision and source. Both are written in one transaction, which Redis runs only if nobody has changed them since
+/// they were read.
 /// </summary>
 public sealed class RedisHash : IMirrorStore
 {
     private readonly RedisAddress _address;
     private readonly string _key;
 
-    /// <summary>With the key in braces, a cluster keeps both in one place.</summary>
+    /// <summary>Its name has the key in braces, so that a Redis cluster keeps both keys on the same node.</summary>
     private readonly string _mark;
 
     private readonly StoreConnection<RespClient> _connection;
 
-    /// <summary>Redis compares with the last read, and only for one transaction.</summary>
+    /// <summary>Redis detects changes since the last read (WATCH), but only for one transaction.</summary>
     private bool _isWatching;
 
     public RedisHash(RedisAddress address, string key)
@@ -58,10 +58,10 @@ public sealed class RedisHash : IMirrorStore
         _connection.ReadAsync(
             async (client, stop) =>
             {
-                // It is asked each time, because operators change the policy while Redis runs.
+                // The eviction policy is checked each time, because operators can change it while Redis runs.
                 await RedisLogin.RequireKeepingAsync(_address, client, stop).ConfigureAwait(false);
 
-                // The transaction will compare the keys with their state from here on.
+                // The transaction will fail if the keys change after this point.
                 Require(
                     await client
                         .AskAllAsync(
@@ -136,7 +136,9 @@ public sealed class RedisHash : IMirrorStore
         return values;
     }
 
-    /// <param name="isForMirror">A mirror needs more than the services that only read.</param>
+    /// <param name="isForMirror">
+    /// True for a mirror, which needs more permissions than the services that only read.
+    /// </param>
     private RespValue Require(RespValue answer, bool isForMirror = true) =>
         answer.IsError
             ? throw RedisLogin.Refusal(

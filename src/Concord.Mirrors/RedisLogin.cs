@@ -51,8 +51,8 @@ internal static class RedisLogin
     }
 
     /// <summary>
-    /// An error now is better than services that lose their settings at night. Hosted services forbid CONFIG, but
-    /// INFO names the policy too. If both are forbidden, nothing is refused.
+    /// Refuses a Redis that may evict any key. An error now is better than services that lose their settings later.
+    /// Hosted services forbid CONFIG, but INFO names the policy too. If both are forbidden, nothing is refused.
     /// </summary>
     /// <exception cref="MirrorException">It removes any key when its memory is full.</exception>
     public static async Task RequireKeepingAsync(

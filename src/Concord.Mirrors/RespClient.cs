@@ -3,7 +3,7 @@ using Concord.Resp;
 
 namespace Concord.Mirrors;
 
-/// <summary>One connection to a Redis; one command after the other.</summary>
+/// <summary>One connection to a Redis. It runs one command at a time.</summary>
 internal sealed class RespClient : IAsyncDisposable
 {
     /// <summary>The limit for one answer. It is larger than any view.</summary>
@@ -45,7 +45,7 @@ internal sealed class RespClient : IAsyncDisposable
         var writer = new ReplyWriter(output, isVersion3: false);
         foreach (var command in commands)
         {
-            // A command has the form of an answer: an array of bulks.
+            // A command is encoded like an answer: as an array of bulk strings.
             writer.Array(command.Count);
             foreach (var argument in command)
             {

@@ -7,8 +7,8 @@ namespace Concord.Mirrors;
 /// A connection that is made when it is needed, and made again after a failure. Steps run one after the other, because
 /// the answers of some stores only come in order.
 /// </summary>
-/// <param name="scheme">Of the addresses of such stores, without the "s" for TLS.</param>
-/// <param name="address">As it may be shown.</param>
+/// <param name="scheme">The URL scheme of this kind of store, without the "s" for TLS.</param>
+/// <param name="address">The address for messages, without the password.</param>
 /// <param name="explain">Explains errors of this kind of store; null for all others.</param>
 internal sealed class StoreConnection<TClient>(
     string scheme,

@@ -18,8 +18,8 @@ internal sealed record StoreUrl(string Scheme, string User, IReadOnlyList<(strin
             return null;
         }
 
-        // In other addresses the hosts end at these characters. A check of the hosts must not find others than those
-        // that are used.
+        // Other URL parsers end the hosts at these characters. A check of the hosts must see the same hosts that are
+        // used.
         if (rest.AsSpan().ContainsAny('?', '#'))
         {
             problem = "'?' and '#' in a password or a path are written %3F and %23";

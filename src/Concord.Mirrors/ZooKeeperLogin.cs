@@ -4,19 +4,20 @@ namespace Concord.Mirrors;
 
 /// <summary>Opens sessions with one of the servers of a ZooKeeper, and explains its refusals.</summary>
 /// <param name="root">The path that is used, for messages.</param>
-/// <param name="patience">For one connection; the servers share it.</param>
+/// <param name="patience">The timeout for one connection. It is shared among the servers.</param>
 internal sealed class ZooKeeperLogin(ZooKeeperAddress address, string root, TimeSpan patience)
 {
     /// <summary>
-    /// Longer than the pause between two comparisons of a mirror, so that one session serves for many.
+    /// This is longer than the pause between two comparisons of a mirror, so that many comparisons use the same
+    /// session.
     /// </summary>
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(30);
 
     private int _next;
 
     /// <summary>
-    /// Connects to the next server that answers. The last connection has ended, so its server may be away, or accept
-    /// connections and never answer.
+    /// Connects to the next server that answers. The last connection has ended, so its server may be down, or may
+    /// accept connections and never answer.
     /// </summary>
     public async Task<ZooKeeperClient> ConnectAsync(CancellationToken cancellation)
     {

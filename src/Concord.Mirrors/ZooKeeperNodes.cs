@@ -4,13 +4,13 @@ using Concord.ZooKeeper;
 namespace Concord.Mirrors;
 
 /// <summary>
-/// Nodes below a path, one for each setting; or the node itself with a whole document, which is a setting without a
-/// name. The node <c>PATH.concord</c> beside it names the release: it has the revision and the source. Only what
-/// differs is written, in one transaction that compares the versions that were read.
+/// A mirror in ZooKeeper. Each setting is a node below a path. Or the node at the path has a whole document, which
+/// counts as a setting without a name. The node <c>PATH.concord</c> names the release by its revision and source. One
+/// transaction writes only the differences, if the versions are still those that were read.
 /// </summary>
 public sealed class ZooKeeperNodes : IMirrorStore
 {
-    /// <summary>A view has at most 20,000 settings; the rest is for the nodes between their parts.</summary>
+    /// <summary>A view has at most 20,000 settings. The rest of this limit is for their parent nodes.</summary>
     private const int NodesMax = 40_000;
 
     private readonly ZooKeeperAddress _address;
@@ -18,11 +18,11 @@ public sealed class ZooKeeperNodes : IMirrorStore
     private readonly string _root;
     private readonly string _mark;
 
-    /// <summary>As read last: the nodes by their paths, parents before those below them.</summary>
+    /// <summary>The nodes from the last read, by their paths. Parents come before their children.</summary>
     private SortedDictionary<string, ZooKeeperNode> _found = new(StringComparer.Ordinal);
     private ZooKeeperNode? _foundMark;
 
-    /// <param name="key">Below the path of the address.</param>
+    /// <param name="key">The path of the node, relative to the path of the address.</param>
     public ZooKeeperNodes(ZooKeeperAddress address, string key)
     {
         ArgumentNullException.ThrowIfNull(address);
@@ -47,7 +47,8 @@ public sealed class ZooKeeperNodes : IMirrorStore
                 // another one.
                 await client.SyncAsync(_root, stop).ConfigureAwait(false);
 
-                // Nodes are read one by one. If the mark is the same before and after, they are of one release.
+                // Nodes are read one by one. If the node that names the release is unchanged afterwards, they all
+                // belong to one release.
                 NodeStat? after;
                 do
                 {
@@ -92,7 +93,8 @@ public sealed class ZooKeeperNodes : IMirrorStore
                     var (above, rules) = await LookAboveAsync(client, stop).ConfigureAwait(false);
                     changes.AddRange(above.Select(path => new CreateNode(path, null, rules)));
 
-                    // An operator may have closed a part of the settings, such as the passwords.
+                    // New nodes get the ACL of their nearest existing parent. An operator may have restricted access to
+                    // a part of the settings, such as the passwords.
                     foreach (
                         var below in missing.GroupBy(node =>
                             ZooKeeperPath.Above(node.Key).LastOrDefault(_found.ContainsKey, _root)
@@ -135,7 +137,7 @@ public sealed class ZooKeeperNodes : IMirrorStore
 
     public ValueTask DisposeAsync() => _connection.DisposeAsync();
 
-    /// <summary>The nodes for settings, and those between the parts of their names, without data.</summary>
+    /// <summary>The nodes for the settings, and their parent nodes, which have no data.</summary>
     private SortedDictionary<string, byte[]?> Nodes(IReadOnlyDictionary<string, string> settings)
     {
         var nodes = new SortedDictionary<string, byte[]?>(StringComparer.Ordinal);
@@ -160,7 +162,7 @@ public sealed class ZooKeeperNodes : IMirrorStore
             nodes.TryAdd(path, null);
         }
 
-        // While there are nodes below it, the node's own data is no setting.
+        // While the node has children, its own data is not a setting.
         nodes.TryAdd(_root, _found.GetValueOrDefault(_root)?.Data);
         return nodes;
     }

@@ -2,7 +2,10 @@ using Concord.ZooKeeper;
 
 namespace Concord.Mirrors;
 
-/// <summary>Which texts can be the path of a node (ZooKeeper's PathUtils.validatePath), and what is above it.</summary>
+/// <summary>
+/// Checks which texts can be the path of a node (ZooKeeper's PathUtils.validatePath), and finds the ancestors of a
+/// node.
+/// </summary>
 internal static class ZooKeeperPath
 {
     /// <summary>Why a text cannot be the path of a node; null if it can.</summary>
@@ -25,8 +28,8 @@ internal static class ZooKeeperPath
     }
 
     /// <summary>
-    /// The nearest node that exists, from a path upwards, and the missing ones below it, parents first. Nothing above
-    /// it is touched, because a user often has rights only on its own path.
+    /// Finds the nearest existing node from a path upwards, and the missing nodes below it, parents first. It reads no
+    /// node above that one, because a user often has rights only on its own path.
     /// </summary>
     public static async Task<(string Nearest, IReadOnlyList<string> Missing)> FindAsync(
         ZooKeeperClient client,

@@ -46,8 +46,8 @@ public sealed class KeySpace
 
     /// <summary>
     /// The size of the key space: keys, values, <see cref="VersionOverheadBytes"/> per version and
-    /// <see cref="LeaseBytes"/> per lease. It falls when <see cref="Trim"/> drops versions, so it can differ between
-    /// replicas at the same revision.
+    /// <see cref="LeaseBytes"/> per lease. It decreases when <see cref="Trim"/> drops versions, so it can differ
+    /// between replicas at the same revision.
     /// </summary>
     public long SizeBytes => _editor.SizeBytes + ((long)_editor.Leases.Count * LeaseBytes);
 

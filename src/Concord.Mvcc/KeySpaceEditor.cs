@@ -11,8 +11,8 @@ namespace Concord.Mvcc;
 internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTable leases, long revision)
 {
     /// <summary>
-    /// Enough for the rest of a command with one put and its lease. The size of the key space does not count these
-    /// bytes.
+    /// The most bytes besides key and value that a shared array may have. This is enough for the rest of a command with
+    /// one put and its lease. The size of the key space does not count these bytes.
     /// </summary>
     private const int PaddingMax = 24;
 
@@ -130,7 +130,10 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
         return data;
     }
 
-    /// <summary>The array that has the key and the value of a put and little else; null if there is none.</summary>
+    /// <summary>
+    /// Returns the array of the encoded command if it has little more than the key and the value of the put. Otherwise
+    /// null.
+    /// </summary>
     private (byte[] Data, KeyVersion.Padding Padding)? Share(PutOperation put)
     {
         if (

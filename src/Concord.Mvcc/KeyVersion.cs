@@ -103,6 +103,8 @@ public sealed class KeyVersion
 
     internal void CutPrevious() => _previous = null;
 
-    /// <summary>The other bytes of the array, if it is the encoded command that has written this version.</summary>
+    /// <summary>
+    /// The lengths of the bytes around key and value, if the array is the encoded command that wrote this version.
+    /// </summary>
     internal readonly record struct Padding(byte Before, byte Between, byte After);
 }

@@ -111,7 +111,7 @@ internal readonly struct ReadState(KeyTree tree, long revision, long compactedRe
             }
         }
 
-        // Below the limit, all keys were read and their number is the count.
+        // If the limit was not reached, all keys were read, so their number is the count.
         return items.Count < itemsMax ? items.Count : tree.CountLive(range);
     }
 

@@ -16,7 +16,7 @@ namespace Concord.Mvcc;
 /// </summary>
 internal sealed class TrimHorizon
 {
-    // An object, because C# has no volatile 64-bit numbers.
+    // This is an object, because C# has no volatile 64-bit numbers.
     private volatile Mark _mark = new(0);
 
     public long Revision => _mark.Revision;

@@ -12,13 +12,16 @@ namespace Concord.Resp;
 public sealed class CommandReader : IDisposable
 {
     /// <summary>
-    /// For a line of words, and for the digits of a length with the characters around them. Redis has the same limits.
+    /// The limits for a line of words, and for the digits of a length with the characters around them. Redis has the
+    /// same limits.
     /// </summary>
     private const int LineBytesMax = 64 * 1024;
 
     private const int LengthBytesMax = 32;
 
-    /// <summary>Places for arguments that are kept between two commands: more than most commands have.</summary>
+    /// <summary>
+    /// How many slots for arguments are kept between two commands. This is more than most commands need.
+    /// </summary>
     private const int ArgumentsKept = 64;
 
     private byte[] _buffer = [];

@@ -7,8 +7,8 @@ namespace Concord.Resp;
 public static class GlobPattern
 {
     /// <summary>
-    /// No pattern costs more than its length times that of the text: after a star that did not fit, only the last one
-    /// is tried again.
+    /// A match costs at most the length of the pattern times the length of the text. After a mismatch, only the last
+    /// star is tried again.
     /// </summary>
     public static bool Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text)
     {

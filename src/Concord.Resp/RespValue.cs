@@ -12,7 +12,7 @@ public enum RespKind
     /// <summary>The other side has refused the command. The value is its text.</summary>
     Error,
 
-    /// <summary>Several values. A map has its keys and values in turn.</summary>
+    /// <summary>Several values. In a map, keys and values alternate.</summary>
     Many,
 
     /// <summary>Several values that the server sends without a request.</summary>

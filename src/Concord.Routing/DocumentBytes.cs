@@ -11,21 +11,23 @@ namespace Concord.Routing;
 public static partial class DocumentBytes
 {
     /// <summary>
-    /// A document by itself stays well below the store's 1.5 MiB request limit, also when a draft's text is escaped. It
-    /// is what comparable systems allow (Consul 512 KB).
+    /// A document by itself stays well below the store's 1.5 MiB request limit, also when a draft's text is escaped.
+    /// Comparable systems have the same limit (Consul 512 KB).
     /// </summary>
     public const int TextMax = 512 * 1024;
 
     /// <summary>
-    /// What can still become a text of <see cref="TextMax"/> bytes in UTF-8: UTF-32 has four bytes for a letter.
+    /// The most input bytes that can decode to a text of <see cref="TextMax"/> bytes in UTF-8. UTF-32 has four bytes
+    /// for each letter.
     /// </summary>
     public const int EncodedMax = (4 * TextMax) + 4;
 
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <param name="format">The word for the document's format, such as <c>xml</c>.</param>
-    /// <param name="declared">The name of the declared encoding, if there is one. A byte order mark is
-    /// stronger.</param>
+    /// <param name="declared">
+    /// The name of the declared encoding, if there is one. A byte order mark takes precedence.
+    /// </param>
     /// <exception cref="DocumentEncodingException">The encoding cannot be found out, or the bytes are not valid text in
     /// it.</exception>
     public static string Decode(ReadOnlySpan<byte> bytes, string format, string? declared = null)

@@ -33,7 +33,7 @@ public sealed class DocumentNode(string name, string path, string? value = null,
     /// </summary>
     public bool IsEmpty => string.IsNullOrEmpty(Value) && _children.TrueForAll(child => child.IsEmpty);
 
-    /// <summary>The document that a view's settings make.</summary>
+    /// <summary>Builds a document from the settings of a view.</summary>
     public static DocumentNode FromSettings(IEnumerable<KeyValuePair<string, string>> settings)
     {
         ArgumentNullException.ThrowIfNull(settings);
@@ -64,7 +64,7 @@ public sealed class DocumentNode(string name, string path, string? value = null,
     public bool TryGet(string name, [NotNullWhen(true)] out DocumentNode? child) =>
         _byName.TryGetValue(name, out child);
 
-    /// <summary>The values below with their keys relative to this place, which may hold a ':' themselves.</summary>
+    /// <summary>The values below this node, with their keys relative to it. These keys may contain a ':'.</summary>
     public IEnumerable<(string Key, DocumentNode Node)> Leaves()
     {
         foreach (var child in _children)

@@ -1,15 +1,15 @@
 namespace Concord.Routing;
 
 /// <summary>
-/// How the callers of a service are distributed over its instances. An ordinary configuration holds it: the one named
-/// like the service in the application <see cref="TrafficDocuments.RoutingApplication"/>, over the one that is for all
-/// services.
+/// How the callers of a service are distributed over its instances. The rules are an ordinary configuration with the
+/// name of the service, in the application <see cref="TrafficDocuments.RoutingApplication"/>. It overrides the
+/// configuration for all services.
 /// </summary>
 public sealed record RouteRules
 {
     /// <summary>
-    /// If a smaller share of a tier works, some callers go to the next one, unless the document names another share.
-    /// The rest of the tier then has 1.4 times its load. Envoy's overprovisioning factor allows the same.
+    /// If less than this percentage of a tier works, some callers go to the next tier. The document may set another
+    /// value. The rest of the tier then has 1.4 times its load. Envoy's overprovisioning factor allows the same.
     /// </summary>
     public const int DefaultFailoverBelow = 70;
 
@@ -32,18 +32,21 @@ public sealed record RouteRules
     public IReadOnlyList<FailoverStep> Failover { get; init; } = [];
 
     /// <summary>
-    /// In percent, 1 to 100: if less of a step's capacity serves, some of its callers use the next step.
+    /// A percentage from 1 to 100. If less than this part of a step's capacity is available, some of its callers use
+    /// the next step.
     /// </summary>
     public int FailoverBelow { get; init; } = DefaultFailoverBelow;
 
-    /// <summary>Zones that are sent nothing, with the reason.</summary>
+    /// <summary>The zones that get no calls, each with the reason.</summary>
     public IReadOnlyDictionary<string, string> Maintenance { get; init; } = new Dictionary<string, string>();
 }
 
 /// <summary>The share of the callers that some instances get.</summary>
 public sealed record RouteShare
 {
-    /// <summary>For people and metrics: what is written, or the version, or "rest".</summary>
+    /// <summary>
+    /// The name for people and metrics: the name from the document, or else the version, or else "rest".
+    /// </summary>
     public required string Name { get; init; }
 
     /// <summary>In hundredths of a percent.</summary>
@@ -54,7 +57,7 @@ public sealed record RouteShare
     /// </summary>
     public string Version { get; init; } = "";
 
-    /// <summary>The instances have all of these.</summary>
+    /// <summary>The instances must have all of these tags.</summary>
     public IReadOnlyList<string> Tags { get; init; } = [];
 
     /// <summary>The instances have this metadata.</summary>

@@ -6,13 +6,15 @@ internal static class RouteRulesReader
     /// <summary>People can still understand a split of this size. Every caller keeps the whole split.</summary>
     private const int SharesMax = 20;
 
-    /// <summary>Zones of a large provider in all regions that one service runs in.</summary>
+    /// <summary>This is enough for the zones of a large provider in all regions that one service runs in.</summary>
     private const int StepsMax = 20;
 
     private const int ZonesMax = 100;
 
-    /// <param name="isForAll">The rules are for all services: they have no split, which is between versions of
-    /// one.</param>
+    /// <param name="isForAll">
+    /// True for the rules for all services. They cannot have a split, because a split is between the versions of one
+    /// service.
+    /// </param>
     public static RouteRules Read(DocumentReader reader, DocumentNode root, bool isForAll)
     {
         if (isForAll && root.TryGet("split", out var misplaced))

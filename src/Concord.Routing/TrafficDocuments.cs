@@ -7,12 +7,14 @@ namespace Concord.Routing;
 public static class TrafficDocuments
 {
     /// <summary>
-    /// The application that holds <see cref="RouteRules"/>: a configuration for each service, named like it.
+    /// The application that holds <see cref="RouteRules"/>: one configuration for each service, with the name of the
+    /// service.
     /// </summary>
     public const string RoutingApplication = "routing";
 
     /// <summary>
-    /// The configuration of <see cref="RoutingApplication"/> that is for all services, below their own.
+    /// The configuration of <see cref="RoutingApplication"/> that applies to all services. A service's own
+    /// configuration overrides it.
     /// </summary>
     public const string AllServices = "application";
 
@@ -51,8 +53,8 @@ public static class TrafficDocuments
         return reader.Faults;
     }
 
-    /// <summary>Reads the rules of a service from its view, whole.</summary>
-    /// <returns>Rules that are good only if there are no faults.</returns>
+    /// <summary>Reads the rules of a service from its complete view.</summary>
+    /// <returns>The rules and the errors. The rules are only valid if there are no errors.</returns>
     public static (RouteRules Rules, IReadOnlyList<DocumentFault> Faults) ReadRules(DocumentNode root)
     {
         ArgumentNullException.ThrowIfNull(root);
@@ -61,11 +63,11 @@ public static class TrafficDocuments
     }
 
     /// <summary>
-    /// Reads the routes of a gateway from its view, whole. Routes that overlap without a clear winner are no fault
-    /// here: they are refused when they are published, and a gateway that finds older ones decides by
+    /// Reads the routes of a gateway from its complete view. Routes that overlap without a clear winner are not an
+    /// error here. Publishing refuses them, and a gateway that finds older ones decides by
     /// <see cref="Gateway.RouteRanking"/>.
     /// </summary>
-    /// <returns>Routes that are good only if there are no faults.</returns>
+    /// <returns>The routes and the errors. The routes are only valid if there are no errors.</returns>
     public static (Gateway.GatewayRoutes Routes, IReadOnlyList<DocumentFault> Faults) ReadRoutes(DocumentNode root)
     {
         ArgumentNullException.ThrowIfNull(root);

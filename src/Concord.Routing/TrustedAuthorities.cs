@@ -32,7 +32,7 @@ public static class TrustedAuthorities
                 return false;
             }
 
-            // Equals would compare issuer and number only.
+            // Equals would compare only the issuer and the serial number.
             if (authorities.Any(one => one.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span)))
             {
                 return true;

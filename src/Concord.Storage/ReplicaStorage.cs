@@ -36,7 +36,7 @@ public sealed class ReplicaStorage : IDisposable
     public SnapshotStore Snapshots { get; }
 
     /// <summary>
-    /// The last start was one of those that make this member the only one of its cluster (<c>--force-new-cluster</c>).
+    /// True if the last start made this member the only one of its cluster (<c>--force-new-cluster</c>).
     /// </summary>
     public bool WasForced
     {

@@ -15,9 +15,9 @@ internal sealed record SnapshotChoice(
     public LogPosition Position => Metadata is null ? default : new LogPosition(Metadata.Index, Metadata.Term);
 
     /// <summary>
-    /// The newest good file that the log continues without a gap. If the newest file is damaged or missing, that is the
-    /// one before it, or none while the log still has its first entry: the log has every entry since, so nothing is
-    /// lost.
+    /// Chooses the newest intact file that the log continues without a gap. If the newest file is damaged or missing,
+    /// it chooses the one before, or no file if the log still has its first entry. Nothing is lost, because the log has
+    /// all later entries.
     /// </summary>
     /// <exception cref="StorageDamagedException">The log needs a snapshot that is damaged or missing.</exception>
     public static SnapshotChoice Make(SnapshotCheck check, IReadOnlyList<LogPosition> files, LogContents log)

@@ -21,8 +21,8 @@ public sealed record StorageOptions
     } = 64 << 20;
 
     /// <summary>
-    /// Breaks a rule on purpose, for the simulator's canaries: a received snapshot is stored with the commit index of
-    /// entries that are not written yet, and recovery does not accept that. Only tests set it.
+    /// Breaks a rule on purpose, to check that the simulator finds the bug: a received snapshot is stored with the
+    /// commit index of entries that are not written yet, and recovery does not accept that. Only tests set it.
     /// </summary>
     internal bool StoresCommitBeyondSnapshot { get; init; }
 

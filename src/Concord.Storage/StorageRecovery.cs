@@ -219,8 +219,8 @@ internal sealed class StorageRecovery(
     }
 
     // Batches that a killed process has left may be only in the cache of the operating system, but count as durable
-    // from now on. A flush alone does not ensure that: after a failed flush, Linux takes pages for written that are not
-    // on the disk, and the next flush skips them. So the bytes are written again before the flush.
+    // from now on. A flush alone does not ensure that: after a failed flush, Linux marks pages as written although they
+    // are not on the disk, and the next flush skips them. So the bytes are written again before the flush.
     private static void MakeDurable(IDiskFile file, int sectors)
     {
         var piece = new byte[1 << 20];

@@ -10,7 +10,10 @@ namespace Concord.Store;
 /// <param name="isServer">True if the server itself makes the call. It may do everything.</param>
 public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
 {
-    /// <summary>The call waits for it between a read and its work. Null if it need not wait.</summary>
+    /// <summary>
+    /// Limits how many calls work at the same time. The call waits for its turn after the read and before its work.
+    /// Null if it need not wait.
+    /// </summary>
     public ICallTurn? Turn { get; set; }
 
     /// <summary>The user. Null while access control is off.</summary>

@@ -2,9 +2,9 @@ namespace Concord.Store;
 
 /// <summary>
 /// Runs the continuations of completed calls. Queuing each of them on the thread pool would cost a wake-up per call,
-/// which is more than most continuations do. Running them in the replica's turn would let one caller delay all others.
-/// So they go to one queue that a few pool threads empty. One wake-up then serves many continuations, and responses on
-/// the same connection share a write.
+/// which is more work than most continuations do. Running them in the replica's turn would let one caller delay all
+/// others. So they go to one queue that a few pool threads empty. One wake-up then serves many continuations, and
+/// responses on the same connection share a write.
 /// </summary>
 /// <param name="complete">Runs one continuation. It must not throw.</param>
 /// <param name="soon">Runs the work of the pool threads; null for the thread pool.</param>

@@ -8,7 +8,7 @@ namespace Concord.Store;
 public static class ReaderStore
 {
     /// <summary>
-    /// How often a waiting read checks whether there is still a leader. A check costs next to nothing.
+    /// How often a waiting read checks whether there is still a leader. A check costs almost nothing.
     /// </summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
 

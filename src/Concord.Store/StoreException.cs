@@ -36,10 +36,10 @@ public enum StoreFailure
     /// <summary>The learner lacks too much of the log to become a voter.</summary>
     LearnerNotReady,
 
-    /// <summary>After the change, too few of the voters would ever have been started for a majority.</summary>
+    /// <summary>After the change, the voters that have ever been started would be too few for a majority.</summary>
     NotEnoughStarted,
 
-    /// <summary>After the change, too few of the voters would be running for a majority.</summary>
+    /// <summary>After the change, the running voters would be too few for a majority.</summary>
     Unhealthy,
 
     /// <summary>Only the leader can do it.</summary>

@@ -33,8 +33,8 @@ internal static class StoreFailures
         );
 
     /// <summary>
-    /// For calls that free space. Other members have room for them, and clients go there when this member says that it
-    /// has no leader.
+    /// The error for calls that free space, when this member's disk is full. Other members have room for these calls.
+    /// The error says "no leader", because clients then try another member.
     /// </summary>
     public static StoreException DiskFullHere() =>
         new(StoreFailure.NoLeader, "The disk of this member is full, so it accepts no writes. Use another member.");
@@ -64,7 +64,7 @@ internal static class StoreFailures
     public static StoreException LeaderLost() =>
         new(StoreFailure.NoLeader, "This member has lost the leader and receives no changes. Use another member.");
 
-    /// <summary>For a client that continues from data it already has.</summary>
+    /// <summary>The error for a client that continues from newer data than this server has.</summary>
     public static StoreException BehindClient() =>
         new(StoreFailure.NoLeader, "This member has no leader, and its data is older than yours. Use another member.");
 

@@ -10,8 +10,8 @@ public sealed class StoreFollower(IStore store, TimeProvider time, Action<Except
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Passes on the changes of some keys. Each beginning is a <see cref="WatchNotice.Created"/>: the first one, one
-    /// after a failure, and one after a compaction has removed history that was not read yet. Anything may have changed
+    /// Passes on the changes of some keys. A <see cref="WatchNotice.Created"/> marks each start: the first one, a
+    /// restart after a failure, and a restart after a compaction has removed unread history. Anything may have changed
     /// since the notice before it.
     /// </summary>
     public Task FollowAsync(IReadOnlyList<WatchOptions> keys, Action<WatchNotice> take, CancellationToken stopping) =>

@@ -14,7 +14,7 @@ public abstract record NodeChange(string Path)
 /// <summary>Creates a node. Its parent must exist.</summary>
 public sealed record CreateNode(string Path, byte[]? Data, IReadOnlyList<AccessRule> Rules) : NodeChange(Path)
 {
-    /// <summary>It stays when the session ends, and has the name that was asked for.</summary>
+    /// <summary>A node with this mode stays when the session ends, and has exactly the requested name.</summary>
     private const int Persistent = 0;
 
     internal override RequestType Type => RequestType.Create;

@@ -7,8 +7,8 @@ namespace Concord.ZooKeeper;
 /// them in their order. Nodes that do not exist are null, other refusals are exceptions.
 /// </summary>
 /// <remarks>
-/// After any other exception than <see cref="ZooKeeperException"/> and cancellation the session is of no use any more:
-/// dispose of it and open a new one.
+/// After an exception other than <see cref="ZooKeeperException"/> or a cancellation, the session cannot be used.
+/// Dispose it and open a new one.
 /// </remarks>
 public sealed class ZooKeeperClient : IAsyncDisposable
 {
@@ -21,10 +21,14 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     private ZooKeeperClient(ZooKeeperSession session) => _session = session;
 
     /// <param name="stream">Connected to a server. The client owns it from now on.</param>
-    /// <param name="timeout">After which silence the server ends the session; it may choose another time.</param>
-    /// <param name="digest">USER:PASSWORD; null for no user. A server accepts any password here. A wrong one shows when
-    /// a node is read or written.</param>
-    /// <exception cref="ZooKeeperProtocolException">No ZooKeeper answers there.</exception>
+    /// <param name="timeout">
+    /// The server ends the session after this time without a message. It may choose another time.
+    /// </param>
+    /// <param name="digest">
+    /// USER:PASSWORD; null for no user. A server accepts any password here. A wrong one is only noticed when a node is
+    /// read or written.
+    /// </param>
+    /// <exception cref="ZooKeeperProtocolException">The server at this address is not a ZooKeeper.</exception>
     /// <exception cref="IOException">The connection was closed: by a server without a majority, for
     /// example.</exception>
     public static async Task<ZooKeeperClient> OpenAsync(
@@ -39,7 +43,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
                 .ConfigureAwait(false)
         );
 
-    /// <summary>Completes when this server has all that was written before. Later reads show it.</summary>
+    /// <summary>Completes when this server has all earlier writes. Later reads then see them.</summary>
     public async Task SyncAsync(string path, CancellationToken cancellation)
     {
         var answer = await CallAsync(RequestType.Sync, writer => writer.Text(path), cancellation).ConfigureAwait(false);
@@ -97,7 +101,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
         );
 
     /// <summary>Makes all changes or none.</summary>
-    /// <returns>Null if they are made; else the one that could not be, and why.</returns>
+    /// <returns>Null if the changes were made. Otherwise the change that failed, and the reason.</returns>
     public async Task<ZooKeeperException?> CommitAsync(
         IReadOnlyList<NodeChange> changes,
         CancellationToken cancellation

@@ -1,6 +1,8 @@
 namespace Concord.ZooKeeper;
 
-/// <summary>Why a server refuses, with its own numbers (ZooKeeper's KeeperException.Code).</summary>
+/// <summary>
+/// The reason why a server refuses a request. The numbers are those of ZooKeeper's KeeperException.Code.
+/// </summary>
 public enum ZooKeeperError
 {
     None = 0,

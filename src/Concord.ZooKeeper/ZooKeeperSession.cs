@@ -33,7 +33,7 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
     private int _lastId;
     private Exception? _end;
 
-    /// <param name="timeout">As the server has granted it.</param>
+    /// <param name="timeout">The session timeout that the server has granted.</param>
     private ZooKeeperSession(Stream stream, TimeSpan timeout) => (_stream, _pause) = (stream, timeout / 3);
 
     public static async Task<ZooKeeperSession> OpenAsync(
@@ -71,8 +71,9 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
         }
     }
 
-    /// <exception cref="IOException">The connection is lost; whether the server has done what was asked is not
-    /// known.</exception>
+    /// <exception cref="IOException">
+    /// The connection is lost. It is unknown whether the server has executed the request.
+    /// </exception>
     public async Task<ZooKeeperAnswer> AskAsync(RequestType type, Action<JuteWriter> write)
     {
         var waiting = new TaskCompletionSource<ZooKeeperAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);

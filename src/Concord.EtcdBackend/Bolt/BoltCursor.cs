@@ -3,7 +3,7 @@ namespace Concord.EtcdBackend.Bolt;
 /// <summary>Enumerates the pairs of one tree in key order.</summary>
 public sealed class BoltCursor
 {
-    /// <summary>More levels than any file can have, because a branch has at least two children.</summary>
+    /// <summary>This is more levels than any file can have, because a branch has at least two children.</summary>
     private const int DepthMax = 48;
 
     private readonly BoltReader _reader;

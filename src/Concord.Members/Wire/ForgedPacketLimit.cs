@@ -2,8 +2,8 @@ namespace Concord.Members.Wire;
 
 /// <summary>
 /// Limits the work for packets with an unknown key. Each of them costs an exception for every known key. Within the
-/// limit, all packets are decrypted. Beyond it, only those are that claim to come from a member's address. A forger who
-/// knows such an address can cause work with forged packets, but cannot keep out the packets of others.
+/// limit, all packets are decrypted. Beyond it, a packet is only decrypted if its sender address is that of a member. A
+/// forger who knows such an address can cause work with forged packets, but cannot keep out the packets of others.
 /// </summary>
 internal sealed class ForgedPacketLimit
 {

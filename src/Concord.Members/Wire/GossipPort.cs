@@ -10,7 +10,7 @@ namespace Concord.Members.Wire;
 /// </summary>
 public sealed class GossipPort : IDisposable
 {
-    /// <summary>Enough for the packets of a large group while the loop is held up. The system may give less.</summary>
+    /// <summary>Enough for the packets of a large group while the loop is delayed. The system may give less.</summary>
     private const int ReceiveBufferBytes = 2 << 20;
 
     private const int ReceiveBufferBytesMin = 64 << 10;
@@ -114,7 +114,7 @@ public sealed class GossipPort : IDisposable
             }
             catch (SocketException)
             {
-                // The system does not give so much, so half of it is tried.
+                // The system refuses this size, so half of it is tried.
             }
         }
     }

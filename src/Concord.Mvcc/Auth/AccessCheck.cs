@@ -60,8 +60,8 @@ internal readonly struct AccessCheck(AccessRights rights, IReadOnlyDictionary<Le
         };
 
     /// <summary>
-    /// A user that may write no key has no use for a lease, and could only fill the memory with leases. It is not
-    /// checked when the command is applied, as with <see cref="LeaseOwner"/>.
+    /// A user that may write no key has no use for a lease, and could only fill the memory with leases. Like
+    /// <see cref="LeaseOwner"/>, this is checked only before the command is proposed.
     /// </summary>
     private bool AllowsGranting() => proposer is null || rights.AllowsSome(Access.Write, KeyRange.All);
 

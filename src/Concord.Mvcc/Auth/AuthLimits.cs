@@ -12,12 +12,12 @@ public static class AuthLimits
     public const int RolesMax = 20_000;
 
     /// <summary>
-    /// Needed because the permissions of a user are computed from all its roles when one of them changes.
+    /// This limit is needed because the permissions of a user are computed from all its roles when one of them changes.
     /// </summary>
     public const int RolesPerUserMax = 1_000;
 
     public const int PermissionsPerRoleMax = 10_000;
 
-    /// <summary>Needed because names are in each command and token.</summary>
+    /// <summary>This limit is needed because names are in each command and token.</summary>
     public const int NameCharactersMax = 256;
 }

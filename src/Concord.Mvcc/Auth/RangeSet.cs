@@ -98,7 +98,7 @@ internal sealed class RangeSet
         var left = new List<Interval>(_intervals.Length + 1);
         foreach (var interval in _intervals)
         {
-            // Below the hole, and above it.
+            // Keeps the part of the interval below the hole, and then the part above it.
             var end =
                 interval.End is null || interval.End.AsSpan().SequenceCompareTo(hole.Start) > 0
                     ? hole.Start

@@ -117,7 +117,7 @@ internal sealed class IntervalTree<TValue>
         }
         else
         {
-            // The next one in order takes its place.
+            // The next node in order replaces the removed one.
             var next = node.Right;
             while (next.Left is not null)
             {

@@ -9,8 +9,8 @@ namespace Concord.Mvcc.Tree;
 internal struct KeyTreeCursor
 {
     /// <summary>
-    /// More levels than any tree can have. The tree gets a new level only when a full root splits, and a split leaves
-    /// both halves half full, except on the rightmost path.
+    /// This is more levels than any tree can have. The tree gets a new level only when a full root splits, and a split
+    /// leaves both halves half full, except on the rightmost path.
     /// </summary>
     public const int DepthMax = 16;
 

@@ -1,6 +1,6 @@
 namespace Concord.Routing.Gateway;
 
-/// <summary>Which requests a gateway sends where.</summary>
+/// <summary>The routes of a gateway. They decide which service gets which requests.</summary>
 /// <param name="Routes">In the order of the document.</param>
 public sealed record GatewayRoutes(IReadOnlyList<GatewayRoute> Routes)
 {
@@ -62,7 +62,7 @@ public sealed record GatewayRoute
     /// <summary>Null is no limit.</summary>
     public GatewayRateLimit? RateLimit { get; init; }
 
-    /// <summary>How an instance is chosen among those that the routing leaves.</summary>
+    /// <summary>How an instance is chosen among those that the routing rules allow.</summary>
     public string Balancing { get; init; } = GatewayBalancing.LeastRequests;
 }
 
@@ -85,7 +85,7 @@ public sealed record GatewayMatch
 
 public enum GatewayProtocol
 {
-    /// <summary>HTTP/1.1, and HTTP/2 where TLS agrees on it.</summary>
+    /// <summary>HTTP/1.1, or HTTP/2 if the TLS handshake selects it.</summary>
     Http,
 
     /// <summary>HTTP/2, also without TLS, as gRPC needs it.</summary>
@@ -107,10 +107,10 @@ public sealed record GatewayRetries
     public int BudgetPercent { get; init; } = 20;
 }
 
-/// <summary>At most so many requests of a route in any window, by this gateway.</summary>
+/// <summary>A limit for the number of requests that this gateway accepts for a route in any time window.</summary>
 public sealed record GatewayRateLimit(int Requests, TimeSpan Per);
 
-/// <summary>The ways to choose an instance, as the client's policies are called.</summary>
+/// <summary>The ways to choose an instance. The names are those of the client's policies.</summary>
 public static class GatewayBalancing
 {
     /// <summary>Takes two instances at random by weight, and calls the one with fewer active requests.</summary>

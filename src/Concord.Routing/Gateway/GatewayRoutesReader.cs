@@ -10,13 +10,13 @@ internal static class GatewayRoutesReader
 
     /// <summary>
     /// The most comparisons of hosts, methods and headers in the search for ambiguous routes. They take a few seconds.
-    /// Two routes may name any number of hosts, and each of one is compared with each of the other.
+    /// Two routes may name any number of hosts, and each host of one route is compared with each host of the other.
     /// </summary>
     private const long ComparisonsMax = 100_000_000;
 
     private static readonly string[] Methods = ["GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE"];
 
-    /// <param name="refusesOverlaps">Two routes that match some request equally well are a fault.</param>
+    /// <param name="refusesOverlaps">If true, it is an error when two routes match some request equally well.</param>
     public static GatewayRoutes Read(DocumentReader reader, DocumentNode root, bool refusesOverlaps)
     {
         if (!root.TryGet(TrafficDocuments.RoutesSection, out var section))
@@ -41,7 +41,7 @@ internal static class GatewayRoutesReader
                 $"At most {RoutesMax} are allowed; match more with one pattern, or run another gateway."
             );
         }
-        // A route that an upper layer blanked is gone.
+        // An upper layer removes a route by making it empty.
         var routes = section.Children.Where(route => !route.IsEmpty).Select(route => Route(reader, route)).ToList();
         foreach (var same in routes.GroupBy(Requests).Where(group => group.Count() > 1))
         {

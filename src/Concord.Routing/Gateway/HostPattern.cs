@@ -4,7 +4,8 @@ namespace Concord.Routing.Gateway;
 
 /// <summary>
 /// Hosts that a route can match: <c>shop.example.com</c>, <c>*.example.com</c> or <c>*</c>, each with <c>:PORT</c> if
-/// only that port counts. ASP.NET refuses others only when the first request arrives, and then answers none at all.
+/// only that port counts. ASP.NET rejects other patterns only when the first request arrives, and then it answers no
+/// request at all.
 /// </summary>
 internal static class HostPattern
 {
@@ -33,7 +34,7 @@ internal static class HostPattern
                 .All(label => label.Length > 0 && label.All(c => char.IsLetterOrDigit(c) || c is '-' or '_'));
     }
 
-    /// <summary>Whether some host fits both.</summary>
+    /// <summary>Whether some host matches both patterns.</summary>
     public static bool Overlap(string one, string other)
     {
         var x = NameOf(one);
@@ -47,7 +48,7 @@ internal static class HostPattern
     private static ReadOnlySpan<char> NameOf(string host) =>
         host.AsSpan().IndexOf(':') is >= 0 and var colon ? host.AsSpan(0, colon) : host;
 
-    /// <summary>A host without a port is for all of them.</summary>
+    /// <summary>A host without a port matches all ports.</summary>
     private static ReadOnlySpan<char> PortOf(string host) =>
         host.AsSpan().IndexOf(':') is >= 0 and var colon ? host.AsSpan(colon + 1) : "*";
 

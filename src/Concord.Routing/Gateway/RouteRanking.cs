@@ -1,9 +1,9 @@
 namespace Concord.Routing.Gateway;
 
 /// <summary>
-/// Which of two routes with the same 'order' and the same path wins where both match: the one that names methods, then
-/// hosts, then more headers, then the one whose hosts are exact. Where nothing of this decides, the name that comes
-/// first does, so that every gateway decides alike and no request fails.
+/// Decides which route wins if two routes with the same 'order' and the same path match a request. The criteria are, in
+/// this order: the route names methods, it names hosts, it names more headers, its hosts are exact. If none of these
+/// decides, the name that sorts first wins. So every gateway decides alike and no request fails.
 /// </summary>
 public sealed class RouteRanking : IComparer<GatewayRoute>
 {

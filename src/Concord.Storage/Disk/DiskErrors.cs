@@ -21,7 +21,7 @@ internal static class DiskErrors
             null
         );
 
-    /// <summary>A failed flush is final, whatever the reason: see <see cref="IDiskFile.Flush"/>.</summary>
+    /// <summary>A failed flush cannot be repeated, whatever the reason. See <see cref="IDiskFile.Flush"/>.</summary>
     public static DiskException FailedFlush(string operation, string path, int errorNumber) =>
         new($"Could not {operation} '{path}': {Marshal.GetPInvokeErrorMessage(errorNumber)}.");
 

@@ -23,9 +23,9 @@ public interface IDiskFile : IDisposable
     void Preallocate(long length);
 
     /// <summary>
-    /// Makes the content and the length durable. After an error it is unknown what became of the writes since the last
-    /// success. A later success proves nothing about them, because the system may have dropped them. This is also true
-    /// on a full disk, so a flush never throws <see cref="DiskFullException"/>.
+    /// Makes the content and the length durable. After an error it is unknown what has happened to the writes since the
+    /// last success. A later success proves nothing about them, because the system may have dropped them. This is also
+    /// true on a full disk, so a flush never throws <see cref="DiskFullException"/>.
     /// </summary>
     void Flush();
 }

@@ -58,9 +58,9 @@ internal static class LogReader
     }
 
     /// <summary>
-    /// The first of the consecutive segments that lead to the newest one. If there are older segments before a gap, a
-    /// crash has interrupted their removal, or the gap is damage. It is damage if the consecutive segments do not reach
-    /// back to a snapshot.
+    /// Finds the first of the consecutive segments that end with the newest one. There may be older segments before a
+    /// gap. Then either a crash has interrupted their removal, or the gap is damage. It is damage if the consecutive
+    /// segments do not reach back to a snapshot.
     /// </summary>
     private static int NewestRun(List<SegmentName> names)
     {

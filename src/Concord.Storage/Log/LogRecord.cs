@@ -65,7 +65,7 @@ internal static class LogRecord
         BinaryPrimitives.WriteInt64LittleEndian(body[16..], position.Term.Value);
     }
 
-    /// <summary>Reads all of an entry but its data.</summary>
+    /// <summary>Reads all fields of an entry except its data.</summary>
     public static LogEntry ReadEntryHead(ReadOnlySpan<byte> body) =>
         new(
             new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(body[8..])),

@@ -61,9 +61,9 @@ internal sealed class LogSegment(IDiskFile file, SegmentHeader header, uint salt
     }
 
     /// <summary>
-    /// Overwrites the remains of a write with zeros and makes that durable. The first pass clears the words that prove
-    /// a sector complete. Power may fail during the second pass, and a sector with zeros in its payload and an intact
-    /// proof would look like damage.
+    /// Overwrites the remains of a write with zeros and makes that durable. The first pass clears the marks and
+    /// checksums, which show that a sector is complete. Power may fail during the second pass. A sector with zeros in
+    /// its payload and an intact mark would then look like damage.
     /// </summary>
     public static void Wipe(IDiskFile file, int firstSector, int endSector)
     {

@@ -64,7 +64,7 @@ internal sealed class SegmentScan
         return scan;
     }
 
-    /// <summary>Applies the batch at <see cref="End"/> and moves behind it, or returns why there is no batch.</summary>
+    /// <summary>Applies the batch at <see cref="End"/> and moves past it, or returns why there is no batch.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private string? TryReadBatch()
     {

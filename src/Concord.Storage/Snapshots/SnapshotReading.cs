@@ -5,6 +5,8 @@ namespace Concord.Storage;
 /// replica reads it only once.
 /// </summary>
 /// <param name="snapshot">The snapshot to load. The callee disposes it.</param>
-/// <returns>A function that waits for the end and throws <see cref="StorageDamagedException"/> if the file is damaged.
-/// It is not called if the replica starts from another snapshot, or not at all.</returns>
+/// <returns>
+/// A function that waits for the end and throws <see cref="StorageDamagedException"/> if the file is damaged. It is not
+/// called if the replica starts from another snapshot or does not start.
+/// </returns>
 public delegate Action SnapshotReading(SnapshotReader snapshot);

@@ -16,7 +16,7 @@ internal sealed class WakeSignal : IValueTaskSource
 
     public WakeSignal(Lock gate) => _gate = gate;
 
-    /// <summary>Somebody will wait from now on.</summary>
+    /// <summary>Announces that a waiter will wait from now on.</summary>
     public void Arm()
     {
         _core.Reset();

@@ -1,6 +1,6 @@
 namespace Concord.Store;
 
-/// <summary>Tells which side moves a watch forward.</summary>
+/// <summary>Tells who delivers the next events of a watch: the hub or the reader of the stream.</summary>
 internal enum WatchPhase : byte
 {
     /// <summary>The hub delivers each new revision to it at once.</summary>

@@ -606,8 +606,8 @@ public sealed class WatchHub : IDisposable
 
                 if (stream.FurthestBeyond(_position, _view.Revision) is > 0 and var further)
                 {
-                    // A watch of the stream has read more from the history than the hub has delivered. With a lower
-                    // revision, the client would go back.
+                    // A watch of the stream has read more from the history than the hub has delivered. A notice with a
+                    // lower revision would move the client backwards.
                     _progressRequests[stream] = further;
                     continue;
                 }

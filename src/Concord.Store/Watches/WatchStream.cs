@@ -333,7 +333,8 @@ public sealed class WatchStream : IDisposable
             var isCaughtUp = watch is null ? _watches.Values.All(w => HasSeen(w, revision)) : HasSeen(watch, revision);
             if (isCaughtUp && (watch is null || !IsFull))
             {
-                // The client waited for room before it asked.
+                // A notice for the whole stream is queued even if the queue is full, because the client waited for room
+                // before it asked.
                 Queue(new WatchNotice.Progress(watch?.Id ?? WatchNotice.WholeStream, revision));
             }
             else if (watch is null && _watches.Values.Any(static one => one.Phase == WatchPhase.Behind))

@@ -10,21 +10,24 @@ public static class RegionKeys
     /// <summary>The list of the regions, with the passwords.</summary>
     public const string List = "/concord/regions/list";
 
-    /// <summary>Which region this is, and whose requests it takes. All requests compare it.</summary>
+    /// <summary>
+    /// The id of this region, and the number of the list of regions whose requests it accepts. All requests check this
+    /// key.
+    /// </summary>
     public const string Number = "/concord/regions/number";
 
     /// <summary>When this region has last agreed with a majority.</summary>
     public const string Agreed = "/concord/regions/agreed";
 
     /// <summary>
-    /// The value that decides which list comes next. Callers cannot use the name, because it begins with "/".
+    /// The shared value that decides the next list of regions. Callers cannot use the name, because it begins with "/".
     /// </summary>
     public const string Next = "/next";
 
-    /// <summary>The values as a majority has decided, for services of this region.</summary>
+    /// <summary>The values that a majority has decided. The services of this region read them here.</summary>
     public const string Values = "/concord/global/";
 
-    /// <summary>The version of each of them.</summary>
+    /// <summary>The version of each of these values.</summary>
     public const string Versions = "/concord/regions/version/";
 
     /// <summary>The versions of the releases for all regions that were published here.</summary>
@@ -40,14 +43,14 @@ public static class RegionKeys
     public const string AllAccepted = "/concord/regions/accepted/";
 
     /// <summary>
-    /// What makes a cluster a region. A cluster that may have forgotten changes must lose it: the others would count on
-    /// promises that it no longer knows. A copy of a cluster must not have it either.
+    /// The keys that make a cluster a region. They must be removed from a cluster that may have lost changes, because
+    /// the others would rely on promises that it no longer knows. A copy of a cluster must not have them either.
     /// </summary>
     public static IReadOnlyList<string> Membership { get; } = [List, Number, AllPromised, AllAccepted];
 
     /// <summary>
-    /// What this region has promised for each value (CASPaxos). Each list begins with keys of its own, so that a region
-    /// that was disconnected cannot bring back what was never decided.
+    /// What this region has promised for each value (CASPaxos). Each list of regions has its own keys, so that a region
+    /// that was disconnected cannot bring back a value that was never decided.
     /// </summary>
     public static string Promised(long list) => string.Create(CultureInfo.InvariantCulture, $"{AllPromised}{list}/");
 
