@@ -6,7 +6,7 @@ namespace Aspire.Hosting;
 /// <summary>Concord among the resources of an Aspire application.</summary>
 public static class ConcordBuilderExtensions
 {
-    /// <summary>The same as in the image.</summary>
+    /// <summary>This is the data directory of the container image.</summary>
     private const string DataDirectory = "/app/data";
 
     private const int Port = 2379;

@@ -5,13 +5,15 @@ public sealed class ConcordResource(string name) : ContainerResource(name), IRes
 {
     internal const string EndpointName = "http";
 
-    /// <summary>gRPC, REST, the console and etcd's API share it.</summary>
+    /// <summary>The endpoint that gRPC, REST, the console and etcd's API share.</summary>
     public EndpointReference Endpoint => new(this, EndpointName);
 
     /// <summary>The server's address, which is all that a client needs.</summary>
     public ReferenceExpression ConnectionStringExpression =>
         ReferenceExpression.Create($"{Endpoint.Property(EndpointProperty.Url)}");
 
-    /// <summary>What Concord's libraries and its command line read, whatever the resource is called.</summary>
+    /// <summary>
+    /// The variable that Concord's libraries and its command line read. It does not depend on the name of the resource.
+    /// </summary>
     public string ConnectionStringEnvironmentVariable => "CONCORD_ENDPOINTS";
 }

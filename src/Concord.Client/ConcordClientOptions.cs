@@ -26,13 +26,15 @@ public sealed record ConcordClientOptions
     public bool SpreadOverEndpoints { get; init; } = true;
 
     /// <summary>
-    /// How long one connection attempt may take before the next endpoint is tried. A round trip between continents is
-    /// 0.3 s; 2 s allow for a lost packet and its retransmission.
+    /// How long one connection attempt may take before the next endpoint is tried. A round trip between continents
+    /// takes 0.3 s. The default of 2 s allows for a lost packet and its retransmission.
     /// </summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a single call may take, over all endpoints, unless it sets its own deadline. Covers the
-    /// election of a new leader.</summary>
+    /// <summary>
+    /// How long a single call may take, over all endpoints, unless it sets its own deadline. The default covers the
+    /// election of a new leader.
+    /// </summary>
     public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -43,8 +45,8 @@ public sealed record ConcordClientOptions
     public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// The largest bound. All clients find a returned server within this time, and 10,000 clients cause at most 2,000
-    /// attempts per second until then.
+    /// The largest bound of that wait. All clients find a server that is back within this time, and 10,000 clients
+    /// cause at most 2,000 attempts per second until then.
     /// </summary>
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -53,7 +53,7 @@ public sealed class ConcordCredentials
     }
 
     /// <summary>The credentials from the environment variables; null if there are none.</summary>
-    /// <exception cref="FormatException">A name without a password.</exception>
+    /// <exception cref="FormatException">There is a name but no password.</exception>
     public static ConcordCredentials? FromEnvironment() =>
         Parse(Environment.GetEnvironmentVariable(UserVariable), Environment.GetEnvironmentVariable(PasswordVariable));
 

@@ -43,7 +43,7 @@ public sealed class ConcordServerException : ConcordException
             && (Code == "too_many_requests" || Detail.Message == "etcdserver: too many requests")
         );
 
-    /// <summary>Whether signing in again may help; the client has done that for single calls.</summary>
+    /// <summary>Whether signing in again may help. For single calls, the client has already tried that.</summary>
     internal bool IsTokenRefusal => InnerException is RpcException error && Connection.TokenSource.IsRefusal(error);
 
     private static string Describe(ErrorDetail detail) =>

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-// The namespace of the extended type, so that people find these methods.
+// This is the namespace of the extended type, so that people find these methods.
 namespace Microsoft.Extensions.Hosting;
 
 public static class ConcordRegistrationExtensions

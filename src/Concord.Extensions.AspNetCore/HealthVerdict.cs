@@ -6,7 +6,7 @@ namespace Concord.Extensions.AspNetCore;
 /// <summary>The result of the host's health checks as a state in the registry.</summary>
 internal readonly record struct HealthVerdict(InstanceState State, string Reason)
 {
-    /// <summary>The server refuses more.</summary>
+    /// <summary>The most characters of a reason. The server refuses more.</summary>
     private const int ReasonCharacters = 512;
 
     /// <param name="wasReady">Before it has been ready once, an unhealthy application counts as starting.</param>

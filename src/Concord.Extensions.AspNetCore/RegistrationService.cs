@@ -204,7 +204,8 @@ internal sealed class RegistrationService(
     }
 
     /// <summary>
-    /// A registry that starts at the same time as the application is there in a moment. A refusal lasts longer.
+    /// A registry that starts at the same time as the application is available soon, so the pause is short. After a
+    /// refusal, it is longer.
     /// </summary>
     private TimeSpan PauseAfter(ConcordException error)
     {

@@ -12,7 +12,7 @@ internal sealed record RegistrationSettings
 {
     public const string Section = "Concord:Registration";
 
-    /// <summary>The server refuses more.</summary>
+    /// <summary>The most characters of a version. The server refuses more.</summary>
     private const int WordCharacters = 63;
 
     public required string Service { get; init; }

@@ -58,8 +58,9 @@ public sealed class ConcordConfigurationOptions
     public IDictionary<string, string> Labels { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
     /// <summary>
-    /// The service stays with its configuration as it was after this release of the server, whatever is published or
-    /// rolled back later. A server without such a release refuses it. Default: Concord:Release, then the newest, live.
+    /// The service keeps its configuration as it was after this release of the server, whatever is published or rolled
+    /// back later. A server without such a release refuses it. Default: Concord:Release, otherwise it follows the
+    /// newest release.
     /// </summary>
     public long? Release { get; set; }
 
@@ -77,8 +78,7 @@ public sealed class ConcordConfigurationOptions
     public Func<string, string?, string?>? MapValue { get; set; }
 
     /// <summary>
-    /// A prefix, such as "Orders:", that is removed from every key that begins with it. Upper and lower case are the
-    /// same.
+    /// A prefix, such as "Orders:", that is removed from every key that begins with it. The comparison ignores case.
     /// </summary>
     public string? TrimKeyPrefix { get; set; }
 

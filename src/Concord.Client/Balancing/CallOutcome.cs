@@ -6,7 +6,7 @@ public enum CallOutcome
     /// <summary>The instance answered. An error of the request (HTTP 4xx) counts as an answer too.</summary>
     Success = 0,
 
-    /// <summary>The instance was reached, but the call failed there: HTTP 5xx, or an answer that broke off.</summary>
+    /// <summary>The instance was reached, but the call failed there: HTTP 5xx, or an incomplete answer.</summary>
     Failure = 1,
 
     /// <summary>The instance was not reached: the connection failed, or it was lost before the answer.</summary>

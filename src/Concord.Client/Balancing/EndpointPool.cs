@@ -58,7 +58,7 @@ public sealed class EndpointPool : IDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(service);
 
-        // The registry accepts a name with capital letters, and answers with small ones.
+        // The registry accepts a name with upper-case letters, but answers in lower case.
         Service = service.ToLowerInvariant();
         _options = options ?? new();
         _options.Validate();
@@ -287,8 +287,8 @@ public sealed class EndpointPool : IDisposable
             {
                 givenUp.AddRange(_critical.Where(one => now - one.Value >= GivenUpAfter).Select(one => one.Key));
 
-                // Calls may still begin to wait there, as in panic mode. A removed instance is dropped with its last
-                // waiting call.
+                // New calls may still go to this endpoint, for example in panic mode. A removed instance is dropped
+                // with its last waiting call.
                 foreach (var one in givenUp)
                 {
                     _critical[one] = now;
@@ -354,7 +354,7 @@ public sealed class EndpointPool : IDisposable
                     Begin_NeedsGate(endpoint, now);
                 }
 
-                // In panic mode, calls go there too.
+                // In panic mode, calls also go to critical instances.
                 if (instance.State == InstanceState.Critical)
                 {
                     _critical[endpoint] = now;
@@ -376,7 +376,8 @@ public sealed class EndpointPool : IDisposable
 
             if (wasCritical && instance.State != InstanceState.Critical)
             {
-                // The registry has seen it recover. That is newer than the failures counted here.
+                // The registry reports that the instance has recovered. This is newer than the failures that were
+                // counted here.
                 if (endpoint.IsEjected)
                 {
                     Return_NeedsGate(endpoint, now);
@@ -454,7 +455,8 @@ public sealed class EndpointPool : IDisposable
 
     private bool TryEject_NeedsGate(PoolEndpoint endpoint, string reason, TimeSpan now)
     {
-        // A single endpoint would be used even if ejected, and one that has been removed meanwhile does not matter.
+        // The only endpoint would be used even if it were ejected. An endpoint that was removed meanwhile needs no
+        // ejection.
         var all = _table.Candidates;
         if (endpoint.IsEjected || !all.Contains(endpoint))
         {
@@ -568,7 +570,7 @@ public sealed class EndpointPool : IDisposable
         AnnounceSince(before);
     }
 
-    /// <summary>Outside of the lock, because listeners may use the pool.</summary>
+    /// <summary>This runs outside the lock, because listeners may use the pool.</summary>
     private void AnnounceSince(RouteTable before)
     {
         var after = Volatile.Read(ref _table);

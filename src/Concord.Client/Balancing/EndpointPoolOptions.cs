@@ -37,9 +37,9 @@ public sealed record EndpointPoolOptions
     public RetryBudgetOptions RetryBudget { get; init; } = new();
 
     /// <summary>
-    /// If fewer percent of the instances are healthy, calls go to all of them, including critical and ejected ones
-    /// (panic mode). In this case, most instances usually work and the view is wrong, and the few healthy ones could
-    /// not carry the load. Null: the service's threshold from the registry.
+    /// If less than this percentage of the instances is healthy, calls go to all of them, including critical and
+    /// ejected ones (panic mode). In this case, most instances usually work and the view is wrong, and the few healthy
+    /// ones could not carry the load. Null: the service's threshold from the registry.
     /// </summary>
     public int? PanicPercent { get; init; }
 

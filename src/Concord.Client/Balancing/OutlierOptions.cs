@@ -16,7 +16,10 @@ public sealed record OutlierOptions
     /// </summary>
     public int ConsecutiveConnectionFailures { get; init; } = 3;
 
-    /// <summary>Success rates are compared, and ejections are forgiven, once per interval.</summary>
+    /// <summary>
+    /// Success rates are compared once per interval. Each interval without an ejection shortens an endpoint's next
+    /// ejection.
+    /// </summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -31,7 +34,8 @@ public sealed record OutlierOptions
     public double SuccessRateMargin { get; init; } = 0.05;
 
     /// <summary>
-    /// Rates are compared only if at least this many endpoints can be compared. The mean of fewer says little.
+    /// Rates are compared only if at least this many endpoints can be compared. The mean of fewer endpoints is not
+    /// reliable.
     /// </summary>
     public int SuccessRateEndpoints { get; init; } = 5;
 

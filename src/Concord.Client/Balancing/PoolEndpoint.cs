@@ -55,8 +55,8 @@ public sealed class PoolEndpoint
 
     /// <summary>
     /// Fires when the registry has shown the instance as critical for some seconds while others are healthy. Callers
-    /// that wait for its answer to a repeatable request should then ask another instance: a frozen or vanished host
-    /// keeps its connections and never answers.
+    /// that wait for its answer to a repeatable request should then ask another instance: the connections to a frozen
+    /// or lost host stay open, but no answer comes.
     /// </summary>
     public CancellationToken GivenUp => Volatile.Read(ref _givenUp).Token;
 
@@ -89,7 +89,7 @@ public sealed class PoolEndpoint
         }
         else if (outcome != CallOutcome.Abandoned && known > 0)
         {
-            // The instance was called, so the known latency must not fade for lack of calls.
+            // The instance was called, so its known latency must not decay as if there were no calls.
             _latency.ObservePeak(known, now, decay);
         }
 

@@ -112,7 +112,7 @@ internal sealed class LastKnownGoodFile(string path, ILogger log, ConfigCachePro
 
         using var file = new FileStream(path, options);
         file.Write(content);
-        // Before the rename: otherwise a crash may leave the new name with old or no content.
+        // The flush comes before the rename. Otherwise a crash may leave the new name with old or no content.
         file.Flush(flushToDisk: true);
     }
 
@@ -146,8 +146,8 @@ internal sealed class LastKnownGoodFile(string path, ILogger log, ConfigCachePro
         {
             return $"other users may write to {directory}: remove that permission or choose another directory";
         }
-        // It belongs to this user if nobody else may write to it and this process can. A directory that another user
-        // created does not.
+        // The directory belongs to this user if only its owner may write to it and this process can. This test fails
+        // for a directory that another user has created.
         var probe = System.IO.Path.Combine(
             directory,
             $".{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))}"

@@ -33,8 +33,8 @@ public sealed record NewRegion(string Name, IReadOnlyList<string> Urls)
 public sealed record GlobalValue(long Version, ReadOnlyMemory<byte> Value, DateTimeOffset? Agreed);
 
 /// <summary>
-/// Values that several clusters share. A majority of the regions decides, so one of them may be lost. This is for few
-/// and small values that are rarely changed. It needs the root role.
+/// Values that several clusters share. A majority of the regions decides, so the values survive the loss of one region.
+/// This is for few and small values that are rarely changed. It needs the root role.
 /// </summary>
 public sealed class RegionsClient
 {
@@ -51,8 +51,8 @@ public sealed class RegionsClient
         );
 
     /// <summary>
-    /// Adds a region, or changes the address or the user of one. If enough regions have answered, they continue after a
-    /// failure.
+    /// Adds a region, or changes the address or the user of one. If the call fails after enough regions have answered,
+    /// they finish the change.
     /// </summary>
     /// <param name="region">The region to add.</param>
     /// <param name="here">The name of the region that is asked. Only the first call needs it.</param>
@@ -72,7 +72,7 @@ public sealed class RegionsClient
         );
     }
 
-    /// <summary>Removes a region, which may be lost. A majority of the regions must answer.</summary>
+    /// <summary>Removes a region, also one that is lost. A majority of the regions must answer.</summary>
     public async Task<IReadOnlyList<Region>> RemoveAsync(string name, CancellationToken cancellationToken = default) =>
         Of(
             await _regions
@@ -92,7 +92,10 @@ public sealed class RegionsClient
     /// <summary>Changes a value in all regions.</summary>
     /// <param name="key">The name of the value.</param>
     /// <param name="value">The new value.</param>
-    /// <param name="expectedVersion">Only if the value has this version; 0 if there must be none. Null: always.</param>
+    /// <param name="expectedVersion">
+    /// The value is only changed if it has this version. 0 means that it must not exist yet. Null: it is always
+    /// changed.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait. The change may still happen.</param>
     public async Task<GlobalValue> SetAsync(
         string key,

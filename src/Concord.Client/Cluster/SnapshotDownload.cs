@@ -21,8 +21,8 @@ public sealed class SnapshotDownload : IDisposable
     public SnapshotEnd? End { get; private set; }
 
     /// <summary>
-    /// The data, in pieces of any size. Each piece is valid until the next one is read. If the stream breaks off, this
-    /// throws an exception.
+    /// The data, in pieces of any size. Each piece is valid until the next one is read. If the stream ends too early,
+    /// this throws an exception.
     /// </summary>
     /// <exception cref="ConcordException">The server or the connection failed, or it ended too early.</exception>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(

@@ -9,12 +9,12 @@ namespace Concord.Client.Configs;
 /// </summary>
 /// <remarks>
 /// Every call throws <see cref="ConcordServerException"/> if the server refuses it, with a code, a field and a remedy,
-/// and <see cref="ConcordUnavailableException"/> if no endpoint answers. If something may be missing, the result is
-/// null.
+/// and <see cref="ConcordUnavailableException"/> if no endpoint answers. A missing configuration or release gives null
+/// where the result is nullable.
 /// </remarks>
 public sealed class ConfigsClient
 {
-    /// <summary>Lists are read in pages, because a whole one may be larger than a message.</summary>
+    /// <summary>Lists are read in pages, because a whole list may be larger than a message.</summary>
     private const int PageSize = 1_000;
 
     private readonly V1.Configs.ConfigsClient _configs;

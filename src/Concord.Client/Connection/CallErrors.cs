@@ -111,8 +111,8 @@ internal static class CallErrors
         };
 
     /// <summary>
-    /// Whatever answers there does not speak HTTP/2. Only the text of the library's error tells that the handshake
-    /// failed.
+    /// True if the program at the endpoint does not speak HTTP/2. Only the text of the library's error tells that the
+    /// handshake failed.
     /// </summary>
     private static bool IsForeign(Exception? cause) =>
         cause is not null

@@ -24,9 +24,9 @@ internal sealed class EndpointPulse(
     public static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// The same for a server with open streams, which may have no messages for a long time. HTTP/2's own pings need
-    /// three times as long to notice a failure. A registered instance sends heartbeats more often than this, so it
-    /// causes no extra calls.
+    /// The time of silence after which a server with open streams is checked. Streams may have no messages for a long
+    /// time. HTTP/2's own pings need three times as long to notice a failure. A registered instance sends heartbeats
+    /// more often than this, so it causes no extra calls.
     /// </summary>
     public static readonly TimeSpan Attention = TimeSpan.FromSeconds(5);
 

@@ -15,8 +15,10 @@ internal sealed class EndpointVisit : IDisposable
     private readonly IDisposable? _attention;
     private int _token;
 
-    /// <param name="leavesWithOthers">True: the stream ends as soon as any call finds that the server does not answer.
-    /// False: only the messages of this stream count.</param>
+    /// <param name="leavesWithOthers">
+    /// True: the stream ends as soon as any call finds that the server does not answer. False: it ends only if this
+    /// stream itself is silent.
+    /// </param>
     /// <param name="caller">Cancelled when the reader gives up.</param>
     public EndpointVisit(
         FailoverInvoker invoker,

@@ -6,8 +6,8 @@ namespace Concord.Client.Connection;
 
 /// <summary>
 /// One stream in both directions that many users share. It opens with the first user, and closes with the last user or
-/// with the client. An idle stream costs only a ping now and then. To open a stream takes a round trip, and the next
-/// user, for example a waiter for a lock, would have to wait for it.
+/// with the client. An idle stream costs only a ping now and then. Opening a stream takes a round trip. The next user,
+/// for example a waiter for a lock, would have to wait for that.
 /// </summary>
 /// <remarks>
 /// There is no queue of requests. Each user knows which requests are due; the writer collects them when it is woken,
@@ -59,7 +59,7 @@ internal abstract class KeptStream<TRequest, TResponse> : ReconnectingStream<TRe
         /// <summary>It waits for an answer or a heartbeat.</summary>
         Waiting,
 
-        /// <summary>The users process an answer, and may take their time.</summary>
+        /// <summary>The users are processing an answer, which may take any time.</summary>
         Handling,
     }
 

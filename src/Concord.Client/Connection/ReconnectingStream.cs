@@ -41,8 +41,8 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
     protected bool WasHeard => _wasHeard;
 
     /// <summary>
-    /// True: the stream ends as soon as any call finds that the server does not answer. False: only its own messages
-    /// count.
+    /// True: the stream ends as soon as any call finds that the server does not answer. False: it ends only if this
+    /// stream itself is silent.
     /// </summary>
     protected virtual bool LeavesWithOthers => true;
 
@@ -63,7 +63,8 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
 
     /// <summary>
     /// Called when the reader begins to wait. It sets how long the server may be silent
-    /// (<see cref="EndpointVisit.Allow"/>): for the first message as long as for any answer, later for some heartbeats.
+    /// (<see cref="EndpointVisit.Allow"/>). The first message may take as long as any answer. After that, the limit is
+    /// a few heartbeats.
     /// </summary>
     protected virtual void Listen(EndpointVisit visit) =>
         visit.Allow(_wasHeard ? Options.SilenceLimit : Options.CallTimeout);

@@ -5,7 +5,9 @@ namespace Concord.Client.Coordination;
 
 /// <summary>The marker of a barrier. It exists while a round is open.</summary>
 /// <param name="Round">The revision that created the marker.</param>
-/// <param name="Youngest">The revision that created the youngest place of the round.</param>
+/// <param name="Youngest">
+/// The revision that created the newest place in the round. A place is the key of one participant.
+/// </param>
 internal sealed record BarrierMarker(long Round, long Youngest)
 {
     /// <exception cref="InvalidOperationException">The key has another use.</exception>

@@ -125,11 +125,11 @@ public sealed class BarriersClient
 
     /// <summary>Returns the revision that opened the round of this place.</summary>
     /// <remarks>
-    /// The key <c>name</c> is a marker. It exists while a round is open, and holds the revision that created the
-    /// youngest place of the round. All older places belong to the round too. A waiter checks the marker and not the
-    /// number of places, because a fast participant may have left before a slow one has checked. Later participants
-    /// wait until all places of the open round are gone. A marker without places is left over from a round whose last
-    /// participant died or did not wait. It is removed.
+    /// The key <c>name</c> is a marker. It exists while a round is open, and holds the revision that created the newest
+    /// place of the round. All older places belong to the round too. A waiter checks the marker and not the number of
+    /// places, because a fast participant may have left before a slow one has checked. Later participants wait until
+    /// all places of the open round are gone. A marker without places is left over from a round whose last participant
+    /// died or did not wait. It is removed.
     /// </remarks>
     private async Task<long> GatherAsync(
         QueueEntry entry,

@@ -33,7 +33,8 @@ public sealed class CountersClient
     }
 
     /// <summary>
-    /// Adds to the counter and returns the value after that. No other addition returns the value of this moment.
+    /// Adds to the counter and returns the value after that. The result belongs to this addition alone: it includes all
+    /// earlier additions and no later one.
     /// </summary>
     /// <param name="delta">It may be negative, but not 0.</param>
     /// <exception cref="OverflowException">The sum does not fit into 64 bits; nothing is changed.</exception>
@@ -97,7 +98,7 @@ public sealed class CountersClient
         private readonly string _mark = Guid.NewGuid().ToString("N");
         private int _failures;
 
-        /// <summary>The base of the attempt that ended without an answer.</summary>
+        /// <summary>The state that an attempt without an answer was based on.</summary>
         private Base? _unknown;
 
         public async Task<CounterValue?> TryAsync(CancellationToken cancellationToken)
@@ -175,7 +176,7 @@ public sealed class CountersClient
 
         /// <summary>
         /// The revision after <paramref name="readAt"/> at which the addition happened. Null if it did not happen
-        /// before the fence.
+        /// before the new mark was set.
         /// </summary>
         private async Task<long?> FindAsync(long readAt, long fence, CancellationToken cancellationToken)
         {

@@ -32,8 +32,10 @@ public sealed class LocksClient
     /// Waits for the lock. Once the call has its place in the queue, the servers may be unreachable for as long as the
     /// time to live.
     /// </summary>
-    /// <param name="name">Any text. The queue uses the keys below <c>name/</c>. So, as in etcd, "a" also waits for
-    /// holders of "a/b": do not use a name that is the folder of another one.</param>
+    /// <param name="name">
+    /// Any text. The queue uses the keys below <c>name/</c>. So, as in etcd, "a" also waits for holders of "a/b": do
+    /// not use a name that is a parent path of another name.
+    /// </param>
     /// <exception cref="OperationCanceledException">The caller gave up. No key is left behind.</exception>
     /// <exception cref="ConcordException">The server refuses the call, or the place in the queue was lost: no server
     /// answered within the time to live, or somebody deleted the key.</exception>

@@ -82,7 +82,7 @@ internal sealed class QueueEntry : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
-        // Both reads are at one revision. The place has its turn if it exists and is the first at that revision.
+        // Both reads are at one revision. The place gets the lock if it exists and is the first at that revision.
         var range = KeyRange.Prefix($"{name}/");
         var request = new Etcd.TxnRequest
         {

@@ -2,7 +2,10 @@ using Concord.Client.Kv;
 
 namespace Concord.Client.Coordination;
 
-/// <summary>Decides when a place has its turn, and what it waits for until then.</summary>
+/// <summary>
+/// Decides when a place in the queue has its turn, which means that it gets the lock, permit or leadership. It also
+/// decides what the place waits for until then.
+/// </summary>
 /// <remarks>
 /// Each waiter watches one key, so that a release wakes one waiter and not the whole queue.
 /// </remarks>

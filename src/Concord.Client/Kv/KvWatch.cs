@@ -142,7 +142,8 @@ internal sealed class KvWatch(
     {
         (State, Id) = (KvWatchState.Open, id);
 
-        // If another store has replaced the first one, the watch would wait until that store reaches the old revision.
+        // If another store has replaced the first one, the watch would otherwise wait until that store reaches the old
+        // revision.
         if (header.Revision < _newest || (_cluster != 0 && header.ClusterId != _cluster))
         {
             if (!_isInDoubt)
@@ -288,7 +289,7 @@ internal sealed class KvWatch(
             {
                 (_nextRevision, _newest, _cluster, _isInDoubt) = (revision + 1, revision, 0, false);
 
-                // What came from the other store meanwhile is older than the list.
+                // Events that came from the other store meanwhile are older than the list.
                 _buffer.Clear();
                 _bufferedBytes = 0;
                 if (State == KvWatchState.Compacted)
@@ -312,7 +313,7 @@ internal sealed class KvWatch(
         }
     }
 
-    /// <summary>A linearizable read: a single member may be behind the others.</summary>
+    /// <summary>This is a linearizable read, because a single member may be behind the others.</summary>
     private async Task<bool> IsSameStoreAsync(CancellationToken cancellationToken)
     {
         long seen;
@@ -336,7 +337,8 @@ internal sealed class KvWatch(
                 stream.Outdated_NeedsGate(this, header.Revision);
             }
 
-            // The changes of another store stay back until its list replaces them, also if the list fails at first.
+            // The changes of another store are not delivered until its list replaces them. This also applies if the
+            // first attempt to read the list fails.
             _isInDoubt = !isSame;
             return isSame;
         }

@@ -132,7 +132,8 @@ internal sealed class WatchStream(FailoverInvoker invoker, ConcordClientOptions 
                 OnNews_NeedsGate(watch, answer);
             }
 
-            // Otherwise it is a late message of a cancelled watch, or progress of the stream that was not requested.
+            // Otherwise the message is late and for a cancelled watch, or it is a progress notice that was not
+            // requested.
         }
     }
 

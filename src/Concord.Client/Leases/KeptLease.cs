@@ -103,7 +103,7 @@ public sealed class KeptLease : IAsyncDisposable
         Volatile.Write(ref _ttlTicks, ttl.Ticks);
     }
 
-    /// <summary>Ends the lease in this process. Handlers of <see cref="Lost"/> run on their own.</summary>
+    /// <summary>Ends the lease in this process. Handlers of <see cref="Lost"/> run asynchronously.</summary>
     internal void Lose(ConcordException reason)
     {
         if (Interlocked.Exchange(ref _over, 1) != 0)
@@ -155,7 +155,8 @@ public sealed class KeptLease : IAsyncDisposable
 
     private void Arm(TimeSpan remaining)
     {
-        // Rounded up to whole milliseconds, the unit of timers. A wait of more than a month is divided.
+        // Rounded up to whole milliseconds, the unit of timers. A wait of more than a month is split into several
+        // waits.
         var milliseconds = Math.Min(Math.Ceiling(remaining.TotalMilliseconds), TimeSpan.FromDays(30).TotalMilliseconds);
         _timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
     }

@@ -31,8 +31,8 @@ internal sealed class LeaseStream(FailoverInvoker invoker, ConcordClientOptions 
     private readonly SortedDictionary<TimeSpan, int> _unanswered = [];
 
     /// <summary>
-    /// True if the client ends and no server can be reached. To try to revoke each of a hundred thousand leases would
-    /// take hours.
+    /// True if the client ends and no server can be reached. Trying to revoke each of a hundred thousand leases would
+    /// then take hours.
     /// </summary>
     private volatile bool _leavesTheRest;
 

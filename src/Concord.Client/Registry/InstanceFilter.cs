@@ -6,7 +6,7 @@ public sealed record InstanceFilter
     /// <summary>The name of one service. Empty: the services whose names begin with <see cref="Prefix"/>.</summary>
     public string Service { get; init; } = "";
 
-    /// <summary>Empty, like the service: all services.</summary>
+    /// <summary>If this and the service are empty, the filter selects all services.</summary>
     public string Prefix { get; init; } = "";
 
     public IReadOnlyList<string> Tags { get; init; } = [];

@@ -13,7 +13,7 @@ public sealed class RuleRouting : IRoutingPolicy, IDisposable
     private readonly RouteRulesFollower _rules;
     private readonly CallerPlace _place;
 
-    /// <param name="rules">They still belong to the caller, who must dispose them.</param>
+    /// <param name="rules">The caller still owns them and must dispose them.</param>
     public RuleRouting(RouteRulesFollower rules, CallerPlace place)
     {
         ArgumentNullException.ThrowIfNull(rules);

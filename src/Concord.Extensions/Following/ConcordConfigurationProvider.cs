@@ -101,7 +101,8 @@ internal sealed class ConcordConfigurationProvider(
         ReadScope.NoteSection(follower, parentPath);
         var data = ReadScope.DataOf(follower);
         var children = new List<string>(data.Lists.Remaining(earlierKeys, parentPath));
-        // Null is the top. An empty path is a section without a name, which an empty key in a document makes.
+        // Null means the root. An empty path means a section without a name, which comes from an empty key in a
+        // document.
         var prefix = parentPath is null ? "" : parentPath + ConfigurationPath.KeyDelimiter;
         foreach (var key in data.Values.Keys)
         {
@@ -119,7 +120,7 @@ internal sealed class ConcordConfigurationProvider(
     /// <summary>Values come from the server. A value that is set here would be lost with the next release.</summary>
     public override void Set(string key, string? value)
     {
-        // The indexer of ConfigurationRoot sets a key in every provider. Others keep it.
+        // The indexer of ConfigurationRoot sets a key in every provider. The other providers store it.
     }
 
     public override string ToString() =>

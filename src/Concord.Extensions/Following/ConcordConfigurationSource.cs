@@ -24,8 +24,8 @@ internal sealed class ConcordConfigurationSource(FollowerSettings settings) : IC
     }
 
     /// <summary>
-    /// A published list must hide the keys that earlier sources have in it, but a plain builder does not show its
-    /// providers. So the sources are built once more, if that has no side effects.
+    /// A published list must hide the elements that earlier sources have in the same list. But a plain builder does not
+    /// expose its providers. So the sources are built once more, if that has no side effects.
     /// </summary>
     private List<IConfigurationProvider> CopiesOfEarlier(IConfigurationBuilder builder) =>
         builder

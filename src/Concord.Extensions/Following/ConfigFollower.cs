@@ -22,7 +22,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
     private readonly Lock _gate = new();
     private volatile FollowedData _data = FollowedData.Empty;
 
-    // The gate guards them. They are replaced and never changed, so they can be read without it.
+    // The gate guards these arrays. They are replaced and never changed, so they can be read without the gate.
     private Action[] _listeners = [];
     private OptionsJudge[] _judges = [];
 
@@ -127,8 +127,8 @@ internal sealed class ConfigFollower : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits for settings as long as that can help. It blocks the thread, because .NET loads configuration
-    /// synchronously. The stream runs on other threads and does not need this one.
+    /// Waits until there are settings, or until waiting longer is useless. It blocks the thread, because .NET loads
+    /// configuration synchronously. The stream runs on other threads and does not need this one.
     /// </summary>
     /// <param name="settings">The settings of the source that waits. Another source of the same view may wait for a
     /// shorter time, or may start with no settings.</param>

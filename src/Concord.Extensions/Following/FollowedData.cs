@@ -9,7 +9,7 @@ internal sealed class FollowedData(SettingsSnapshot? snapshot, IReadOnlyDictiona
 
     public SettingsSnapshot? Snapshot => snapshot;
 
-    /// <summary>Upper and lower case of keys are the same.</summary>
+    /// <summary>The keys ignore case.</summary>
     public IReadOnlyDictionary<string, string?> Values => values;
 
     public PublishedLists Lists { get; } = new(values);

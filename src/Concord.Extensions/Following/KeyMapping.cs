@@ -11,9 +11,9 @@ internal sealed record KeyMapping(string? TrimKeyPrefix, string? KeyPrefix)
     public Func<string, string?, string?>? MapValue { get; init; }
 
     /// <summary>
-    /// Keys are taken in byte order, so that of two keys that differ only in case always the same one wins. Null stays
-    /// null, as in .NET's own providers: the binder then sets the default of the type. It could not read a number from
-    /// an empty text.
+    /// Keys are taken in byte order, so that the same key always wins if two differ only in case. Null stays null, as
+    /// in .NET's own providers: the binder then sets the default of the type. With an empty text, it would fail to read
+    /// a number.
     /// </summary>
     public Dictionary<string, string?> Map(SettingsSnapshot snapshot)
     {

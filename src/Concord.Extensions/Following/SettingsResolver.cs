@@ -72,7 +72,7 @@ internal static class SettingsResolver
             Endpoints = endpoints,
             Tls = tls,
             Credentials = credentials,
-            // On the server, names are the same in upper and lower case.
+            // The server ignores case in names.
             View = new ConfigurationView(application.ToLowerInvariant(), environment.ToLowerInvariant())
             {
                 Names = [.. names.Select(name => name.ToLowerInvariant())],

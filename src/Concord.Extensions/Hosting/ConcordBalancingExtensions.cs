@@ -13,7 +13,7 @@ using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 
-// The namespace of the extended type, so that people find these methods.
+// This is the namespace of the extended type, so that people find these methods.
 namespace Microsoft.Extensions.DependencyInjection;
 
 public static class ConcordBalancingExtensions
@@ -48,9 +48,9 @@ public static class ConcordBalancingExtensions
 
     /// <summary>
     /// Sends calls of this client to <c>http://orders/…</c> to instances of the service "orders". Each attempt chooses
-    /// an instance again, so a retry goes to another one. The retry budget of the pool limits retries and hedges. The
-    /// place among other handlers does not matter. With <c>AddStandardResilienceHandler</c> or
-    /// <c>AddStandardHedgingHandler</c>, before or after it, one part runs around them and one part inside.
+    /// an instance again, so a retry goes to another one. The retry budget of the pool limits retries and hedges. You
+    /// can call it before or after other handlers, such as <c>AddStandardResilienceHandler</c> or
+    /// <c>AddStandardHedgingHandler</c>. One part of it always runs outside of them, and one part inside.
     /// </summary>
     /// <remarks>Requests to addresses that name no service (IP addresses, localhost) go there unchanged.</remarks>
     public static IHttpClientBuilder AddConcordBalancing(
@@ -67,7 +67,7 @@ public static class ConcordBalancingExtensions
         builder.Services.PostConfigure<HttpClientFactoryOptions>(builder.Name, factory =>
             factory.HttpMessageHandlerBuilderActions.Add(handlers =>
             {
-                // Switched off: addresses are called as they are.
+                // If Concord is switched off, requests go to their addresses unchanged.
                 if (!SettingsResolver.IsEnabled(handlers.Services.GetService<IConfiguration>()))
                 {
                     return;

@@ -1,7 +1,7 @@
 using Concord.Extensions;
 using Concord.Extensions.Following;
 
-// The namespace of the extended type, so that people find these methods.
+// This is the namespace of the extended type, so that people find these methods.
 namespace Microsoft.Extensions.Configuration;
 
 public static class ConcordConfigurationExtensions
@@ -11,9 +11,10 @@ public static class ConcordConfigurationExtensions
     /// </summary>
     /// <param name="endpoints">The servers' client addresses, separated by commas.</param>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
-    /// <exception cref="Concord.Client.ConcordUnavailableException">The source is required, and there is neither a
-    /// server nor a last known good file. With a <see cref="ConfigurationManager"/> at once, otherwise when the
-    /// configuration is built.</exception>
+    /// <exception cref="Concord.Client.ConcordUnavailableException">
+    /// The source is required, and there is neither a server nor a last known good file. With a
+    /// <see cref="ConfigurationManager"/> it is thrown at once, otherwise when the configuration is built.
+    /// </exception>
     public static IConfigurationBuilder AddConcord(
         this IConfigurationBuilder builder,
         string endpoints,

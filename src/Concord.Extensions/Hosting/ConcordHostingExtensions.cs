@@ -4,7 +4,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
-// The namespace of the extended type, so that people find these methods.
+// This is the namespace of the extended type, so that people find these methods.
 namespace Microsoft.Extensions.Hosting;
 
 public static class ConcordHostingExtensions

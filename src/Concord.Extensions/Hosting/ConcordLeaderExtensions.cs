@@ -7,14 +7,14 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-// The namespace of the extended type, so that people find these methods.
+// This is the namespace of the extended type, so that people find these methods.
 namespace Microsoft.Extensions.DependencyInjection;
 
 public static class ConcordLeaderExtensions
 {
     /// <summary>
-    /// Adds a <see cref="ConcordClient"/> for these servers, unless there is one: <c>builder.AddConcord()</c> adds that
-    /// of the configuration.
+    /// Adds a <see cref="ConcordClient"/> for these servers, unless there is one: <c>builder.AddConcord()</c> adds the
+    /// client that reads the configuration.
     /// </summary>
     /// <exception cref="FormatException">An address cannot be read.</exception>
     public static IServiceCollection AddConcordClient(this IServiceCollection services, string endpoints)

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 
-// The namespace of the extended type, so that people find these methods.
+// This is the namespace of the extended type, so that people find these methods.
 namespace Microsoft.Extensions.DependencyInjection;
 
 public static class ConcordServiceCollectionExtensions

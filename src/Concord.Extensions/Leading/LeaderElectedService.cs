@@ -110,7 +110,7 @@ internal sealed class LeaderElectedService<
         await service.StopAsync(patience.Token).ConfigureAwait(false);
         if (service is BackgroundService { ExecuteTask: { IsCompleted: false } running })
         {
-            // Another instance may lead now. This one does not campaign before it is really done.
+            // Another instance may lead now. This one does not campaign before its service has really stopped.
             ExtensionsLog.LeaderDoesNotStop(log, name, typeof(TService).Name, leadership.Margin);
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

@@ -4,7 +4,8 @@ using Concord.Client.Kv;
 namespace Concord.Extensions.Leading;
 
 /// <summary>
-/// The leadership that a leader-elected service runs under: a scoped service, so its constructor can ask for it.
+/// The leadership that a leader-elected service runs under. It is a scoped service, so the constructor of that service
+/// can ask for it.
 /// </summary>
 public sealed class LeaderTerm
 {

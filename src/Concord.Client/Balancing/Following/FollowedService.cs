@@ -71,7 +71,7 @@ internal sealed class FollowedService : IAsyncDisposable
 
             var made = options();
             var rules = Task.CompletedTask;
-            // It listens to changes until the rules are disposed of, together with the pools.
+            // The routing policy listens to changes until the rules are disposed of, together with the pools.
             if (made.Routing is null && _follow is not null)
             {
                 made = made with

@@ -123,7 +123,8 @@ public sealed class ServiceDirectory : IAsyncDisposable
     private (EndpointPool Pool, Task Ready) Find(PoolTarget target)
     {
         ArgumentNullException.ThrowIfNull(target);
-        // This is one step. Otherwise the service could end in between, together with its last pool.
+        // This must be one step. Otherwise the watch of the service could end in between, when its last pool is
+        // removed.
         lock (_gate)
         {
             return Follow_NeedsGate(target.Service.ToLowerInvariant())
@@ -155,7 +156,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
                     + $"Check that the names of services do not come from untrusted input."
             );
         }
-        // A name that no service can have has no rules and no instances.
+        // An invalid service name has no rules and no instances.
         var rules =
             _rules is not null && ConfigurationView.IsName(service)
                 ? () => _rules(service)
@@ -190,7 +191,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            // The pool is empty. Its user sees that and can report it in its own words.
+            // The pool is empty. Its user sees that and can report its own error.
         }
 
         return pool;

@@ -16,8 +16,8 @@ internal sealed class EndpointHealth
     public bool IsEjected => _isEjected;
 
     /// <summary>
-    /// It should be ejected, but the pool has decided to keep it. Until the pool decides again, further failures change
-    /// nothing.
+    /// True if the endpoint should be ejected, but the pool has decided to keep it. Until the pool decides again,
+    /// further failures change nothing.
     /// </summary>
     public bool IsKept
     {
@@ -25,7 +25,7 @@ internal sealed class EndpointHealth
         set => _isKept = value;
     }
 
-    /// <summary>This has been logged since the endpoint last worked.</summary>
+    /// <summary>True if the decision to keep it was logged since the endpoint last worked.</summary>
     public bool IsKeptLogged { get; set; }
 
     /// <summary>The time at which its ejection ends.</summary>
@@ -36,10 +36,10 @@ internal sealed class EndpointHealth
     /// </summary>
     public int Ejections { get; private set; }
 
-    /// <summary>Counts a finished call. Returns the reason if the endpoint should be ejected, otherwise null.</summary>
+    /// <summary>When the slow start of the endpoint began. Null if it gets its full share.</summary>
     public TimeSpan? RampSince { get; set; }
 
-    /// <summary>Counts a finished call. Not null: the endpoint should be ejected, and why.</summary>
+    /// <summary>Counts a finished call. Returns the reason if the endpoint should be ejected, otherwise null.</summary>
     public string? Count(bool isFailure, bool isConnectionFailure, OutlierOptions options)
     {
         if (!isFailure)

@@ -12,8 +12,8 @@ namespace Concord.Client.Balancing.Policies;
 internal sealed class PairSelector : IEndpointSelector
 {
     /// <summary>
-    /// How often to draw for a second, different endpoint. If one endpoint has such a large weight that it comes each
-    /// time, it is compared with its neighbour.
+    /// How often to draw for a second, different endpoint. If one endpoint has such a large weight that it is drawn
+    /// each time, it is compared with its neighbour.
     /// </summary>
     private const int DrawsMax = 5;
 

@@ -57,7 +57,7 @@ internal sealed class ZoneAwarePolicy : IBalancingPolicy
             }
         }
 
-        // If no zone has free capacity, the calls that cannot stay are spread like the instances.
+        // If no zone has free capacity, the calls that cannot stay are spread in proportion to the instances.
         if (remote.Count > 0 && remote.Sum(zone => zone.Share) <= 0)
         {
             remote = [.. remote.Select(zone => zone with { Share = 1 })];

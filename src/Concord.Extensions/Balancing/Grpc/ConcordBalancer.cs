@@ -3,9 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Concord.Extensions.Balancing.Grpc;
 
-/// <summary>
-/// Keeps a connection to every address and leaves the choice among those that are connected to the pool.
-/// </summary>
+/// <summary>Keeps a connection to every address. The pool chooses among the addresses that are connected.</summary>
 internal sealed class ConcordBalancer(IChannelControlHelper controller, ILoggerFactory loggerFactory)
     : SubchannelsLoadBalancer(controller, loggerFactory)
 {

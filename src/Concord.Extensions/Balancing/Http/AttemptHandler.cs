@@ -99,8 +99,8 @@ internal sealed class AttemptHandler(ServiceDirectory directory, ConcordHttpBala
 
     private void Direct(HttpRequestMessage request, Uri address, PoolTarget target, PoolEndpoint endpoint)
     {
-        // For a scheme such as grpc, use the scheme of the request; of several (https+http) the last one, which is the
-        // plainest.
+        // For a scheme such as grpc, use the scheme of the request. If that has several (https+http), use the last one,
+        // which is the simplest.
         var scheme = endpoint.Address.Scheme is "http" or "https"
             ? endpoint.Address.Scheme
             : address.Scheme[(address.Scheme.LastIndexOf('+') + 1)..];

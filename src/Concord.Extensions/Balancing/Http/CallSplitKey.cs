@@ -34,7 +34,7 @@ internal static class CallSplitKey
     private static string? Header(HttpRequestMessage request, string name) =>
         request.Headers.NonValidated.TryGetValues(name, out var values) ? values.ToString() : null;
 
-    /// <summary>The first one of this name among NAME=VALUE pairs.</summary>
+    /// <summary>The first value with this name among NAME=VALUE pairs.</summary>
     private static string? Pair(string? text, string between, string name)
     {
         foreach (var pair in text?.Split(between) ?? [])
