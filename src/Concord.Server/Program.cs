@@ -16,7 +16,7 @@ ProcessEnd.Watch();
 var parsed = ServerCommand.Create(RunAsync).Parse(args);
 if (parsed.Action is ParseErrorAction wrong)
 {
-    // Print only the error, as the last thing on the screen: eighty lines of help would push it out of sight.
+    // Print only the error, as the last thing on the screen: eighty lines of help would scroll it away.
     wrong.ShowHelp = false;
     wrong.Invoke(parsed);
     await Console.Error.WriteLineAsync("'concord-server --help' lists all options.");
@@ -67,7 +67,7 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
         log.Stopping();
         if (exitCode != ExitCode.Stopped)
         {
-            // What has failed may hang. Nobody would restart the process then.
+            // The part that has failed may hang. Then nobody would restart the process.
             ProcessEnd.Within(TimeSpan.FromSeconds(15), exitCode);
         }
 

@@ -10,14 +10,14 @@ namespace Concord.Server.Administration;
 /// <summary>A connection to the store that orders the changes of the cluster, or that it moves to.</summary>
 internal sealed class ClusterEngine : IDisposable
 {
-    /// <summary>Longer than the pause after a failed copy of the data.</summary>
+    /// <summary>This time is longer than the pause after a failed copy of the data.</summary>
     private static readonly TimeSpan ProblemTime = TimeSpan.FromSeconds(10);
 
     private readonly EngineLog _log;
     private int _isAway;
     private volatile Failure? _lastFailure;
 
-    /// <param name="cluster">Tells the data of several clusters in one store apart.</param>
+    /// <param name="cluster">Separates the data of several clusters in one store.</param>
     public ClusterEngine(EngineAddress address, string cluster, EngineLog log)
     {
         (Address, Cluster, _log) = (address, cluster, log);
@@ -40,7 +40,7 @@ internal sealed class ClusterEngine : IDisposable
     /// <summary>The risks of the store's settings.</summary>
     public IReadOnlyList<EngineRisk> Risks { get; private set; } = [];
 
-    /// <summary>The store as a member, as soon as this is known.</summary>
+    /// <summary>The member id of the store, as soon as it is known.</summary>
     public MemberId Id { get; set; }
 
     /// <summary>What the store had committed when this server started on it. Older states are ignored.</summary>
@@ -76,7 +76,7 @@ internal sealed class ClusterEngine : IDisposable
     }
 
     /// <summary>Asks the store again how it is set up, and logs new risks.</summary>
-    /// <param name="missing">What the store lacks of the data.</param>
+    /// <param name="missing">Describes the data that is missing in the store.</param>
     /// <exception cref="VoterStoreException">There was no answer.</exception>
     public async Task FindRisksAsync(EngineRisk? missing, CancellationToken cancellation)
     {
@@ -95,7 +95,8 @@ internal sealed class ClusterEngine : IDisposable
     }
 
     /// <summary>
-    /// Compares what the store has with what it should have. Only the leader asks, because it can write it there again.
+    /// Compares what the store has with what it should have. Only the leader asks, because it can write the missing
+    /// data again.
     /// </summary>
     /// <exception cref="VoterStoreException">There was no answer, or the store refuses.</exception>
     public async Task<EngineRisk?> FindMissingAsync(CancellationToken cancellation)
@@ -122,8 +123,8 @@ internal sealed class ClusterEngine : IDisposable
     }
 
     /// <summary>
-    /// Whether the store takes writes, and has everything from before the move. Even a few missing entries may be more
-    /// than it has room for. If it had a vote then, nothing could be decided, not even to leave it.
+    /// Whether the store accepts writes and has all data from before the move. The store may have no room even for a
+    /// few missing entries. If it had a vote then, the cluster could decide nothing, not even to leave the store.
     /// </summary>
     /// <exception cref="VoterStoreException">There was no answer, or the store refuses.</exception>
     public async Task<bool> HasCaughtUpAsync(CancellationToken cancellation) =>
@@ -131,7 +132,7 @@ internal sealed class ClusterEngine : IDisposable
         && record.Membership.Learners.Contains(Id)
         && !IsAway;
 
-    /// <summary>The cluster has left this store, and the command line still names it.</summary>
+    /// <summary>Logs that the cluster has left this store, although the command line still names it.</summary>
     public void ReportNotUsed() => _log.NotUsed(Address.ToString());
 
     /// <summary>What the store has. Null if it is empty.</summary>
@@ -151,7 +152,7 @@ internal sealed class ClusterEngine : IDisposable
             );
         }
 
-        // A leader that was frozen may come here after another one has finished the move.
+        // A leader that was frozen may reach this line after another one has finished the move.
         if (record is { DecidesAlone: true } && record.Id != leaving)
         {
             throw new VoterStoreException(
@@ -173,7 +174,7 @@ internal sealed class ClusterEngine : IDisposable
             var found = await ReadAsync(cancellation).ConfigureAwait(false);
             RequireFree(found.Record, cluster, leaving: MemberId.None);
 
-            // The cluster may have been here before. Numbers of blocks are not used again.
+            // The cluster may have used this store before. Block numbers are not used again.
             var next = found.Record?.NextBlock ?? 0;
             var record = StoreRecord.New(cluster, EngineFounding.NewStoreId()) with
             {
@@ -192,7 +193,7 @@ internal sealed class ClusterEngine : IDisposable
     }
 
     /// <summary>
-    /// Adds a server while no server leads. A member with the same address was this server before it has lost its disk.
+    /// Adds a server while no server leads. A member with the same address is this server from before it lost its disk.
     /// If the list is full, arbitrary other members are removed, because it is unknown which ones run. A removed member
     /// that still runs joins again.
     /// </summary>

@@ -15,7 +15,7 @@ namespace Concord.Server.Administration;
 /// </summary>
 internal static class EngineFounding
 {
-    /// <summary>This file says that the data directory is of no use. The store has everything.</summary>
+    /// <summary>This file marks the data directory as useless. The store has all data.</summary>
     private const string DiscardMark = "discard";
 
     /// <summary>
@@ -55,7 +55,7 @@ internal static class EngineFounding
         }
     }
 
-    /// <returns>No store if the cluster has left it, and this server has its data.</returns>
+    /// <returns>The result has no store if the cluster has left the store and this server has the data.</returns>
     /// <exception cref="FoundingException">The data of this server and that of the store do not fit
     /// together.</exception>
     public static async Task<(Founding Founding, VoterStoreOptions? Voter)> DecideAsync(
@@ -121,7 +121,7 @@ internal static class EngineFounding
             return (new(known with { Name = options.Name }, Membership.Empty, Left), null);
         }
 
-        // Only now, because the store must have everything that is deleted here.
+        // The data is deleted only at this point, because the store must have everything that is deleted.
         if (DiscardIfWanted(options))
         {
             known = null;
@@ -197,7 +197,7 @@ internal static class EngineFounding
                 return found.Record;
             }
 
-            // If several servers start at once, only one of these writes is done.
+            // If several servers start at once, only one of these writes succeeds.
             var cluster = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
             var record = StoreRecord.New(cluster, NewStoreId());
             await engine.Store.AskAsync(new StoreRequest.Write(0, record, null), cancellation).ConfigureAwait(false);

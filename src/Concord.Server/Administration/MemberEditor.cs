@@ -12,7 +12,7 @@ namespace Concord.Server.Administration;
 /// <param name="Replaces">The voter that is removed when this member gets its vote; 0 for none.</param>
 internal sealed record MemberAddition(IReadOnlyList<string> PeerUrls, bool IsLearner = false, ulong Replaces = 0);
 
-/// <summary>Changes the members as operators ask for it. Every member accepts these calls.</summary>
+/// <summary>Changes the members when an operator asks for it. Every member accepts these calls.</summary>
 internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
 {
     /// <summary>
@@ -85,7 +85,8 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
             changes.Add(new(MemberChangeKind.Remove, new(member.Replaces)));
         }
 
-        // The member announces its name and its client URLs just when it has caught up. The list may lack them.
+        // The member announces its name and its client URLs at the moment when it has caught up. The list may not have
+        // them yet.
         var known = InfoOf(member);
         await ChangeAsync(
                 changes,
@@ -118,7 +119,7 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
     private static MemberInfo InfoOf(ClusterMember member) =>
         new(member.Name, member.PeerUrls, member.ClientUrls, member.BecomesVoter, new(member.Replaces));
 
-    /// <param name="known">What the list of members has said of those in <paramref name="info"/>.</param>
+    /// <param name="known">What the list of members showed for the members in <paramref name="info"/>.</param>
     private async Task ChangeAsync(
         List<MemberChange> changes,
         Dictionary<MemberId, MemberInfo> info,
@@ -170,12 +171,13 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
         }
         catch (StoreException)
         {
-            // The change is made. "Too many requests" would say that it is not, and clients would repeat it.
+            // The change was made. "Too many requests" would mean that it was not, and clients would repeat it.
         }
     }
 
     /// <summary>
-    /// A change that removes this member. The answer of the leader cannot reach it, because it is no longer a member.
+    /// Makes a change that removes this member. The answer of the leader cannot reach it, because it is no longer a
+    /// member.
     /// </summary>
     private async Task LeaveAsync(
         List<MemberChange> changes,
@@ -262,8 +264,9 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
         failure is StoreFailure.Unhealthy or StoreFailure.NotEnoughStarted or StoreFailure.LearnerNotReady;
 
     /// <summary>
-    /// Counts the learners that stay learners. Others soon get a vote. If two are added at the same moment, both may
-    /// pass the check. That does no harm: the limit only prevents that a leader must send data to many learners.
+    /// Counts the learners that stay learners. The other learners soon get a vote. If two are added at the same moment,
+    /// both may pass the check. That does no harm: the limit only protects the leader from sending data to many
+    /// learners.
     /// </summary>
     private void CheckLearners(IEnumerable<ClusterMember> staying, IReadOnlyList<MemberAddition> add)
     {

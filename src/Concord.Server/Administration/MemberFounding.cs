@@ -102,8 +102,8 @@ internal static class MemberFounding
     }
 
     /// <summary>
-    /// A founder that has lost its data would break promises that it no longer knows. The other members know that it
-    /// has run before.
+    /// A founder that has lost its data would break promises that it has forgotten. The other members know that it has
+    /// run before.
     /// </summary>
     private static void CheckNeverStarted(
         MemberIdentity self,
@@ -123,8 +123,9 @@ internal static class MemberFounding
     }
 
     /// <summary>
-    /// Why a founder must not found the cluster a second time. Null if the member that was asked knows no reason. Two
-    /// of three founders that were removed, and lost their data, would have a majority of the first configuration.
+    /// Why a founder must not found the cluster a second time. Null if the member that was asked knows no reason. If
+    /// two of three founders were removed and lost their data, they would still have a majority of the first
+    /// configuration.
     /// </summary>
     internal static string? WhyNotAgain(MemberIdentity self, ClusterFacts facts)
     {
@@ -176,7 +177,7 @@ internal static class MemberFounding
         );
     }
 
-    /// <summary>Asks all at once, because a host that is off does not answer for seconds.</summary>
+    /// <summary>Asks all members at the same time, because a host that is off does not answer for seconds.</summary>
     private static (Uri Url, ClusterFacts? Facts, string? Problem)[] AskAll(
         IEnumerable<Uri> others,
         PeerOptions peers,

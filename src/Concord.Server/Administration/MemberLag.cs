@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Concord.Server.Administration;
 
 /// <summary>
-/// How far each member is behind. A member puts its applied index before the list of instances that it gives to the
-/// others, so the lag needs no extra request.
+/// How far each member is behind. Each member already sends its list of instances to the others. It puts its applied
+/// index before that list, so the lag needs no extra request.
 /// </summary>
 /// <param name="applied">The applied index of this member.</param>
 internal sealed class MemberLag(Func<long> applied)
@@ -31,12 +31,13 @@ internal sealed class MemberLag(Func<long> applied)
         return whole;
     }
 
-    /// <summary>Returns the answers without their indexes, so that not every write updates all pages.</summary>
+    /// <summary>Returns the answers without their indexes. Otherwise every write would update all pages.</summary>
     public async Task<IReadOnlyList<(string Member, ReadOnlyMemory<byte>? Told)>> MeasureAsync(
         Func<Task<IReadOnlyList<(string Member, ReadOnlyMemory<byte>? Told)>>> ask
     )
     {
-        // What this member applies while it waits for a silent one must not count against those that answered at once.
+        // This member applies more entries while it waits for a silent member. Those entries must not count as lag of
+        // the members that answered at once.
         var own = applied();
         var answers = (await ask().ConfigureAwait(false)).ToArray();
         var indexes = new Dictionary<string, long>();

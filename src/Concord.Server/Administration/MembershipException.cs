@@ -21,7 +21,8 @@ internal enum MembershipProblem
 }
 
 /// <summary>
-/// A change of the members that is never possible. Nothing was tried. The message gives the reason and the remedy.
+/// The requested change of the members is never possible. Nothing was tried. The message gives the reason and the
+/// remedy.
 /// </summary>
 internal sealed class MembershipException(MembershipProblem problem, string message) : Exception(message)
 {

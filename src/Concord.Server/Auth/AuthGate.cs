@@ -48,7 +48,7 @@ internal sealed class AuthGate(IStore store, CallerAuthenticator callers, OpenCa
                     && !http.RequestAborted.IsCancellationRequested
                 )
             {
-                // There is no majority, see CatchUpMax.
+                // There is no majority. See CatchUpMax.
             }
         }
 

@@ -34,7 +34,7 @@ internal static class AuthSlice
         return services;
     }
 
-    /// <summary>Comes before everything that answers requests.</summary>
+    /// <summary>Call this before adding anything that answers requests.</summary>
     public static void UseAuthGate(this WebApplication app)
     {
         var gate = app.Services.GetRequiredService<AuthGate>();

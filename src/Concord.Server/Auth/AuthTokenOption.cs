@@ -13,7 +13,9 @@ internal sealed record AuthTokenOption(string SignMethod, string PublicKeyFile, 
 
     private static readonly TimeSpan DefaultTtl = TimeSpan.FromMinutes(5);
 
-    /// <summary>Ten years. A token must have an end, and an operator who wants a later one wants no end.</summary>
+    /// <summary>
+    /// Ten years. A token must expire, and an operator who asks for a longer time really wants no expiry.
+    /// </summary>
     private static readonly TimeSpan LongestTtl = TimeSpan.FromDays(3650);
 
     private static readonly string[] Methods =

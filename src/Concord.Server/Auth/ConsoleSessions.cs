@@ -17,7 +17,7 @@ internal sealed class ConsoleSessions(IStore store, TokenKeyRotation keys, TimeP
     public const string ProviderPrefix = "oidc:";
 
     /// <summary>
-    /// The lifetime of a session, counted from the last page. People leave a tab open over lunch, not over night.
+    /// The lifetime of a session, counted from the last page. It covers a lunch break, but not a night.
     /// </summary>
     private static readonly TimeSpan Lasts = TimeSpan.FromHours(10);
 
@@ -31,7 +31,7 @@ internal sealed class ConsoleSessions(IStore store, TokenKeyRotation keys, TimeP
     public async ValueTask<string> IssueAsync(AuthState state, string user, CancellationToken cancellation) =>
         Tokens.Issue(await keys.RenewAsync(state, cancellation), user);
 
-    /// <summary>Whether somebody has to sign in again although the token is good.</summary>
+    /// <summary>Whether the user must sign in again although the token is valid.</summary>
     public bool IsOver(string session, Caller caller) =>
         IsOfProvider(caller) && time.GetUtcNow() - SignedTokens.IssuedAt(session) > Lasts;
 
@@ -51,7 +51,7 @@ internal sealed class ConsoleSessions(IStore store, TokenKeyRotation keys, TimeP
         }
         catch (StoreException)
         {
-            // Without a leader there is no new key; the old session is good for hours.
+            // Without a leader, no new key can be made. The old session stays valid for hours.
             return null;
         }
     }

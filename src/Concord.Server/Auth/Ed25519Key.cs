@@ -7,8 +7,8 @@ using Org.BouncyCastle.Crypto.Parameters;
 namespace Concord.Server.Auth;
 
 /// <summary>
-/// An Ed25519 key that signs and checks JSON Web Tokens with <c>EdDSA</c> (RFC 8037). .NET has no such key: it reads
-/// the file, and Bouncy Castle computes.
+/// An Ed25519 key that signs and checks JSON Web Tokens with <c>EdDSA</c> (RFC 8037). .NET has no such key type. So
+/// .NET only reads the file, and Bouncy Castle does the computation.
 /// </summary>
 internal sealed class Ed25519Key : AsymmetricSecurityKey
 {
@@ -34,7 +34,7 @@ internal sealed class Ed25519Key : AsymmetricSecurityKey
     public override bool HasPrivateKey => Private is not null;
 
     /// <param name="pem">PKCS#8, as <c>openssl genpkey -algorithm ed25519</c> writes it.</param>
-    /// <exception cref="CryptographicException">It is something else.</exception>
+    /// <exception cref="CryptographicException">The text is not such a key.</exception>
     public static Ed25519Key FromPrivatePem(string pem)
     {
         var der = Block(pem, "PRIVATE KEY");
@@ -58,7 +58,7 @@ internal sealed class Ed25519Key : AsymmetricSecurityKey
 
     /// <param name="pem">The public key alone, as <c>openssl pkey -pubout</c> writes it, or a certificate that has
     /// it.</param>
-    /// <exception cref="CryptographicException">It is something else.</exception>
+    /// <exception cref="CryptographicException">The text is not such a key.</exception>
     public static Ed25519Key FromPublicPem(string pem)
     {
         if (pem.Contains("BEGIN CERTIFICATE", StringComparison.Ordinal))

@@ -3,7 +3,7 @@ using Org.BouncyCastle.Math.EC.Rfc8032;
 
 namespace Concord.Server.Auth;
 
-/// <summary>Brings <see cref="Ed25519Key"/> into the library of the tokens.</summary>
+/// <summary>Makes <see cref="Ed25519Key"/> usable by the token library.</summary>
 internal sealed class Ed25519Provider : ICryptoProvider
 {
     /// <summary>The name in a token's header (RFC 8037 section 3.1) and in <c>--auth-token</c>.</summary>
@@ -56,7 +56,7 @@ internal sealed class Ed25519Provider : ICryptoProvider
 
         protected override void Dispose(bool disposing)
         {
-            // The key outlives its signatures.
+            // The key lives longer than its signatures.
         }
     }
 }

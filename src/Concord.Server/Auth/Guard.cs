@@ -44,7 +44,10 @@ internal static class Guards
         ["/grpc.health.v1.Health/Watch"] = Guard.Open,
     };
 
-    /// <summary>Everything below: whole services, and pages for probes and people that show no data.</summary>
+    /// <summary>
+    /// Each entry covers all paths below it. These are whole services, and pages for probes and people that show no
+    /// data.
+    /// </summary>
     private static readonly (PathString Path, Guard Guard)[] Folders =
     [
         ("/v3lockpb.Lock", Guard.User),
@@ -68,8 +71,8 @@ internal static class Guards
     ];
 
     /// <summary>
-    /// Calls that end at once, or whose services watch the permissions themselves because they must do more than end
-    /// the call. All other calls are ended when their caller loses the permission (<see cref="OpenCalls"/>).
+    /// These calls end at once, or their services watch the permissions themselves. Those services must do more than
+    /// end the call. All other calls are ended when their caller loses the permission (<see cref="OpenCalls"/>).
     /// </summary>
     private static readonly PathString[] LookingAfterThemselves =
     [

@@ -5,7 +5,7 @@ using Microsoft.IdentityModel.Tokens;
 namespace Concord.Server.Auth;
 
 /// <summary>
-/// Reads the keys of <c>--auth-token jwt,…</c>: PEM files, for HS methods a file with the secret itself.
+/// Reads the keys of <c>--auth-token jwt,…</c> from PEM files. For HS methods, the file contains the secret itself.
 /// </summary>
 internal static class JwtKeys
 {
@@ -13,7 +13,7 @@ internal static class JwtKeys
     private static int SecretBytesMin(string method) =>
         int.Parse(method[2..], System.Globalization.CultureInfo.InvariantCulture) / 8;
 
-    /// <exception cref="AuthTokenOptionException">A file cannot be read, or is no key for the method.</exception>
+    /// <exception cref="AuthTokenOptionException">A file cannot be read, or has no key for the method.</exception>
     public static (SecurityKey Key, bool CanSign, IDisposable? Owned) Load(AuthTokenOption option) =>
         option.SignMethod[..2] switch
         {
@@ -65,7 +65,7 @@ internal static class JwtKeys
             );
     }
 
-    /// <summary>As etcd: both keys may be given, and then they belong together.</summary>
+    /// <summary>As in etcd, both keys may be given. Then they must belong together.</summary>
     private static (SecurityKey, bool, IDisposable?) Edwards(AuthTokenOption option)
     {
         var (path, name, canSign) = Choose(option);

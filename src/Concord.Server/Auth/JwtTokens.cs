@@ -9,8 +9,8 @@ namespace Concord.Server.Auth;
 /// <summary>
 /// Tokens of <c>--auth-token jwt,…</c>: JSON Web Tokens with etcd's claims <c>username</c>, <c>revision</c> (of the
 /// permissions) and <c>exp</c>. As in etcd, any change of the permissions makes earlier tokens invalid. A token must
-/// have an end, so one without <c>exp</c> is refused. A token with a later revision than the present one comes from an
-/// issuer that does not follow the permissions. It is valid until its end.
+/// expire, so one without <c>exp</c> is refused. A token with a later revision than the present one comes from an
+/// issuer that does not follow the permissions. It is valid until it expires.
 /// </summary>
 internal sealed class JwtTokens : TokenIssuer
 {

@@ -11,19 +11,19 @@ namespace Concord.Server.Auth;
 /// ended.
 /// </summary>
 /// <remarks>
-/// What a user may do with single keys is looked at by the services; here it is whether there is such a caller at all.
+/// The services check what a user may do with single keys. This class checks whether the caller is still valid at all.
 /// </remarks>
 internal sealed class OpenCalls(IStore store) : BackgroundService
 {
     private readonly ConcurrentDictionary<OpenCall, byte> _calls = new();
 
-    /// <summary>To be disposed when the call has ended.</summary>
+    /// <summary>Dispose of the result when the call has ended.</summary>
     public OpenCall Add(HttpContext http, Caller? caller, Guard guard)
     {
         var call = new OpenCall(http, caller, guard, this);
         _calls.TryAdd(call, 0);
 
-        // Rights may have changed after the gate looked and before the call was in the list.
+        // Rights may have changed after the check of the gate and before the call was in the list.
         call.Judge(store.View.Auth);
         return call;
     }

@@ -12,8 +12,8 @@ namespace Concord.Server.Auth;
 internal static class PasswordHashes
 {
     /// <summary>
-    /// bcrypt ignores everything after this length. A longer password would be accepted without its end, so nobody can
-    /// set one. Users from etcd may have one, and it stays valid.
+    /// bcrypt ignores everything after this length. A longer password would be accepted even without its last part, so
+    /// this server refuses to set one. Users from etcd may have one, and it stays valid.
     /// </summary>
     public const int PasswordBytesMax = 72;
 
@@ -48,8 +48,8 @@ internal static class PasswordHashes
     }
 
     /// <summary>
-    /// Reads a hash that a client made itself: as bcrypt writes it, or that in Base64, as etcd's message has it. Null
-    /// if it is neither, or costs more than this server is willing to spend on each sign-in.
+    /// Reads a hash that a client made itself. It has the form that bcrypt writes, or that form in Base64, as in etcd's
+    /// message. Returns null if it has neither form, or if its cost is too high for each sign-in on this server.
     /// </summary>
     public static string? Read(string given)
     {

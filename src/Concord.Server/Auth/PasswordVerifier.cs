@@ -8,20 +8,20 @@ using Concord.Server.Calls;
 namespace Concord.Server.Auth;
 
 /// <summary>
-/// Hashes and checks passwords, a few at a time: each takes some fifty milliseconds of processor time, and a fleet that
-/// starts sends thousands at once. Correct passwords are remembered for a while, so many clients with the same user
-/// need one check. The others wait in a <see cref="TurnQueue"/>. <see cref="WrongPasswordDelay"/> makes sure that the
-/// time of an answer does not show whether a user exists.
+/// Hashes and checks passwords, a few at a time. Each takes about fifty milliseconds of processor time, and a starting
+/// fleet sends thousands at once. Correct passwords are remembered for a while, so many clients with the same user need
+/// one check. The others wait in a <see cref="TurnQueue"/>. <see cref="WrongPasswordDelay"/> makes sure that the time
+/// of an answer does not show whether a user exists.
 /// </summary>
 /// <remarks>
-/// What is remembered is a keyed hash (HMAC) over the bcrypt hash and the password, under a key that this process made
-/// for itself and never shows; neither a password nor anything that helps elsewhere is kept. A changed password has
-/// another bcrypt hash, so nothing remembered fits it.
+/// The verifier remembers a keyed hash (HMAC) of the bcrypt hash and the password. This process made the key itself and
+/// never shows it. So the verifier keeps no password, and nothing that is useful outside this process. A changed
+/// password has another bcrypt hash, so no remembered value matches it.
 /// </remarks>
 internal sealed class PasswordVerifier(int cost, TimeProvider time) : IDisposable
 {
     /// <summary>
-    /// Calls that may wait, for each check that can run at the same time. That is about ten seconds of work; callers do
+    /// How many calls may wait per check that can run at the same time. That is about ten seconds of work; callers do
     /// not wait longer.
     /// </summary>
     private const int WaitingPerSlot = 200;
@@ -50,7 +50,7 @@ internal sealed class PasswordVerifier(int cost, TimeProvider time) : IDisposabl
     public Task<string> HashAsync(string password, string address) =>
         ComputeAsync(address, "", () => PasswordHashes.Hash(password, cost));
 
-    /// <summary>Whether a hash that somebody else made is that of no password at all.</summary>
+    /// <summary>Whether a hash that somebody else made is the hash of the empty password.</summary>
     /// <inheritdoc cref="HashAsync"/>
     public Task<bool> IsOfEmptyAsync(string hash, string address) =>
         ComputeAsync(address, "", () => PasswordHashes.Verify("", hash));
@@ -114,8 +114,8 @@ internal sealed class PasswordVerifier(int cost, TimeProvider time) : IDisposabl
         });
 
     /// <summary>
-    /// How long a check takes here: each step of the cost doubles the work. The fastest of several runs counts, because
-    /// it was least disturbed.
+    /// How long a check takes here: each step of the cost doubles the work. The fastest of several runs is used,
+    /// because it was least disturbed.
     /// </summary>
     private static TimeSpan Measure(int cost)
     {

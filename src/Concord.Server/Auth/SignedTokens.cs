@@ -10,19 +10,19 @@ using Concord.Server.Errors;
 namespace Concord.Server.Auth;
 
 /// <summary>
-/// Tokens of <c>--auth-token simple</c>: opaque to clients, signed by a key that all members share in their replicated
-/// state. Any member recognises them without asking anybody, after a restart too, and issuing one writes nothing.
+/// Tokens of <c>--auth-token simple</c>. They are opaque to clients. They are signed with a key that all members share
+/// in their replicated state. So any member recognises a token without asking another member, also after a restart.
+/// Issuing a token writes nothing.
 /// </summary>
 /// <remarks>
 /// <code>
 /// version (1 byte), number of the key, revision of the rights, issued (Unix ms), random (8 bytes each), user (UTF-8),
 /// signature
 /// </code>
-/// The signature is HMAC-SHA256, cut to 24 bytes, under a key derived from the shared one and the cluster's id: a
-/// cluster that was restored from a copy does not know the tokens of the first. A token lasts for the TTL from its last
-/// use on the member that is used; elsewhere, and where too many others were used since, from its issue. It never
-/// outlasts its key.
-/// </remarks>
+/// The signature is HMAC-SHA256, cut to 24 bytes. Its key is derived from the shared key and the cluster id. So a
+/// cluster that was restored from a copy does not accept the tokens of the original. On the member where a token is
+/// used, the TTL counts from its last use. It counts from the time of issue on other members, and also if too many
+/// other tokens were used since. A token is never valid for longer than its key.</remarks>
 /// <param name="use">A token for one purpose is not valid for another.</param>
 internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider time, string use = "") : TokenIssuer
 {
@@ -31,8 +31,8 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
     private const int SignatureBytes = 24;
 
     /// <summary>
-    /// Tokens whose use is remembered: two of these lists take some 30 MB. For further tokens, the lifetime counts from
-    /// the time of issue.
+    /// The number of tokens whose use is remembered. Two of these lists take about 30 MB. For further tokens, the
+    /// lifetime counts from the time of issue.
     /// </summary>
     private const int UsesMax = 50_000;
 
@@ -67,7 +67,7 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
         return Base64Url.EncodeToString(token);
     }
 
-    /// <summary>When a token that was recognised was made.</summary>
+    /// <summary>The time of issue of a token that was recognised.</summary>
     public static DateTimeOffset IssuedAt(string token) =>
         DateTimeOffset.FromUnixTimeMilliseconds(
             BinaryPrimitives.ReadInt64LittleEndian(Base64Url.DecodeFromChars(token).AsSpan(17))
@@ -100,8 +100,8 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
             Base64Url.DecodeFromChars(token, bytes, out _, out var length) != OperationStatus.Done
             || length <= UserOffset + SignatureBytes
             || bytes[0] != Version
-            // Spaces are ignored when it is decoded. With them one token would have any number of forms, and each would
-            // be remembered.
+            // Decoding ignores spaces. With spaces, one token would have any number of forms, and each would be
+            // remembered.
             || Base64Url.GetEncodedLength(length) != token.Length
         )
         {
@@ -147,8 +147,8 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
     }
 
     /// <summary>
-    /// Null if the key is unknown or too old. A key is replaced when somebody signs in. If nobody does for days, an old
-    /// backup must not be good for making tokens either.
+    /// Null if the key is unknown or too old. A key is replaced when somebody signs in. Even if nobody signs in for
+    /// days, an old backup must not allow making tokens.
     /// </summary>
     private TokenKey? Key(AuthState state, long number)
     {

@@ -3,10 +3,12 @@ using Concord.Server.Errors;
 
 namespace Concord.Server.Auth;
 
-/// <summary>What a token turned out to be.</summary>
-/// <param name="Caller">Null unless it is good, or will be good if it is still ahead of the newest state.</param>
+/// <summary>The result of checking a token.</summary>
+/// <param name="Caller">
+/// Set only if the token is valid, or if it counts as valid when it is still ahead of the newest state.
+/// </param>
 /// <param name="IsAhead">
-/// It may be good: it was issued by a member that knows more than this one does yet. Worth another look in a newer
+/// The token may be valid: the member that issued it has a newer state than this member. Check it again in a newer
 /// state.
 /// </param>
 internal readonly record struct TokenVerdict(Caller? Caller, AuthRefusal Refusal, bool IsAhead)

@@ -14,14 +14,14 @@ internal sealed class TokenKeyRotation(IStore store, TimeProvider time)
     private static readonly TimeSpan Serves = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// After this time from the creation of a key, nothing that it has signed is valid any more, whether somebody signs
-    /// in meanwhile or not.
+    /// A signature is invalid when this time has passed since its key was created. That is true even if nobody signs in
+    /// meanwhile.
     /// </summary>
     public static TimeSpan IsKnownFor { get; } = 2 * Serves;
 
     public EnableAuth Enabling() => new(NewSecret(), Now());
 
-    /// <summary>The state to issue a token in, with a key that is not too old.</summary>
+    /// <summary>Returns the state for issuing a token. Its key is not too old.</summary>
     public async ValueTask<AuthState> RenewAsync(AuthState state, CancellationToken cancellation)
     {
         // A key with a future date comes from a wrong clock. It would stay in use until the other clocks reach that
@@ -31,13 +31,14 @@ internal sealed class TokenKeyRotation(IStore store, TimeProvider time)
             return state;
         }
 
-        // Several members may do it at once: the key that was replaced is named, so the first one wins.
+        // Several members may replace the key at the same time. The command names the old key, so the first member
+        // wins.
         await store
             .ProposeAsync(new AuthCommand(new ReplaceTokenKey(key.Number, NewSecret(), Now())), cancellation)
             .ConfigureAwait(false);
         var now = store.View.Auth;
 
-        // The password was checked in the state before: the token must not outlive a change that came between.
+        // The password was checked in the earlier state. A change since then must make the token invalid too.
         return now.IsEnabled ? now with { Revision = state.Revision } : state;
     }
 

@@ -8,9 +8,7 @@ namespace Concord.Server.Auth;
 /// would come sooner and show that there is no such user. So the time of the answer depends only on the address, the
 /// name and the number of wrong attempts.
 /// </summary>
-/// <remarks>
-/// Measured by the real clock: what is hidden is how long a processor takes.
-/// </remarks>
+/// <remarks>It uses the real clock, because it hides how long the processor takes.</remarks>
 internal sealed class WrongPasswordDelay
 {
     /// <summary>
@@ -35,7 +33,8 @@ internal sealed class WrongPasswordDelay
     private const int WrongPerStep = 16;
 
     /// <summary>
-    /// One per second with the default cost. So guessing is hopeless, and a person who mistypes notices nothing.
+    /// This gives one answer per second with the default cost. So guessing cannot succeed, and a person who mistypes
+    /// notices nothing.
     /// </summary>
     private const int StepsMax = 4;
 
@@ -60,7 +59,7 @@ internal sealed class WrongPasswordDelay
 
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
 
-    /// <summary>Runs a check. If the password is wrong, it waits until it may return that.</summary>
+    /// <summary>Runs a check. If the password is wrong, it waits before it returns the result.</summary>
     /// <param name="typical">How long a check takes on this machine.</param>
     /// <exception cref="TooManySignInsException">There are too many passwords for this name from this
     /// address.</exception>

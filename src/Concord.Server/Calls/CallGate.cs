@@ -25,8 +25,8 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     private readonly CallMemory _ofRefusals = new(RefusalBytes);
 
     /// <summary>
-    /// Health and metrics have a limit of their own, because they are needed when other calls take too much. They have
-    /// one at all because anybody may ask for them and not read the answer.
+    /// Health and metrics have a limit of their own, because they are needed when other calls take too much. They still
+    /// need a limit, because anybody may ask for them and not read the answer.
     /// </summary>
     private readonly CallMemory _ofOperators = new(OperatorBytes);
 
@@ -51,9 +51,9 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
             return;
         }
 
-        // Disposed when the service has ended and the client has read a long answer. Over HTTP/2 a short one can wait
-        // for its client after that, and does not count: the web server does not say when it is read. It closes
-        // connections that read nothing for some seconds.
+        // The share is disposed when the service has ended and the client has read a long answer. Over HTTP/2, a short
+        // answer can still wait for its client after that. It is not counted, because the web server does not report
+        // when it is read. The web server closes connections that read nothing for some seconds.
         http.Response.RegisterForDispose(share);
         share.Count(http, isGrpc);
         http.Features.Set(share);
@@ -82,7 +82,9 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// </summary>
     public bool TryHoldAnswer(HttpContext http, long bytes) => EnsureShare(http).TryHoldAnswer(bytes);
 
-    /// <summary>The same for the list from which an answer is written. It counts until the call ends.</summary>
+    /// <summary>
+    /// Counts the list from which an answer is written, in the same way. It counts until the call ends.
+    /// </summary>
     public bool TryHoldList(HttpContext http, long bytes) => EnsureShare(http).TryHoldList(bytes);
 
     /// <summary>
@@ -145,7 +147,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     private static CallShare ShareOf(HttpContext http, CallMemory room) =>
         new(room, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http));
 
-    /// <summary>As they are in memory: two bytes for each character.</summary>
+    /// <summary>The size of the headers in memory: two bytes for each character.</summary>
     private static long HeaderBytes(HttpRequest request)
     {
         var characters = 0L;

@@ -5,7 +5,7 @@ namespace Concord.Server.Calls;
 /// ends it. Without a limit, one client with one connection could use up all memory, even without signing in.
 /// </summary>
 /// <remarks>
-/// An address gets no more than the memory that stays free, so one address can use at most half of it.
+/// An address may take only as much memory as stays free. So one address can use at most half of the limit.
 /// </remarks>
 /// <param name="most">Bytes that all calls may take together.</param>
 internal sealed class CallMemory(long most)

@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Concord.Server.Calls;
 
 /// <summary>
-/// What one call takes of the <see cref="CallMemory"/>: itself, what its client has sent of a message that is not
-/// complete, what it has not yet taken of its answer, and its watches. Connections of Redis clients count as calls.
+/// The part of the <see cref="CallMemory"/> that one call takes. It covers the call itself, an incomplete message from
+/// its client, the unread part of its answer, and its watches. Connections of Redis clients count as calls.
 /// </summary>
 /// <param name="isWithin">The client is a part of this process, such as the JSON gateway.</param>
 internal sealed class CallShare(CallMemory memory, string address, bool isWithin = false) : IDisposable
@@ -17,8 +17,8 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
     public const int CopiesOfJson = 3;
 
     /// <summary>
-    /// A form that cannot be carried out comes back to its writer in a page, where each special character is written as
-    /// several. The page is there as text and as bytes.
+    /// If a form fails, its content goes back to the user in a page. There each special character becomes several
+    /// characters. The page is in memory as text and as bytes.
     /// </summary>
     public const int CopiesOfForm = 16;
 
@@ -35,20 +35,20 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
     private long _taken;
     private bool _isOver;
 
-    /// <summary>Where the client is.</summary>
+    /// <summary>The address of the client.</summary>
     public string Address => address;
 
-    /// <param name="headerBytes">What the client has sent already.</param>
+    /// <param name="headerBytes">The size of the headers that the client has sent.</param>
     public bool TryBegin(long headerBytes)
     {
         _headers = headerBytes > LeanCall.SmallBytes ? headerBytes : 0;
         return TrySet(ref _request, 0);
     }
 
-    /// <summary>For what may outlive the call.</summary>
+    /// <summary>Creates the counter for memory that may be used longer than the call.</summary>
     public KeptMemory Keep() => new(memory, address);
 
-    /// <summary>A read may still be running then. It reserves no more memory.</summary>
+    /// <summary>A read may still be running at this time. That read reserves no more memory.</summary>
     public void Dispose()
     {
         lock (_lock)
@@ -79,11 +79,11 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
         }
     }
 
-    /// <summary>Says how much the client has sent that is still held; false if there is no room for it.</summary>
+    /// <summary>Sets how many bytes from the client are still in memory. False if there is no room for them.</summary>
     public bool TryHold(long messageBytes) =>
         TrySet(ref _request, messageBytes > LeanCall.SmallBytes ? messageBytes : 0);
 
-    /// <summary>Says how much of an answer waits for the client; false if there is no room for it.</summary>
+    /// <summary>Sets how many bytes of an answer wait for the client. False if there is no room for them.</summary>
     public bool TryHoldAnswer(long bytes) =>
         TrySet(
             ref _answer,
@@ -91,8 +91,8 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
         );
 
     /// <summary>
-    /// Says the size of a message that is written in parts, and 0 after it. A client within the process collects the
-    /// parts, so there must be room for all of them. False if there is none.
+    /// Sets the size of a message that is written in parts. Set 0 after the message. A client within the process
+    /// collects the parts, so there must be room for all of them. False if there is none.
     /// </summary>
     public bool TryAnnounceAnswer(long bytes)
     {
@@ -115,11 +115,11 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
         return TryHoldAnswer(0);
     }
 
-    /// <summary>Says the size of the list from which an answer is written; false if there is no room for it.</summary>
+    /// <summary>Sets the size of the list from which an answer is written. False if there is no room for it.</summary>
     public bool TryHoldList(long bytes) => TrySet(ref _list, bytes);
 
-    /// <summary>Says how many watches the call has; false if there is no room for so many.</summary>
-    /// <param name="rangeBytes">The size of the keys that name the range of a watch, at most.</param>
+    /// <summary>Sets how many watches the call has. False if there is no room for so many.</summary>
+    /// <param name="rangeBytes">The maximum size of the keys that name the range of a watch.</param>
     public bool TryHoldWatches(int count, int rangeBytes) =>
         TrySet(ref _watches, count * Math.Max(MemoryShare.WatchBytes, rangeBytes));
 
@@ -155,7 +155,7 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
         }
     }
 
-    /// <summary>Messages that are read one by one: what is in the pipe is what is held.</summary>
+    /// <summary>Counts messages that are read one by one. The bytes in the pipe are the bytes in memory.</summary>
     private sealed class CountedPipe(PipeReader inner, CallShare share) : PipeReader, IRequestBodyPipeFeature
     {
         public PipeReader Reader => this;

@@ -22,7 +22,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
     private readonly ConnectionsLog _log = new(logger);
     private readonly Lock _lock = new();
 
-    // Both are in the order in which the connections were made.
+    // Both lists are in the order in which the connections were made.
     private readonly LinkedList<ConnectionPlace> _silent = [];
     private readonly Dictionary<string, LinkedList<ConnectionPlace>> _ofAddress = [];
     private int _open;
@@ -150,7 +150,9 @@ internal sealed class ConnectionPlace(ConnectionLimit limit, ConnectionContext c
 {
     private int _hasLeft;
 
-    /// <summary>A connection middleware. It comes first, so the place is free when the other ones have ended.</summary>
+    /// <summary>
+    /// A connection middleware. It comes first, so the place is free when the other middlewares have ended.
+    /// </summary>
     public static ConnectionDelegate LeaveAtEnd(ConnectionDelegate next) =>
         async connection =>
         {

@@ -4,14 +4,14 @@ namespace Concord.Server.Calls;
 
 /// <summary>
 /// The memory of something that several calls share, such as a view that they follow. It counts for the address that
-/// has asked for it first, until nobody uses it. This is necessary because a short request can ask for a view of
-/// several megabytes.
+/// asked for it first, until nobody uses it. This is necessary because a short request can ask for a view of several
+/// megabytes.
 /// </summary>
 internal sealed class KeptMemory(CallMemory memory, string address)
 {
     private long _taken;
 
-    /// <summary>For the object that replaces this one.</summary>
+    /// <summary>Creates the counter for the object that replaces this one.</summary>
     public KeptMemory Another() => new(memory, address);
 
     /// <exception cref="StoreException">There is not enough memory.</exception>
@@ -30,7 +30,7 @@ internal sealed class KeptMemory(CallMemory memory, string address)
     }
 
     /// <summary>
-    /// Changes the size. What exists already is never refused, but new calls are until there is room.
+    /// Changes the size. Memory that is already in use is never refused. New calls are refused until there is room.
     /// </summary>
     public void Resize(long bytes)
     {

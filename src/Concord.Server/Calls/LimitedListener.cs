@@ -9,9 +9,11 @@ namespace Concord.Server.Calls;
 /// Closes connections beyond the limit as soon as they are accepted. Each is closed before the next one is accepted, so
 /// a flood takes at most one descriptor beyond the limit.
 /// </summary>
-/// <param name="operators"> For the addresses of metrics and health alone: they answer also when clients have taken all
-/// other places. </param>
-/// <param name="operatorPorts">The ports of those.</param>
+/// <param name="operators">
+/// The limit for the addresses that serve only metrics and health. They answer even when clients have taken all other
+/// places.
+/// </param>
+/// <param name="operatorPorts">The ports of those addresses.</param>
 internal sealed class LimitedListenerFactory(
     IConnectionListenerFactory inner,
     ConnectionLimit clients,
@@ -19,7 +21,7 @@ internal sealed class LimitedListenerFactory(
     IReadOnlySet<int> operatorPorts
 ) : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
-    /// <summary>Several scrapers and probes of every kind.</summary>
+    /// <summary>Enough for several scrapers and probes of every kind.</summary>
     private const int OperatorsMax = 32;
 
     /// <summary>Wraps the factory that listens on sockets.</summary>

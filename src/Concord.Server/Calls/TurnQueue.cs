@@ -8,7 +8,7 @@ namespace Concord.Server.Calls;
 internal sealed class TurnQueue(int places, int waitingMax, Func<Exception> full)
 {
     /// <summary>
-    /// The addresses and names whose last turn is remembered. Unknown ones are next, which does no harm.
+    /// The number of addresses and names whose last turn is remembered. Unknown ones go first, which does no harm.
     /// </summary>
     private const int ServedMax = 16_384;
 
@@ -17,8 +17,8 @@ internal sealed class TurnQueue(int places, int waitingMax, Func<Exception> full
     private readonly Lock _lock = new();
 
     /// <summary>
-    /// In the order of their arrival. There are a few hundred at most, so a search costs nothing compared with the
-    /// work.
+    /// The waiters, in the order of their arrival. There are a few hundred at most, so a search costs nothing compared
+    /// with the work.
     /// </summary>
     private readonly List<Waiter> _waiting = [];
 
@@ -83,7 +83,7 @@ internal sealed class TurnQueue(int places, int waitingMax, Func<Exception> full
                 return;
             }
 
-            // Of equal ones, the first has arrived first.
+            // If several are equal, the one that arrived first is chosen.
             var next = _waiting.MinBy(one => (Served(one.Address, null), Served(one.Address, one.Name)))!;
             _waiting.Remove(next);
             Serve(next.Address, next.Name);

@@ -1,8 +1,8 @@
 namespace Concord.Server.CommandLine;
 
 /// <summary>
-/// Flags of etcd that this server does not need. If nobody would miss the effect, the server accepts the flag and logs
-/// a warning, so that unit files and manifests need no change. If somebody would miss it, the server refuses the flag
+/// Flags of etcd that this server does not need. If the effect of a flag does not matter, the server accepts the flag
+/// and logs a warning. So unit files and manifests need no change. If the effect matters, the server refuses the flag
 /// and says what to use instead.
 /// </summary>
 internal static class EtcdFlags

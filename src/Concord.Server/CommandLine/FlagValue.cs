@@ -193,7 +193,7 @@ internal static class FlagValue
         Func<ServerOptions, IReadOnlyList<Uri>, ServerOptions> set
     ) => Urls(text, isListening: true, ref options, set, "redis");
 
-    /// <summary>Other than the other URLs, it may be https and may have a path.</summary>
+    /// <summary>Unlike the other URLs, this one may be https and may have a path.</summary>
     public static string? Collector(string text, ref ServerOptions options, Func<ServerOptions, Uri, ServerOptions> set)
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))

@@ -6,7 +6,7 @@ namespace Concord.Server.CommandLine;
 /// <summary>All settings of the server, in the order of the help.</summary>
 internal static class ServerFlags
 {
-    /// <summary>The flag for the configuration file. So it cannot be a key in this file.</summary>
+    /// <summary>The flag for the configuration file. It cannot be a key in that file.</summary>
     public const string ConfigFile = "config-file";
 
     public static readonly IReadOnlyList<ServerFlag> All =

@@ -3,8 +3,8 @@ using Concord.Server.Settings;
 namespace Concord.Server.CommandLine;
 
 /// <summary>
-/// Combines the settings. A flag has priority over an environment variable, then come the configuration file and the
-/// default. All errors are reported together.
+/// Combines the settings. The order of priority is: flag, environment variable, configuration file, default. All errors
+/// are reported together.
 /// </summary>
 internal static class ServerOptionsReader
 {

@@ -233,7 +233,7 @@ internal static class TlsFlags
         var suites = new List<TlsCipherSuite>();
         foreach (var name in Split(text))
         {
-            // In the names of Go and etcd, these two have no hash.
+            // Go and etcd write these two names without the hash.
             var full = name.EndsWith("CHACHA20_POLY1305", StringComparison.Ordinal) ? name + "_SHA256" : name;
             if (
                 !full.StartsWith("TLS_", StringComparison.Ordinal)

@@ -35,7 +35,7 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             asked?.KeepsReferences is not null,
             (state, writer) =>
             {
-                // Parsing takes memory, so it is done in the turn of the call, and only for those who may edit.
+                // Parsing takes memory. So it is done during the turn of the call, and only for callers who may edit.
                 if (document is not null)
                 {
                     Check(path, document, isNew: true);
@@ -126,7 +126,9 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
     }
 
     /// <summary>False if there was no draft.</summary>
-    /// <param name="match">What the caller had read. If somebody has edited the draft since, it stays.</param>
+    /// <param name="match">
+    /// What the caller had read. If somebody has edited the draft since, the draft is not discarded.
+    /// </param>
     public async Task<bool> DiscardAsync(ConfigPath path, CancellationToken cancellation, string? match = null)
     {
         var state = await store.ReadAsync(cancellation);

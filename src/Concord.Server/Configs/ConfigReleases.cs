@@ -37,7 +37,7 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
     }
 
     /// <summary>Publishes exactly these documents for an application in one environment.</summary>
-    /// <param name="documents">Gets the target as this cluster spells it.</param>
+    /// <param name="documents">A function that gets the target with the names that this cluster uses.</param>
     /// <inheritdoc cref="AdoptionPlanner"/>
     public Task<ReleaseOutcome> AdoptAsync(
         ReleaseTarget target,
@@ -171,8 +171,8 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
                     .OrderBy(static pair => pair.Path.Text, StringComparer.Ordinal)
             )
             {
-                // A configuration that the caller named is refused without the right to read it. One that was found in
-                // a named environment is left out, as in lists.
+                // The caller needs the right to read a configuration. Without it, a configuration that the caller named
+                // is refused. One that was found in a named environment is left out, as in lists.
                 var mayRead = state.Rights.MayRead(path) && (from != 0 || to != 0 || state.Rights.MayReadDraft(path));
                 if (!mayRead && target.Name is null)
                 {
@@ -346,8 +346,8 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
     }
 
     /// <summary>
-    /// The release without configurations that the caller may not read. Its number and time are no secret, because
-    /// numbers count for all applications.
+    /// The release without configurations that the caller may not read. Its number and time are no secret, because all
+    /// applications share one sequence of numbers.
     /// </summary>
     private static ReleaseRecord Visible(ConfigState state, ReleaseRecord record)
     {

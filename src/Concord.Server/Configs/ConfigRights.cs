@@ -72,7 +72,7 @@ internal sealed class ConfigRights(AccessRights rights, string user)
             ? rights.AllowsSome(Access.Write, ConfigKeys.Heads(target.Application, target.Environment))
             : MayPublish(new(target.Application, target.Environment, target.Name, target.Selector));
 
-    /// <summary>Is called before a publish is planned, because the errors of the plan tell what exists.</summary>
+    /// <summary>Call this before a publish is planned, because the errors of the plan show what exists.</summary>
     public void RequirePublishSome(ReleaseTarget target)
     {
         if (target.Name is not null)
@@ -91,8 +91,8 @@ internal sealed class ConfigRights(AccessRights rights, string user)
     }
 
     /// <summary>
-    /// Checks the configurations of a release. If the request names only environments, the server has found them, and a
-    /// refusal names only those that the user may see.
+    /// Checks the configurations of a release. If the request names only environments, the server has found the
+    /// configurations itself. Then a refusal names only those that the user may see.
     /// </summary>
     public void RequirePublish(IEnumerable<ConfigPath> found, IReadOnlyList<ReleaseTarget> targets)
     {
@@ -118,7 +118,7 @@ internal sealed class ConfigRights(AccessRights rights, string user)
         }
     }
 
-    /// <summary>The right to read the defaults is enough for an environment that only they serve.</summary>
+    /// <summary>If only the defaults serve an environment, the right to read the defaults is enough.</summary>
     public void RequireSomeView(string application, string environment)
     {
         if (!MayReadSome(application, ConfigNames.DefaultEnvironment))

@@ -37,7 +37,7 @@ internal sealed class ConfigStore : CallerStore
     /// </summary>
     public FairPlaces Searching => _caches.Searching;
 
-    /// <summary>Empty: none.</summary>
+    /// <summary>The name of the user. Empty if there is none.</summary>
     public string User => Caller?.User ?? "";
 
     /// <summary>The name of this member, for the list of instances.</summary>
@@ -61,14 +61,16 @@ internal sealed class ConfigStore : CallerStore
     public async ValueTask<ConfigState> ReadAsync(CancellationToken cancellation) =>
         State(await ReadForWorkAsync(cancellation));
 
-    /// <summary>The state for services: the newest one if it can be known, otherwise that of this member.</summary>
+    /// <summary>
+    /// The state for services: the newest one if this member can get it, otherwise that of this member.
+    /// </summary>
     public async ValueTask<ConfigState> ReadToServeAsync(CancellationToken cancellation) =>
         State((await ReadIfPossibleAsync(cancellation)).View);
 
-    /// <summary>Runs a transaction; its revision, or null if a comparison failed.</summary>
+    /// <summary>Runs a transaction. Returns its revision, or null if a comparison failed.</summary>
     /// <param name="required">The rights that the caller needs. They are checked again when the write is
     /// applied.</param>
-    /// <exception cref="ConfigException">It is not allowed any more.</exception>
+    /// <exception cref="ConfigException">The caller no longer has the rights.</exception>
     public async ValueTask<long?> TryWriteAsync(
         TransactionOperation transaction,
         IReadOnlyList<RequiredRight> required,

@@ -195,7 +195,7 @@ internal sealed class ConfigViews(ConfigStore store)
             state.Rights.RequireRead(path);
         }
 
-        // The published and the drafted part are read by different rights.
+        // The published part and the draft need different rights.
         var head = mayRead ? state.Head(path) : null;
         var draft = state.Rights.MayReadDraft(path) ? state.Draft(path) : null;
         if (head is null && draft is null)
@@ -231,8 +231,10 @@ internal sealed class ConfigViews(ConfigStore store)
         return view;
     }
 
-    /// <summary>Where each key comes from, and what it hides.</summary>
-    /// <param name="prefix">In ':' or '.' form; empty is every key, else that key and those below it.</param>
+    /// <summary>Shows where each key comes from, and which values it hides.</summary>
+    /// <param name="prefix">
+    /// A key in ':' or '.' form. It selects that key and the keys below it. Empty selects every key.
+    /// </param>
     public async Task<(ResolvedView View, IReadOnlyList<ExplainedSetting> Settings)> ExplainAsync(
         ViewKey key,
         string prefix,
@@ -244,7 +246,7 @@ internal sealed class ConfigViews(ConfigStore store)
     }
 
     /// <inheritdoc cref="ExplainAsync(ViewKey, string, CancellationToken)"/>
-    /// <returns>Also how many settings there are on all pages.</returns>
+    /// <returns>Also returns the number of settings on all pages.</returns>
     public async Task<(ResolvedView View, IReadOnlyList<ExplainedSetting> Settings, int Found)> ExplainAsync(
         ViewKey key,
         string prefix,
@@ -254,7 +256,7 @@ internal sealed class ConfigViews(ConfigStore store)
     {
         if (prefix.Length > ConfigLimits.KeyCharacters)
         {
-            // It would be compared with every setting.
+            // Such a long prefix would be compared with every setting.
             throw NoKey(prefix, null);
         }
 

@@ -28,7 +28,7 @@ internal static class GrpcRefusal
         headers["grpc-status"] = ((int)error.StatusCode).ToString(System.Globalization.CultureInfo.InvariantCulture);
 
         // Percent-encoding is for characters that a header cannot have, and for "%". All texts here are plain ASCII,
-        // and some clients decode no more than they must.
+        // and some clients decode only the necessary minimum.
         headers["grpc-message"] = error.Status.Detail;
         headers[ConcordHeaders.Error] = Convert.ToBase64String(detail.ToByteArray());
     }

@@ -7,8 +7,8 @@ using Grpc.Core;
 namespace Concord.Server.Etcd;
 
 /// <summary>
-/// The Lock service of etcd. The fencing token is the create revision of the holder's key. A lease that locks twice has
-/// the same lock.
+/// The Lock service of etcd. The fencing token is the create revision of the holder's key. A lease that locks twice
+/// gets the same lock.
 /// </summary>
 internal sealed class LockService(EtcdStore store, IHostApplicationLifetime lifetime) : Protocol.Etcd.Lock.LockBase
 {

@@ -12,7 +12,7 @@ namespace Concord.Server.Etcd;
 /// </remarks>
 internal static class ProtoPairs
 {
-    /// <summary>The most bytes that a tag and a length can take.</summary>
+    /// <summary>The maximum number of bytes that a tag and a length can take.</summary>
     public const int FieldBytesMax = 1 + 10;
 
     private const byte KeyTag = 1 << 3 | 2;

@@ -44,7 +44,7 @@ internal static class StoredSecrets
         ),
     ];
 
-    /// <param name="KeyEnd">Only keys of the range with this end have secrets.</param>
+    /// <param name="KeyEnd">Only the keys of the range with this suffix have secrets.</param>
     private sealed record Place(KeyRange Range, Func<ReadOnlySpan<byte>, byte[]> Clean, byte[]? KeyEnd = null)
     {
         public bool Has(ReadOnlySpan<byte> key) => Range.Contains(key) && key.EndsWith(KeyEnd);
@@ -64,7 +64,8 @@ internal static class StoredSecrets
             : range;
 
     /// <summary>
-    /// The result as the caller may see it. Previous pairs of writes need no care, because only root writes these keys.
+    /// The result as the caller may see it. Previous pairs of writes need no filtering, because only root writes these
+    /// keys.
     /// </summary>
     public static TransactionResult Hide(AuthState auth, Caller? caller, TransactionResult transaction) =>
         !auth.IsEnabled
@@ -94,7 +95,7 @@ internal static class StoredSecrets
             : events;
 
     /// <summary>
-    /// Refuses to compare a secret with another value, or to sort by it. A few answers would tell each of its bytes.
+    /// Refuses to compare a secret with another value, or to sort by it. A few answers would reveal each of its bytes.
     /// </summary>
     /// <exception cref="Grpc.Core.RpcException">The operation does that, and the caller is not root.</exception>
     public static void RequireNoComparison(KeySpaceView view, Caller? caller, Operation operation)

@@ -10,7 +10,7 @@ namespace Concord.Server.Etcd;
 /// </summary>
 internal sealed class TransactionCost
 {
-    /// <summary>What a pair in an answer takes in memory beside its key and value.</summary>
+    /// <summary>What a pair in an answer takes in memory in addition to its key and value.</summary>
     public const int PairBytes = 160;
 
     /// <summary>How much longer it takes to sort keys than to read them.</summary>
@@ -22,7 +22,7 @@ internal sealed class TransactionCost
     /// </summary>
     private const int HistoricMax = 128;
 
-    /// <summary>Beyond so many puts, every read counts as if it returned all of them.</summary>
+    /// <summary>Above this number of puts, every read counts as if it returned all of them.</summary>
     private const int PutsCompared = 64;
 
     private readonly KeySpaceView _view;
@@ -89,7 +89,7 @@ internal sealed class TransactionCost
             Look(Count(comparison.Range));
         }
 
-        // Which branch will run is known only then, so the more expensive one counts.
+        // Which branch will run is known only when the transaction runs, so the more expensive one counts.
         var (bytes, keys, written, puts) = (_bytes, _keys, _written, _puts.Count);
         Add(transaction.Success);
         var (bytesOfSuccess, keysOfSuccess, writtenBySuccess) = (_bytes, _keys, _written);
@@ -160,7 +160,7 @@ internal sealed class TransactionCost
 
         Hold(WrittenBefore(range.Range));
 
-        // An error here will be that of the transaction.
+        // If this read fails, the transaction reports the same error.
         if (_view.Range(range, out var found) == StoreError.None)
         {
             foreach (var version in found!.Items)

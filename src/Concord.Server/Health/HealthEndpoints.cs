@@ -12,9 +12,9 @@ namespace Concord.Server.Health;
 /// The plain HTTP answers that load balancers, kubelets and etcd's tools ask for, with etcd's bodies and status codes.
 /// </summary>
 /// <remarks>
-/// <c>/livez</c> asks whether this process should be restarted: only what it can tell by itself counts. <c>/readyz</c>
-/// asks whether clients should be sent here: a majority has to answer. <c>/health</c> is the older of the three and
-/// also fails when writes are refused because there is no space.
+/// <c>/livez</c> asks whether this process should be restarted. It uses only what the process can check by itself.
+/// <c>/readyz</c> asks whether clients should be sent here. For that, a majority has to answer. <c>/health</c> is the
+/// oldest of the three. It also fails when writes are refused because there is no space.
 /// </remarks>
 internal sealed class HealthEndpoints(
     ReplicaHealthCheck health,
@@ -49,7 +49,7 @@ internal sealed class HealthEndpoints(
         app.Map("/version", Get(AnswerVersionAsync));
     }
 
-    /// <summary>For GET alone: HEAD would cost a check and say nothing.</summary>
+    /// <summary>Answers only GET. A HEAD request would cost a check and report nothing.</summary>
     public static RequestDelegate Get(RequestDelegate answer) =>
         context =>
         {

@@ -15,7 +15,7 @@ namespace Concord.Server.Hosting;
 /// </remarks>
 internal static partial class ProcessEnd
 {
-    /// <summary>Freed before the last message is written, because that needs some memory too.</summary>
+    /// <summary>This memory is freed before the last message is written, because that needs some memory too.</summary>
     private const int ReserveBytes = 1 << 20;
 
     /// <summary>The garbage collector fails a little below the limit.</summary>
@@ -27,7 +27,7 @@ internal static partial class ProcessEnd
     private static byte[]? _reserve;
     private static int _isEnding;
 
-    // A reference keeps it from being collected.
+    // This reference keeps the timer from being collected.
     private static Timer? _deadline;
     private static long _lastFailure = long.MinValue;
 

@@ -24,7 +24,7 @@ internal static class ServerVersion
     public static VersionAnswer Answer { get; } = new(EtcdApi, Cluster, Cluster, Product);
 }
 
-/// <param name="Storage">Which etcd reads a snapshot from here.</param>
+/// <param name="Storage">The version of etcd that can read a snapshot of this server.</param>
 internal sealed record VersionAnswer(
     [property: JsonPropertyName("etcdserver")] string EtcdServer,
     [property: JsonPropertyName("etcdcluster")] string EtcdCluster,

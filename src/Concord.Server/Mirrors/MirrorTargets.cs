@@ -4,9 +4,9 @@ using Concord.Server.Settings;
 namespace Concord.Server.Mirrors;
 
 /// <summary>
-/// Which hosts the server connects to for mirrors. Users who may write reserved keys name them. While access is
-/// checked, only the root role may. While it is not, anybody who reaches the server may, and must not use it to reach
-/// closed networks.
+/// Decides which hosts the server connects to for mirrors. Users who may write reserved keys name these hosts. While
+/// access control is on, only the root role may do that. While it is off, anybody who reaches the server may. Such a
+/// caller must not be able to use the server to reach closed networks.
 /// </summary>
 internal static class MirrorTargets
 {

@@ -8,7 +8,7 @@ namespace Concord.Server.Mirrors;
 
 /// <summary>The result of one comparison with a mirror.</summary>
 /// <param name="Revision">The revision of the release that is there now.</param>
-/// <param name="IsMended">Somebody else had changed the settings there.</param>
+/// <param name="IsMended">Somebody else had changed the settings in the mirror.</param>
 internal readonly record struct MirrorOutcome(long Revision, bool IsMended);
 
 /// <summary>Brings one mirror to the newest release, in one step and never to an older one.</summary>
@@ -18,7 +18,7 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
     /// <summary>If another program writes there all the time, a person has to decide.</summary>
     private const int AttemptsMax = 8;
 
-    /// <summary>A write was refused because the place belongs to another Concord.</summary>
+    /// <summary>A write was refused because the place in the store belongs to another Concord.</summary>
     public bool HasYielded { get; private set; }
 
     /// <param name="hasWritten">The store has held a release since somebody added this mirror.</param>
@@ -30,7 +30,7 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
         {
             // The mirror is read first. The state that is read after it is at least as new as any that a member has
             // written there. If the store still names a later release, somebody else has changed it, or this cluster
-            // was restored from a backup; what is published now is right in both cases.
+            // was restored from a backup. In both cases, what is published now is right.
             var found = await mirror.ReadAsync(cancellation).ConfigureAwait(false);
             var wanted = Settings(await store.ReadAsync(cancellation).ConfigureAwait(false));
             if (found is not null && found.Source != wanted.Source)
@@ -114,14 +114,14 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
     }
 
     /// <summary>
-    /// What somebody else has written is replaced only if a person has said so. The same settings may be taken over
-    /// from anybody but another Concord, which would keep writing its releases.
+    /// What somebody else has written is replaced only if a person has allowed it. Equal settings may be taken over
+    /// from any writer except another Concord, because that would keep writing its releases.
     /// </summary>
     private void RequireConsent(MirroredSettings found, MirroredSettings wanted, bool hasWritten)
     {
         var isOurs = found.Source.StartsWith(identity + "/", StringComparison.Ordinal);
 
-        // A mirror takes the place of another one only once. Otherwise two that may both replace would overwrite each
+        // A mirror replaces another one only once. Otherwise two mirrors that may both replace would overwrite each
         // other forever.
         var mayReplace = record.Replaces && (!hasWritten || found.Source.Length == 0);
         if (mayReplace || (found.HasValuesOf(wanted) && (isOurs || found.Source.Length == 0)))

@@ -5,7 +5,7 @@ using Concord.Resp;
 namespace Concord.Server.Redis;
 
 /// <summary>
-/// A command as it came, or as it was kept for the end of its transaction. The first argument is its name.
+/// A command as it was received, or as it was queued until the end of its transaction. The first argument is its name.
 /// </summary>
 internal readonly ref struct Arguments
 {

@@ -5,7 +5,7 @@ namespace Concord.Server.Redis;
 /// <summary>CLIENT and its subcommands.</summary>
 internal static class ClientCommands
 {
-    /// <summary>What clients call their connections: a host, a service, a process.</summary>
+    /// <summary>Clients name their connections after a host, a service or a process.</summary>
     private const int NameCharactersMax = 256;
 
     public static ValueTask Run(RedisSession session, Arguments arguments, ReplyWriter reply)

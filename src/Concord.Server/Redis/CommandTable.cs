@@ -25,8 +25,8 @@ internal static class CommandTable
         All.GetAlternateLookup<ReadOnlySpan<char>>();
 
     /// <summary>
-    /// Commands that write in Redis. The refusal says how to publish here. It is not READONLY, because a replaced
-    /// master answers that, and clients would look for another one.
+    /// Commands that write in Redis. The refusal says how to publish here. It is not READONLY, because a former master
+    /// gives that answer, and clients would look for another master.
     /// </summary>
     private static readonly FrozenSet<string> Writing = (
         (IEnumerable<string>)

@@ -39,7 +39,7 @@ internal static class ConfigCommands
         return default;
     }
 
-    /// <summary>Answers, or returns why not.</summary>
+    /// <summary>Writes the answer, or returns the reason why it cannot.</summary>
     private static string? Get(Arguments arguments, ReplyWriter reply)
     {
         var isAsked = false;

@@ -25,7 +25,7 @@ internal sealed class EncodedHash
     /// the field.</param>
     private readonly record struct Place(int Start, int Field, int FieldBytes, int Value, int ValueBytes);
 
-    /// <param name="separator">Stands between the parts of a field.</param>
+    /// <param name="separator">The text between the parts of a field.</param>
     public EncodedHash(ResolvedView view, string separator)
     {
         Sources = [.. view.Layers.Layers.Select(static layer => layer.Head.Path)];

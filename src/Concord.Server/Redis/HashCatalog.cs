@@ -9,21 +9,23 @@ namespace Concord.Server.Redis;
 
 /// <summary>
 /// The hashes that clients have read. Each is made when the first client asks for it after a release that concerns it.
-/// After that, a read checks whether there was another release, and looks into a table.
+/// After that, a read checks whether there was another release, and looks the key up in a table.
 /// </summary>
-/// <param name="store">As the server itself uses it. The caller checks who may read a hash.</param>
+/// <param name="store">The store with the rights of the server itself. The caller checks who may read a hash.</param>
 internal sealed class HashCatalog(ConfigStore store, HashNames names, ServerOptions options)
 {
     /// <summary>
-    /// Memory for the hashes of one release. A thousand services with fifty settings each take some 3 MB. When a client
-    /// asks for ever new names, all hashes are dropped and made again.
+    /// Memory for the hashes of one release. A thousand services with fifty settings each take some 3 MB. If a client
+    /// keeps asking for new names, all hashes are dropped and made again.
     /// </summary>
     private static readonly long BytesMax = MemoryShare.HashBytes(ProcessLimits.MemoryBytes);
 
     private Generation _current = new(0, null);
     private volatile Seen? _seen;
 
-    /// <summary>The release that is the newest in a state of the store: most reads come between two writes.</summary>
+    /// <summary>
+    /// The newest release in a state of the store. It is remembered because most reads come between two writes.
+    /// </summary>
     private sealed record Seen(long StoreRevision, long Revision);
 
     /// <summary>The hashes that were made since a release.</summary>
@@ -107,14 +109,14 @@ internal sealed class HashCatalog(ConfigStore store, HashNames names, ServerOpti
             : null;
 
     /// <summary>
-    /// Views with the same text have the same settings, whatever their environment is called. A release is known by its
-    /// revision, because numbers begin again if somebody deletes all configurations.
+    /// Views with the same text have the same settings, whatever their environment is called. A release is identified
+    /// by its revision, because release numbers begin again if somebody deletes all configurations.
     /// </summary>
     internal static string TextOf(ViewKey key, ViewLayers layers) =>
         $"{key.Application}/{string.Join('+', key.Names)}|"
         + string.Join('|', layers.Layers.Select(static layer => $"{layer.Head.Path.Text}#{layer.Head.Revision}"));
 
-    /// <summary>It has settings, and not only those that it would import.</summary>
+    /// <summary>A view exists if it has settings, and not only imported ones.</summary>
     public static bool Exists(ResolvedView view) => view.Settings.Count > 0 && HasOwn(view.Key, view.Layers);
 
     private static bool HasOwn(ViewKey key, ViewLayers layers) =>

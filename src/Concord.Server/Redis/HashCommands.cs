@@ -110,7 +110,7 @@ internal static class HashCommands
 
     /// <summary>
     /// One answer has everything, as with small hashes in Redis. Its cursor is 0, and a client that sends another
-    /// cursor has had everything.
+    /// cursor has already received everything.
     /// </summary>
     private static ValueTask Scan(RedisSession session, Arguments arguments, ReplyWriter reply)
     {

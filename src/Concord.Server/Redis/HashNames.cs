@@ -6,8 +6,8 @@ using Concord.Server.Settings;
 namespace Concord.Server.Redis;
 
 /// <summary>
-/// Which key stands for which view: <c>orders/prod</c> is the application <c>orders</c> in <c>prod</c>, <c>orders</c>
-/// the same in the environment of <c>--redis-environment</c>, and <c>orders/prod/limits</c> its configuration
+/// Maps keys to views. <c>orders/prod</c> is the application <c>orders</c> in <c>prod</c>. <c>orders</c> is the same
+/// application in the environment of <c>--redis-environment</c>. <c>orders/prod/limits</c> is its configuration
 /// <c>limits</c>.
 /// </summary>
 internal sealed class HashNames(ServerOptions options)
@@ -20,7 +20,7 @@ internal sealed class HashNames(ServerOptions options)
     public const int BytesMax =
         ConfigLimits.ApplicationCharacters + ConfigLimits.EnvironmentCharacters + ConfigLimits.NameCharacters + 2;
 
-    /// <summary>Null for what cannot be the name of a view.</summary>
+    /// <summary>Null if the key cannot be the name of a view.</summary>
     public ViewKey? Parse(ReadOnlySpan<byte> key)
     {
         if (key.Length is 0 or > BytesMax)

@@ -38,7 +38,7 @@ internal sealed class KeyTracking
     /// </summary>
     private const int KeysMax = 16_384;
 
-    /// <summary>Prefixes of a client that wants to hear of all keys under them.</summary>
+    /// <summary>The maximum number of prefixes for a client that wants notifications for all keys with them.</summary>
     public const int PrefixesMax = 64;
 
     private static readonly TrackingRequest Nothing = new(TrackingFlags.None, 0, []);
@@ -95,10 +95,10 @@ internal sealed class KeyTracking
     }
 
     /// <summary>
-    /// A key is about to be read. It is remembered before its value is looked up, so a release that comes between is
+    /// Call this before a key is read. The key is remembered before its value is looked up. So a release in between is
     /// reported after the answer and never lost.
     /// </summary>
-    /// <returns>False if there was no more room, and all that was remembered is forgotten.</returns>
+    /// <returns>False if there was no more room. All remembered keys are then forgotten.</returns>
     public bool Read(ReadOnlySpan<byte> key)
     {
         if (!IsOn || !(Caching ?? !Flags.HasFlag(TrackingFlags.OptIn)) || key.Length > HashNames.BytesMax)

@@ -4,7 +4,7 @@ using Concord.Resp;
 namespace Concord.Server.Redis;
 
 /// <summary>
-/// What goes to one client. The connection itself writes the answers. Messages about releases wait here until it has
+/// The output to one client. The connection itself writes the answers. Messages about releases wait here until it has
 /// finished its commands. So the message that a copy is old never arrives before the answer that the copy is made from.
 /// </summary>
 internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider time)
@@ -21,7 +21,7 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
     public const int UnflushedMax = 64 * 1024;
 
     /// <summary>
-    /// A client that reads nothing for so long is gone, or keeps memory occupied. Redis waits as long.
+    /// A client that reads nothing for this time is gone, or only occupies memory. Redis waits for the same time.
     /// </summary>
     public static readonly TimeSpan TakingMax = TimeSpan.FromSeconds(60);
 
@@ -39,10 +39,12 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
     /// <summary>The clock for the time limits.</summary>
     public TimeProvider Time => time;
 
-    /// <summary>The connection is to end, because the client is too slow or must not stay.</summary>
+    /// <summary>The connection must end, because the client is too slow or is not allowed to stay connected.</summary>
     public bool IsOver => Volatile.Read(ref _isOver);
 
-    /// <summary>A thread that leaves a notice wakes the connection afterwards, so the connection looks again.</summary>
+    /// <summary>
+    /// A thread that leaves a notice wakes the connection afterwards, so the connection checks again.
+    /// </summary>
     public bool HasNotices => Volatile.Read(ref _waiting).Count > 0;
 
     /// <summary>Queues notices and wakes the connection. May be called on any thread.</summary>
@@ -64,7 +66,7 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
         input.CancelPendingRead();
     }
 
-    /// <summary>Ends the connection after what it is doing. Any thread.</summary>
+    /// <summary>Ends the connection after its present work. May be called on any thread.</summary>
     public void End()
     {
         Volatile.Write(ref _isOver, true);
@@ -93,12 +95,12 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
         }
     }
 
-    /// <summary>To be called when there was nothing to do for a while.</summary>
+    /// <summary>Call this when there was nothing to do for a while.</summary>
     public void BeginTurn() => _turnBegan = time.GetTimestamp();
 
     /// <summary>
-    /// To be called after each command. Waits for the client if much was written, and lets others use the thread now
-    /// and then.
+    /// Call this after each command. Waits for the client if much was written, and lets others use the thread now and
+    /// then.
     /// </summary>
     public ValueTask MakeRoomAsync() =>
         output.UnflushedBytes >= UnflushedMax ? FlushAsync()

@@ -11,11 +11,13 @@ namespace Concord.Server.Redis;
 /// <summary>
 /// The user of a connection, and what it may read. Users and rights are the same as on the other ports.
 /// </summary>
-/// <param name="address">The client's address, as far as it tells clients apart.</param>
+/// <param name="address">The part of the client's address that identifies the client.</param>
 /// <param name="certificate">The client's certificate, which the connection has checked; or null.</param>
 internal sealed class RedisCaller(CallerAuthenticator authenticator, string address, X509Certificate2? certificate)
 {
-    /// <summary>Hashes whose permission is remembered, by their numbers. A client reads a few.</summary>
+    /// <summary>
+    /// The number of hashes whose permission is remembered, by their numbers. A client reads only a few.
+    /// </summary>
     private const int RememberedMax = 1024;
 
     private readonly HashSet<long> _allowed = [];
@@ -27,7 +29,7 @@ internal sealed class RedisCaller(CallerAuthenticator authenticator, string addr
     /// <summary>Other threads may read it. All other members belong to the connection's thread.</summary>
     public Caller? Current => _caller;
 
-    /// <summary>Checks a password, with the protections that every password has.</summary>
+    /// <summary>Checks a password, with the same protections as every other password check.</summary>
     public async ValueTask<AuthRefusal> SignInAsync(string user, string password, CancellationToken cancellation)
     {
         var (caller, refusal) = await authenticator

@@ -10,16 +10,16 @@ internal enum CommandTraits
     /// <summary>Clients may use it before they sign in.</summary>
     BeforeSignIn = 1,
 
-    /// <summary>Not between MULTI and EXEC.</summary>
+    /// <summary>The command is not allowed between MULTI and EXEC.</summary>
     NotInTransaction = 2,
 
     /// <summary>
-    /// Clients of version 2 may send it after they have subscribed to channels. They could not tell the answers to
-    /// other commands from messages.
+    /// Clients of version 2 may send it after they have subscribed to channels. They could not distinguish the answers
+    /// to other commands from messages.
     /// </summary>
     WhileListening = 4,
 
-    /// <summary>Also while this member has not caught up.</summary>
+    /// <summary>The command also works while this member has not caught up.</summary>
     WithoutData = 8,
 }
 
@@ -27,7 +27,7 @@ internal enum CommandTraits
 internal delegate ValueTask RunCommand(RedisSession session, Arguments arguments, ReplyWriter reply);
 
 /// <param name="Name">In lower case.</param>
-/// <param name="Arity">The number of arguments with the name. If it is negative, at least so many.</param>
+/// <param name="Arity">The number of arguments, including the name. A negative number means at least that many.</param>
 internal sealed record RedisCommand(string Name, int Arity, RunCommand Run, CommandTraits Traits = CommandTraits.None)
 {
     public static string WrongNumber(string name) => $"ERR wrong number of arguments for '{name}' command";

@@ -18,7 +18,8 @@ namespace Concord.Server.Redis;
 internal sealed class RedisConnection : IDisposable
 {
     /// <summary>
-    /// A client that has not signed in by then is disconnected. The port for clients waits as long for a first request.
+    /// A client that has not signed in by then is disconnected. The port for clients waits for the same time for a
+    /// first request.
     /// </summary>
     private static readonly TimeSpan SignInTimeMax = TimeSpan.FromSeconds(130);
 
@@ -26,8 +27,8 @@ internal sealed class RedisConnection : IDisposable
     private const int PieceBytes = 16 * 1024;
 
     /// <summary>
-    /// A host that vanishes does not close its connections. After so many seconds of silence, the system asks whether
-    /// it is there.
+    /// A host that vanishes does not close its connections. After this many seconds of silence, the operating system
+    /// checks whether the host is still there.
     /// </summary>
     private const int KeepAliveSeconds = 300;
 

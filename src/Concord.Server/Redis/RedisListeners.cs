@@ -5,7 +5,7 @@ using Concord.Server.Configs;
 
 namespace Concord.Server.Redis;
 
-/// <summary>The clients that want to hear of releases.</summary>
+/// <summary>The clients that want notifications about releases.</summary>
 internal sealed class RedisListeners
 {
     private readonly ConcurrentDictionary<RedisSession, byte> _sessions = new();

@@ -38,7 +38,7 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort) : Ba
                 break;
             case WatchNotice.Events events when !redisPort.Listeners.IsEmpty:
                 // A watch that is behind gets several releases at once. Each is announced separately, because a client
-                // may have read a value that the next release takes back.
+                // may have read a value that the next release undoes.
                 foreach (var heads in events.Changes.GroupBy(static head => head.ModRevision))
                 {
                     redisPort.Listeners.Tell(new(store.State(), [.. heads], redisPort.Names), store.View().Auth);

@@ -33,7 +33,7 @@ internal sealed class RedisSession(
 
     public bool IsVersion3 { get; private set; }
 
-    /// <summary>The client has quit, or must not stay.</summary>
+    /// <summary>The client has quit, or is not allowed to stay connected.</summary>
     public bool IsOver { get; private set; }
 
     public Subscriptions Subscriptions { get; } = new();
@@ -126,7 +126,7 @@ internal sealed class RedisSession(
         return answer;
     }
 
-    /// <summary>Runs what was kept since MULTI.</summary>
+    /// <summary>Runs the commands that were queued since MULTI.</summary>
     public async ValueTask ExecuteAsync(ReplyWriter reply)
     {
         if (Transaction is not { } transaction)
@@ -226,7 +226,7 @@ internal sealed class RedisSession(
         return outbox.MakeRoomAsync();
     }
 
-    /// <param name="parts">An empty one stands for null.</param>
+    /// <param name="parts">An empty part stands for null.</param>
     /// <inheritdoc cref="WriteAsync(ReplyWriter, ReadOnlyMemory{byte})"/>
     public async ValueTask WriteAsync(ReplyWriter reply, IReadOnlyList<ReadOnlyMemory<byte>> parts)
     {
@@ -311,7 +311,7 @@ internal sealed class RedisSession(
         }
     }
 
-    /// <summary>Any copy that the client keeps may be old. Any thread.</summary>
+    /// <summary>Tells the client that any of its copies may be outdated. May be called on any thread.</summary>
     public void ForgetCopies()
     {
         if (Tracking.IsOn)
@@ -335,7 +335,7 @@ internal sealed class RedisSession(
         }
     }
 
-    /// <summary>False if the client may not read the key, or not even know that there is none.</summary>
+    /// <summary>False if the client may not read the key, or may not even know that the key does not exist.</summary>
     private bool TryLook(ReadOnlySpan<byte> key, out EncodedHash? hash)
     {
         var view = View;
@@ -346,7 +346,7 @@ internal sealed class RedisSession(
     /// <summary>Looks a key up whose copy will be tracked.</summary>
     private bool TryTrack(ReadOnlySpan<byte> key, out EncodedHash? hash)
     {
-        // The key is remembered only now: a client that may not read it must not hear when it is released.
+        // The key is remembered only now: a client that may not read it must not be notified of its releases.
         Track(key);
 
         // It is looked up once more, because nobody would tell the client of a release in between.
@@ -371,8 +371,8 @@ internal sealed class RedisSession(
             && redisPort.Hashes.RevisionOf(_pinned) != redisPort.Hashes.RevisionOf(redisPort.View())
         )
         {
-            // The transaction reads a state that was old before the key was remembered, so no later release would tell
-            // it.
+            // The transaction reads a state that was old before the key was remembered, so no later release would
+            // invalidate the copy.
             TellOld([key.ToArray()]);
         }
     }

@@ -24,7 +24,7 @@ internal static class RedisSlice
         return services;
     }
 
-    /// <param name="tls">For an address that is rediss; else not used.</param>
+    /// <param name="tls">The TLS settings for a rediss address. Otherwise it is not used.</param>
     public static void Listen(KestrelServerOptions kestrel, Uri url, TlsPort? tls)
     {
         if (url.Host == "localhost")

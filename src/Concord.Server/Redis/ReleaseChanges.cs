@@ -13,16 +13,16 @@ namespace Concord.Server.Redis;
 internal sealed record KeyChange(bool Exists, IReadOnlySet<ConfigPath> Sources);
 
 /// <summary>
-/// Which keys one or several releases have changed, computed when it is asked for. A view is resolved as it was before
-/// and after them, whatever has been released since. So nothing has to be remembered for the clients that listen, and
-/// several messages about a key together tell each of its changes.
+/// Computes on demand which keys one or several releases have changed. A view is resolved as it was before and after
+/// those releases, and later releases are ignored. So nothing has to be remembered for the clients that listen.
+/// Together, the messages about a key report each of its changes.
 /// </summary>
 /// <remarks>Used by one thread.</remarks>
 internal sealed class ReleaseChanges
 {
     private readonly HashNames _names;
 
-    /// <summary>Null before the first release of all, or if nobody knows.</summary>
+    /// <summary>Null before the very first release, or if the earlier state is unknown.</summary>
     private readonly ConfigState? _before;
     private readonly ConfigState _after;
     private readonly long _first;
@@ -31,8 +31,8 @@ internal sealed class ReleaseChanges
     private readonly HashSet<Scope> _scopes;
 
     /// <summary>
-    /// Somebody has deleted what the configuration centre stores, with <c>etcdctl del</c> for example. Nothing says how
-    /// the keys were before, so all that may have changed counts as changed.
+    /// Somebody has deleted what the configuration centre stores, with <c>etcdctl del</c> for example. The earlier keys
+    /// are unknown, so everything that may have changed counts as changed.
     /// </summary>
     private readonly bool _isDeleted;
 
@@ -46,7 +46,7 @@ internal sealed class ReleaseChanges
     private readonly Dictionary<string, KeyChange?> _ofLayers = new(StringComparer.Ordinal);
     private readonly Lazy<IReadOnlyList<(byte[] Key, KeyChange Change)>> _listed;
 
-    /// <param name="state">With the releases in it, and maybe later ones.</param>
+    /// <param name="state">A state that contains the releases, and maybe later ones.</param>
     /// <param name="heads">The heads that the releases have written.</param>
     public ReleaseChanges(ConfigState state, IReadOnlyList<KeyVersion> heads, HashNames names)
     {
@@ -89,7 +89,8 @@ internal sealed class ReleaseChanges
             }
             catch (InvalidDataException)
             {
-                // What is stored for it cannot be read. Clients keep what they have, and hear of all other keys.
+                // The stored data of this key cannot be read. Clients keep their copy, and are notified of all other
+                // keys.
             }
 
             _known.Add(key.Text, change);

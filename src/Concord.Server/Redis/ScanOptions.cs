@@ -3,7 +3,7 @@ using Concord.Resp;
 
 namespace Concord.Server.Redis;
 
-/// <summary>What SCAN and HSCAN are asked: <c>CURSOR [MATCH PATTERN] [COUNT N] [TYPE TYPE]</c>.</summary>
+/// <summary>The arguments of SCAN and HSCAN: <c>CURSOR [MATCH PATTERN] [COUNT N] [TYPE TYPE]</c>.</summary>
 internal sealed record ScanOptions(bool IsFirst, byte[]? Pattern, string? Type)
 {
     /// <summary>Each name is compared with the pattern. A pattern far longer than any name only costs time.</summary>
@@ -37,7 +37,7 @@ internal sealed record ScanOptions(bool IsFirst, byte[]? Pattern, string? Type)
             }
             else if (hasValue && arguments.Is(i, "count"))
             {
-                // COUNT asks for at least so many. The answer has everything.
+                // COUNT asks for at least this many keys. The answer has everything.
                 if (!arguments.TryNumber(i + 1, out var count))
                 {
                     problem = "ERR value is not an integer or out of range";

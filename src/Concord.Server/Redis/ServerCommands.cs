@@ -7,7 +7,7 @@ namespace Concord.Server.Redis;
 internal static class ServerCommands
 {
     /// <summary>
-    /// redis-py keeps copies of what it read only with servers that are called redis and at least this version.
+    /// redis-py caches what it has read only if the server is called redis and has at least this version.
     /// </summary>
     public const string RedisVersion = "7.4.0";
 

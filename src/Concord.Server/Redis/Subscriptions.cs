@@ -3,13 +3,15 @@ using Concord.Resp;
 namespace Concord.Server.Redis;
 
 /// <summary>
-/// The channels that one connection has subscribed to. Messages come on those of keyspace notifications:
-/// <c>__keyspace@0__:KEY</c> says what became of a key; <c>__keyevent@0__:hset</c> and <c>:del</c> name the keys.
+/// The channels that one connection has subscribed to. Messages come on the channels of keyspace notifications.
+/// <c>__keyspace@0__:KEY</c> says what happened to a key. <c>__keyevent@0__:hset</c> and <c>:del</c> name the keys.
 /// Guarded by its own lock, because releases come from another thread.
 /// </summary>
 internal sealed class Subscriptions
 {
-    /// <summary>Channels and patterns of one connection; each is looked at when something is released.</summary>
+    /// <summary>
+    /// The maximum number of channels and patterns of one connection. Each one is checked for every release.
+    /// </summary>
     public const int CountMax = 1024;
 
     /// <summary>Longer than the name of any channel that gets messages.</summary>
@@ -22,8 +24,8 @@ internal sealed class Subscriptions
     public const int AllBytesMax = 64 * 1024;
 
     /// <summary>
-    /// Characters of patterns and channels that are compared for one release: a tenth of a second or two. A client with
-    /// patterns that take longer would delay the messages of all others.
+    /// Characters of patterns and channels that are compared for one release. That takes one or two tenths of a second.
+    /// A client with patterns that take longer would delay the messages of all others.
     /// </summary>
     private const long ComparisonsMax = 100_000_000;
 
@@ -98,8 +100,10 @@ internal sealed class Subscriptions
 
     /// <summary>The messages about a release on these channels.</summary>
     /// <param name="mayKnow">Whether the client may read what the key is made of.</param>
-    /// <returns>False if it would be too much. The client has to be disconnected, and reads everything again when it
-    /// comes back.</returns>
+    /// <returns>
+    /// False if the work or the messages would exceed their limit. The client has to be disconnected, and reads
+    /// everything again when it comes back.
+    /// </returns>
     public bool Tell(ReleaseChanges changes, Func<KeyChange, bool> mayKnow, List<Notice> notices)
     {
         lock (_lock)

@@ -38,7 +38,7 @@ internal static class TrackingCommands
         return default;
     }
 
-    /// <summary><c>CLIENT CACHING YES|NO</c>: of the next command or transaction.</summary>
+    /// <summary><c>CLIENT CACHING YES|NO</c>. It applies to the next command or transaction.</summary>
     public static ValueTask Caching(RedisSession session, Arguments arguments, ReplyWriter reply)
     {
         var tracking = session.Tracking;

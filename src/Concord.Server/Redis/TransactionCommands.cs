@@ -92,14 +92,17 @@ internal static class TransactionCommands
 /// <summary>The commands since MULTI.</summary>
 internal sealed class Transaction
 {
-    /// <summary>Commands that wait for EXEC: as many as one command may have arguments.</summary>
+    /// <summary>
+    /// The number of commands that may wait for EXEC. It equals the number of arguments that one command may have.
+    /// </summary>
     private const int CommandsMax = 20_000;
 
-    /// <summary>Enough for so many short commands.</summary>
+    /// <summary>Enough for that many short commands.</summary>
     private const int BytesMax = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Memory for each argument beside its bytes, and for each command beside its arguments. Empty ones need it too.
+    /// Memory for each argument in addition to its bytes, and for each command in addition to its arguments. Empty ones
+    /// need it too.
     /// </summary>
     private const int ArgumentBytes = 32;
 

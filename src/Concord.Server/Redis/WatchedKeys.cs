@@ -26,7 +26,7 @@ internal sealed class WatchedKeys
         return versions.ContainsKey(key) || (_versions.Count < CountMax && versions.TryAdd(key, version));
     }
 
-    /// <summary>A transaction is over, run or not, and so are its conditions.</summary>
+    /// <summary>A transaction has ended, whether it ran or not. Its conditions end with it.</summary>
     public IReadOnlyDictionary<byte[], string> Take()
     {
         var versions = _versions;

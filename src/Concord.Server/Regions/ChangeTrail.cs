@@ -9,7 +9,7 @@ namespace Concord.Server.Regions;
 /// </summary>
 internal static class ChangeTrail
 {
-    /// <summary>More changes than others make while one caller waits for an answer.</summary>
+    /// <summary>Others make fewer changes than this while one caller waits for an answer.</summary>
     private const int Changes = 16;
 
     private const int Bytes = Changes * sizeof(ulong);

@@ -12,7 +12,9 @@ internal sealed class RegionRefusalException(string message) : RegionException(m
 internal sealed class NoMajorityException(string message) : RegionException(message);
 
 /// <summary>A condition on the value of a key, compared byte by byte.</summary>
-/// <param name="Value">Null: the key must not exist. Other conditions are never true for a missing key.</param>
+/// <param name="Value">
+/// Null means that the key must not exist. Other conditions are never true for a missing key.
+/// </param>
 internal readonly record struct RegionCondition(string Key, ComparisonResult Result, byte[]? Value);
 
 /// <summary>One transaction. The keys are read in any case, before the puts.</summary>
@@ -34,7 +36,9 @@ internal sealed record RegionStepResult(bool Succeeded, IReadOnlyList<byte[]?> V
 /// </summary>
 internal interface IRegionStore : IDisposable
 {
-    /// <exception cref="RegionException">There is no answer, and nobody knows whether the step was made.</exception>
+    /// <exception cref="RegionException">
+    /// There is no answer, and it is unknown whether the step was executed.
+    /// </exception>
     Task<RegionStepResult> RunAsync(RegionStep step, CancellationToken cancellation);
 
     /// <summary>Reads the keys with a prefix that were changed after a revision.</summary>

@@ -17,7 +17,7 @@ internal static class RegionAcceptor
 {
     /// <summary>
     /// Values that were copied from the list before have this ballot. It is the lowest, so each attempt wins. Two
-    /// regions may have different copies with it, so it never means that a majority has accepted one value.
+    /// regions may have different copies with this ballot, so it never means that a majority has accepted one value.
     /// </summary>
     public static readonly Ballot Copied = new(0, 1);
 
@@ -64,7 +64,7 @@ internal static class RegionAcceptor
 
             if (result.Values[1] is not { } lastPromised || result.Values[2] is not { } lastAccepted)
             {
-                // A missing key fulfils no condition.
+                // A condition on a missing key is never true.
                 var missing = new[] { promised, accepted }
                     .Where((_, index) => result.Values[index + 1] is null)
                     .ToList();

@@ -8,7 +8,9 @@ namespace Concord.Server.Regions;
 /// <summary>The regions as this cluster knows them, and connections to them.</summary>
 internal sealed class RegionDirectory : IDisposable
 {
-    /// <summary>A move that others have started may have to finish before this one.</summary>
+    /// <summary>
+    /// A move is a change of the list. A move that others have started may have to finish before this one.
+    /// </summary>
     private const int MovesMax = 5;
 
     private readonly IStore _store;
@@ -28,7 +30,7 @@ internal sealed class RegionDirectory : IDisposable
 
     public RegionList List => ListIn(_store.View);
 
-    /// <summary>This region. Null if the cluster belongs to no others.</summary>
+    /// <summary>This region. Null if the cluster is not in a group of regions.</summary>
     public Region? Here => HereIn(_store.View);
 
     /// <summary>The regions that decide now. Null if there are none yet, or if they are being changed.</summary>
@@ -67,7 +69,7 @@ internal sealed class RegionDirectory : IDisposable
     /// <param name="change">Returns the new regions, or throws if the change makes no sense.</param>
     /// <param name="isDone">Whether the regions are as wanted.</param>
     /// <param name="here">This region. Only needed for the first change.</param>
-    /// <returns>False if they were so already.</returns>
+    /// <returns>False if the regions were already as wanted.</returns>
     /// <exception cref="RegionException">Too few regions answer.</exception>
     public async Task<bool> ChangeAsync(
         Func<IReadOnlyList<Region>, IReadOnlyList<Region>> change,
@@ -151,7 +153,7 @@ internal sealed class RegionDirectory : IDisposable
     /// Lets this cluster continue alone, without asking the others. It keeps everything that it has accepted. That may
     /// be more than it has learned.
     /// </summary>
-    /// <returns>False if it belonged to no others.</returns>
+    /// <returns>False if the cluster was not in a group of regions.</returns>
     public async Task<bool> LeaveAsync(CancellationToken cancellation)
     {
         var view = await _store.ReadAsync(cancellation).ConfigureAwait(false);
@@ -175,7 +177,7 @@ internal sealed class RegionDirectory : IDisposable
     }
 
     /// <summary>Brings this region or another one up to date, if one has missed a change of the list.</summary>
-    /// <returns>Whether the other one takes changes of this list.</returns>
+    /// <returns>Whether the other region accepts changes of this list.</returns>
     /// <exception cref="RegionException">It does not answer, or another cluster answers.</exception>
     public async Task<bool> CatchUpAsync(RegionGroup group, int other, CancellationToken cancellation)
     {
@@ -189,7 +191,7 @@ internal sealed class RegionDirectory : IDisposable
             );
     }
 
-    /// <summary>The others will use the address. From here, it may be out of reach.</summary>
+    /// <summary>The other regions will use the address. It may be unreachable from here.</summary>
     private async Task RequireOwnAddressAsync(Region here, CancellationToken cancellation)
     {
         try

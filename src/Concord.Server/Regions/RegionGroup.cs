@@ -19,7 +19,7 @@ internal sealed class RegionGroup : IDisposable
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
 
-    /// <summary>For one phase, so that a lost answer does not take the whole time.</summary>
+    /// <summary>The timeout for one phase, so that a lost answer does not use up the whole time.</summary>
     private static readonly TimeSpan PhaseMax = TimeSpan.FromSeconds(3);
 
     /// <summary>The longest pause after the first conflict between two servers. It doubles each time.</summary>
@@ -238,9 +238,7 @@ internal sealed class RegionGroup : IDisposable
         }
     }
 
-    /// <summary>
-    /// Asks one region. The others that are slower still get the request, which brings them up to date.
-    /// </summary>
+    /// <summary>Asks one region. Slower regions still get the request, which brings them up to date.</summary>
     private async Task AskAsync(
         int region,
         string key,

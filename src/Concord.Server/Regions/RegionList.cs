@@ -7,8 +7,10 @@ namespace Concord.Server.Regions;
 
 /// <param name="Urls">Addresses of its servers, for clients.</param>
 /// <param name="User">A user with the root role there; empty if that cluster does not check access.</param>
-/// <param name="Id">Made when the region is added, and stored there. It distinguishes the cluster from a new one at the
-/// same address, and from a copy. Empty until then.</param>
+/// <param name="Id">
+/// The id is created when the region is added, and is stored there. It distinguishes the cluster from a new one at the
+/// same address, and from a copy. Empty until then.
+/// </param>
 internal sealed record Region(
     string Name,
     IReadOnlyList<string> Urls,
@@ -29,8 +31,10 @@ internal sealed record Region(
 /// <param name="Next">The list that comes next, while the values are being copied. Nobody changes them
 /// meanwhile.</param>
 /// <param name="Before">The number of the list before this one; 0 if it is the first.</param>
-/// <param name="Group">The <see cref="Region.Id"/> of the first region. All lists that come from the same first one
-/// have it, so that nobody takes over the list of others.</param>
+/// <param name="Group">
+/// The <see cref="Region.Id"/> of the first region. All lists that come from the same first one have it, so that no
+/// region adopts the list of another group.
+/// </param>
 internal sealed record RegionList(
     long Number,
     IReadOnlyList<Region> Regions,
@@ -71,7 +75,9 @@ internal sealed record RegionList(
 
 /// <summary>What a region stores about itself. Requests compare it, so only the right cluster can answer.</summary>
 /// <param name="Number">The list whose requests it takes.</param>
-/// <param name="Region">The <see cref="Regions.Region.Id"/> of this region; empty if it belongs to no others.</param>
+/// <param name="Region">
+/// The <see cref="Regions.Region.Id"/> of this region. Empty if the cluster is not in a group of regions.
+/// </param>
 /// <param name="IsStopped">It takes no requests, because the next list is about to begin.</param>
 internal readonly record struct RegionEpoch(long Number, string Region, bool IsStopped)
 {

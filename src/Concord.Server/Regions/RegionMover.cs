@@ -7,8 +7,8 @@ namespace Concord.Server.Regions;
 
 /// <summary>
 /// Replaces the list of the regions. First the regions decide which list comes next. Then a majority of the old regions
-/// stops taking changes. All values are copied to the new regions, and those begin. Each step can be repeated by
-/// anybody, so a move that was interrupted can be continued.
+/// stops taking changes. All values are copied to the new regions, and those begin to take changes. Each step can be
+/// repeated by anybody, so a move that was interrupted can be continued.
 /// </summary>
 internal sealed class RegionMover(Func<Region, IRegionStore> open)
 {
@@ -52,7 +52,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     }
 
     /// <summary>Makes sure that a cluster can be added.</summary>
-    /// <exception cref="RegionException">It does not answer, or it belongs to other regions.</exception>
+    /// <exception cref="RegionException">It does not answer, or it belongs to another group of regions.</exception>
     public async Task RequireFreeAsync(Region region, CancellationToken cancellation)
     {
         using var store = open(region);
@@ -83,7 +83,9 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     /// Lets the regions decide which list comes next. If others propose another one at the same time, only one wins.
     /// </summary>
     /// <param name="group">The regions of the list, as they can be reached now.</param>
-    /// <exception cref="RegionException">A new region does not answer, or belongs to other regions.</exception>
+    /// <exception cref="RegionException">
+    /// A new region does not answer, or belongs to another group of regions.
+    /// </exception>
     public async Task<RegionList> DecideAsync(
         RegionList list,
         RegionGroup group,
@@ -145,7 +147,8 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
                 )
                 .ConfigureAwait(false);
 
-            // Only those that have stopped: the others could still help to decide something after they were read.
+            // Only the regions that have stopped are read. The others could still help to decide something after the
+            // read.
             var newest = new Dictionary<string, byte[]>(StringComparer.Ordinal);
             await RequireAsync(
                     stopped,
@@ -166,7 +169,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
                 )
                 .ConfigureAwait(false);
 
-            // One that does not answer finds the new list later, and leaves then.
+            // A region that does not answer finds the new list later, and leaves then.
             await RequireAsync(
                     [.. old.Where(one => next.Find(one.Region.Id) is null)],
                     one => LeaveAsync(one.Store, one.Region, next.Number, cancellation),
@@ -184,7 +187,8 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     }
 
     /// <summary>
-    /// After this region or another one was cut off while the list changed, it gets the newer list from the other.
+    /// This region or the other one may have been cut off while the list changed. That one gets the newer list from the
+    /// other.
     /// </summary>
     /// <param name="list">The list of this region.</param>
     /// <param name="here">This region in the list.</param>
@@ -263,8 +267,8 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     }
 
     /// <summary>
-    /// The region belongs to no others any more. It keeps the last values, and continues with them if it becomes the
-    /// first region of a list.
+    /// Takes the region out of its group. It keeps the last values, and continues with them if it becomes the first
+    /// region of a list.
     /// </summary>
     public static Task LeaveAsync(IRegionStore store, Region region, long number, CancellationToken cancellation) =>
         RepeatAsync(
@@ -383,8 +387,8 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     }
 
     /// <summary>
-    /// An acceptor may accept late what others have accepted. And it has to, because the others may count on it as one
-    /// that has the values.
+    /// An acceptor may accept a value late if others have accepted it. Here it has to, because the others may rely on
+    /// it to have the values.
     /// </summary>
     private static async Task BringUpAsync(
         IRegionStore store,
@@ -469,7 +473,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
                 }
 
                 // Moves from the present list may still be in progress, and read what was accepted for it. Older lists
-                // are of no use any more. Neither is the present one if the region has missed others since.
+                // are of no use any more. The present list is of no use either if the region has missed later lists.
                 long[] old = [present.Before, present.Number == list.Before ? 0 : present.Number];
                 return await store
                     .RunAsync(
@@ -522,7 +526,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     private static RegionEpoch Known(RegionEpoch epoch, Region region) =>
         epoch.Region == region.Id ? epoch : throw WrongCluster(region);
 
-    /// <summary>Makes a step that depends on the region's number, until it is done.</summary>
+    /// <summary>Repeats a step that depends on the number of the region until the step succeeds.</summary>
     private static async Task RepeatAsync(
         IRegionStore region,
         Func<RegionEpoch, bool> isDone,

@@ -126,7 +126,7 @@ internal sealed class RegionsService(
         });
 
     /// <summary>
-    /// This region, as the first change needs it. Without a name, the cluster must belong to others already.
+    /// This region, as the first change needs it. Without a name, the cluster must already be in a group of regions.
     /// </summary>
     private async Task<Region> HereAsync(ChangeRegionsRequest request, CancellationToken cancellation)
     {
@@ -175,7 +175,7 @@ internal sealed class RegionsService(
             throw Invalid($"Region '{other.Name}' has this address already. Write the address of '{region.Name}'.");
         }
 
-        // The name of a known region with another address or password changes these.
+        // If the name is that of a known region, the request changes its address or password.
         var next = present.Any(one => one.Name == region.Name)
             ? present.Select(one => one.Name == region.Name ? region with { Id = one.Id } : one).ToList()
             : [.. present, region];

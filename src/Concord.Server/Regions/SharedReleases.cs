@@ -120,7 +120,10 @@ internal sealed class SharedReleases(
     }
 
     /// <summary>Notes which version is published here.</summary>
-    /// <param name="seen">Only if this region has published no other version since. Null: always.</param>
+    /// <param name="seen">
+    /// The note is written only if this region has published no other version since this state. With null, it is always
+    /// written.
+    /// </param>
     private async Task NoteAsync(string target, long version, KeySpaceView? seen, CancellationToken cancellation)
     {
         var key = KnownValues.Bytes(RegionKeys.Followed + target);
@@ -176,7 +179,7 @@ internal sealed class SharedReleases(
             return false;
         }
 
-        // A message may be as long as is allowed.
+        // The message may already have the maximum length.
         var origin = $" (from region {release.Region})";
         var message = release.Message[
             ..Math.Min(release.Message.Length, ConfigLimits.MessageCharacters - origin.Length)

@@ -8,8 +8,8 @@ namespace Concord.Server.Registry;
 internal sealed class RegistryReader(RegistryStore store)
 {
     /// <summary>
-    /// Services whose names begin with a prefix, and that have an instance with a tag, if one is given; and where the
-    /// page ends.
+    /// Lists the services whose names begin with a prefix. If a tag is given, a service must have an instance with that
+    /// tag. Also returns where the page ends.
     /// </summary>
     public async Task<(IReadOnlyList<ServiceView> Services, string Next, long Revision)> ServicesAsync(
         string prefix,
@@ -34,7 +34,7 @@ internal sealed class RegistryReader(RegistryStore store)
     public async Task<ResolvedInstances> InstancesAsync(InstanceQuery query, CancellationToken cancellation) =>
         (await InstancesAsync(query, Page.All, cancellation)).Found;
 
-    /// <summary>One page of them, and where it ends.</summary>
+    /// <summary>One page of the instances, and where it ends.</summary>
     public async Task<(ResolvedInstances Found, string Next)> InstancesAsync(
         InstanceQuery query,
         Page page,

@@ -24,8 +24,8 @@ internal sealed class RegistryRights(AccessRights rights, string user)
         Require(Access.Read, RegistryKeys.Instances(service), $"see the instances of {service}");
 
     /// <summary>
-    /// A caller may only follow a view that it may see completely. A view with gaps would tell that there is something
-    /// secret.
+    /// A caller may only follow a view that it may see completely. A view with gaps would reveal that there is
+    /// something secret.
     /// </summary>
     public void RequireSee(InstanceQuery query)
     {

@@ -40,7 +40,9 @@ internal sealed class RegistryStore : CallerStore
     /// <summary>Other members gossip, as they have told this one.</summary>
     public bool OthersGossip() => _others?.IsThere() == true;
 
-    /// <summary>Restarts a lease's count-down; its TTL in seconds, or 0 if there is no such lease.</summary>
+    /// <summary>
+    /// Restarts the countdown of a lease. Returns its TTL in seconds, or 0 if there is no such lease.
+    /// </summary>
     public ValueTask<long> KeepAlive(LeaseId lease, CancellationToken cancellation) =>
         Store.KeepAliveAsync(lease, cancellation);
 
@@ -68,15 +70,17 @@ internal sealed class RegistryStore : CallerStore
     public async ValueTask<RegistryState> ReadToServeAsync(CancellationToken cancellation) =>
         (await ReadIfKnownAsync(cancellation)).State;
 
-    /// <summary>As <see cref="ReadToServeAsync"/>, and whether that is the newest state.</summary>
+    /// <summary>As <see cref="ReadToServeAsync"/>. Also returns whether the state is the newest one.</summary>
     public async ValueTask<(RegistryState State, bool IsNewest)> ReadIfKnownAsync(CancellationToken cancellation)
     {
         var (view, isNewest) = await ReadIfPossibleAsync(cancellation);
         return (State(view), isNewest);
     }
 
-    /// <summary>Writes a plan; its revision, or null if the state has changed since it was made.</summary>
-    /// <exception cref="Model.RegistryException">The caller is not allowed to, any more.</exception>
+    /// <summary>
+    /// Writes a plan. Returns its revision, or null if the state has changed since the plan was made.
+    /// </summary>
+    /// <exception cref="Model.RegistryException">The caller no longer has the permission.</exception>
     public async ValueTask<long?> TryWriteAsync(RegistryPlan plan, CancellationToken cancellation)
     {
         var write = new WriteCommand(plan.Transaction) { Caller = IsServer ? Caller.Server : Requiring(plan.Required) };
@@ -98,13 +102,14 @@ internal sealed class RegistryStore : CallerStore
     }
 
     /// <summary>Grants a lease. It belongs to the server, so that it can be revoked when the client is gone.</summary>
-    /// <param name="isForKnown">It is for an instance that is registered already, which must stay possible beyond the
-    /// quota.</param>
+    /// <param name="isForKnown">
+    /// The lease is for an instance that is registered already. That must stay possible when the quota is reached.
+    /// </param>
     public async ValueTask<LeaseId> GrantAsync(int ttlSeconds, CancellationToken cancellation, bool isForKnown = false)
     {
         while (true)
         {
-            // Positive, so that it looks the same to clients in every language.
+            // The id is positive, so that it looks the same to clients in every language.
             var lease = LeaseOwner.Make(
                 BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))),
                 Caller.Server.User

@@ -4,7 +4,7 @@ namespace Concord.Server.Settings;
 
 /// <summary>Which history is compacted automatically. It combines two flags of etcd.</summary>
 /// <param name="Period">How long history is kept. Zero if revisions are counted.</param>
-/// <param name="Revisions">How many revisions are kept. Zero if the time counts.</param>
+/// <param name="Revisions">How many revisions are kept. Zero if a period is used.</param>
 internal sealed record AutoCompaction(TimeSpan Period, long Revisions)
 {
     public const string Periodic = "periodic";

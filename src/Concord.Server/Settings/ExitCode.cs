@@ -26,7 +26,7 @@ internal static class ExitCode
     public const int Removed = 7;
 
     /// <summary>
-    /// An assertion of the program has failed. To continue could damage data. Please report it with the log.
+    /// An assertion of the program has failed. Continuing could damage data. Please report it with the log.
     /// </summary>
     public const int Bug = 5;
 

@@ -1,6 +1,6 @@
 namespace Concord.Server.Settings;
 
-/// <summary>How the memory of the process is divided if no flag says it.</summary>
+/// <summary>How the memory of the process is divided if no flag sets it.</summary>
 internal static class MemoryShare
 {
     /// <summary>
@@ -33,8 +33,8 @@ internal static class MemoryShare
     private const int ConnectionsMin = 64;
 
     /// <summary>
-    /// The maximum size of the key space. A member that gets a whole state from the leader has two for a moment, and
-    /// the garbage collector needs room too. So this is about a third of the memory.
+    /// The maximum size of the key space. A member that gets a whole state from the leader has two key spaces for a
+    /// moment, and the garbage collector needs room too. So this is about a third of the memory.
     /// </summary>
     public static long QuotaBytes(long memoryBytes) =>
         Math.Clamp((memoryBytes - ProgramBytes) / 20 * 7, 16 << 20, QuotaMax);

@@ -13,8 +13,8 @@ internal enum LogFormat
 }
 
 /// <summary>
-/// Everything that can be set at start. The values here are the defaults; <c>ServerOptionsReader</c> fills them
-/// from flags, environment and file and checks them, so code that receives an instance need not check again.
+/// Everything that can be set at start. The values here are the defaults. <c>ServerOptionsReader</c> reads the settings
+/// from flags, environment and file, and checks them. So code that receives an instance need not check again.
 /// </summary>
 internal sealed record ServerOptions
 {
@@ -31,7 +31,8 @@ internal sealed record ServerOptions
     public string Name { get; init; } = "default";
 
     /// <summary>
-    /// Where log, snapshots and identity live; empty means <c>NAME.concord</c> in the working directory.
+    /// The directory for the log, the snapshots and the identity. Empty means <c>NAME.concord</c> in the working
+    /// directory.
     /// </summary>
     public string DataDir { get; init; } = "";
 
@@ -40,12 +41,12 @@ internal sealed record ServerOptions
     /// <summary>The addresses that are advertised to clients; empty means the addresses that were bound.</summary>
     public IReadOnlyList<Uri> AdvertiseClientUrls { get; init; } = [];
 
-    /// <summary>Origins of web pages that may use this server besides its own pages; "*" is all.</summary>
+    /// <summary>Origins of web pages that may use this server besides its own pages. "*" allows all.</summary>
     public IReadOnlyList<string> Cors { get; init; } = [];
 
     /// <summary>
-    /// The only names by which HTTP in clear text may call this server; "*" is all. Empty: names that no foreign web
-    /// page can have.
+    /// The only host names that HTTP requests without TLS may use. "*" allows all. Empty allows the names that no
+    /// foreign web page can have.
     /// </summary>
     public IReadOnlyList<string> HostWhitelist { get; init; } = [];
 
@@ -55,8 +56,8 @@ internal sealed record ServerOptions
     public IReadOnlyList<Uri> ListenPeerUrls { get; init; } = [new("http://localhost:2380")];
 
     /// <summary>
-    /// Other members can connect. A server that founds a cluster of itself alone, and was not told where to listen for
-    /// others, leaves the port closed.
+    /// Other members can connect. The port stays closed if the server founds a cluster alone and has no setting for
+    /// where to listen for others.
     /// </summary>
     public bool HasPeerPort { get; init; }
 
@@ -70,18 +71,18 @@ internal sealed record ServerOptions
     public string InitialClusterToken { get; init; } = "concord-cluster";
 
     /// <summary>
-    /// Make this member, with the data it has, the only one of its cluster: the way out when the majority is lost
-    /// permanently.
+    /// Make this member, with its present data, the only member of its cluster. This is the remedy when the majority is
+    /// lost permanently.
     /// </summary>
     public bool ForceNewCluster { get; init; }
 
     /// <summary>The store that orders the changes of the cluster. Null if the servers do it.</summary>
     public Concord.Engines.EngineAddress? Engine { get; init; }
 
-    /// <summary>Use the engine although a failover there can take back acknowledged writes.</summary>
+    /// <summary>Use the engine although a failover there can lose acknowledged writes.</summary>
     public bool AcceptsEngineFailover { get; init; }
 
-    /// <summary>For the addresses of clients that are https; the others are served in clear text.</summary>
+    /// <summary>TLS for the client addresses that are https. The other addresses are served without TLS.</summary>
     public TlsOptions ClientTls { get; init; } = new();
 
     /// <summary>TLS between members. Either all peer connections use it, or none.</summary>
@@ -111,26 +112,27 @@ internal sealed record ServerOptions
     /// <summary>Sign-in to the console with an external identity provider.</summary>
     public OidcOptions Oidc { get; init; } = new();
 
-    /// <summary>One tick of the replica. 100 ms suits a round trip of up to that time.</summary>
+    /// <summary>One tick of the replica. 100 ms is suitable for round trips of up to 100 ms.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Ten heartbeats, so that a few lost ones do not start an election.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(1000);
 
-    /// <summary>Log entries between two snapshots: bounds the replay at start.</summary>
+    /// <summary>Log entries between two snapshots. This limits the replay at start.</summary>
     public long SnapshotCount { get; init; } = 10_000;
 
     /// <summary>Log entries kept before a snapshot, so that a member that is a little late needs no snapshot.</summary>
     public int SnapshotCatchUpEntries { get; init; } = 5000;
 
     /// <summary>
-    /// Size of the key space above which writes that grow it are refused. Read from flags, it is at most what the
-    /// memory allows unless it was given: see <see cref="MemoryShare.QuotaBytes"/>.
+    /// Size of the key space above which writes that grow it are refused. If the flag is not given, the reader of the
+    /// flags limits it to what the memory allows. See <see cref="MemoryShare.QuotaBytes"/>.
     /// </summary>
     public long QuotaBackendBytes { get; init; } = 8L << 30;
 
     /// <summary>
-    /// Members without a vote that may be added; each takes the leader's bandwidth and does not count for a majority.
+    /// The number of members without a vote that may be added. Each takes the leader's bandwidth and does not count for
+    /// a majority.
     /// </summary>
     public int MaxLearners { get; init; } = 1;
 
@@ -138,22 +140,22 @@ internal sealed record ServerOptions
     public string AutoCompactionMode { get; init; } = AutoCompaction.Periodic;
 
     /// <summary>
-    /// How much history is kept, see <see cref="AutoCompaction"/>; "0": <see cref="HistoryRetention"/> counts.
+    /// How much history is kept, see <see cref="AutoCompaction"/>. With "0", <see cref="HistoryRetention"/> applies.
     /// </summary>
     public string AutoCompactionRetention { get; init; } = "0";
 
     /// <summary>
-    /// How long history is kept when <see cref="AutoCompactionRetention"/> is not set; "0": until somebody compacts.
-    /// Longer than a client that lost its connection needs to come back, and short enough that a busy server can hold
-    /// the history in memory.
+    /// How long history is kept when <see cref="AutoCompactionRetention"/> is not set. "0" keeps it until somebody
+    /// compacts. The default is long enough for a disconnected client to come back. It is short enough that a busy
+    /// server can hold the history in memory.
     /// </summary>
     public string HistoryRetention { get; init; } = "5m";
 
-    /// <summary>The largest command, in bytes of its log form: one write must not hold up everybody else's.</summary>
+    /// <summary>The largest command, in bytes of its log form. One write must not delay all others.</summary>
     public int MaxRequestBytes { get; init; } = 1_572_864;
 
     /// <summary>
-    /// The largest message of a client: framing and the other fields of a request come on top of what it writes.
+    /// The largest message of a client. It has framing and other fields in addition to the data that it writes.
     /// </summary>
     public int MessageBytesMax => MaxRequestBytes + (512 << 10);
 
@@ -168,18 +170,18 @@ internal sealed record ServerOptions
     /// </summary>
     public int RegistryExpiryShare { get; init; } = 20;
 
-    /// <summary>
-    /// Networks at private addresses that health checks may reach; others at public addresses are always allowed.
-    /// </summary>
+    /// <summary>The private networks that health checks may reach. Public addresses are always allowed.</summary>
     public IReadOnlyList<System.Net.IPNetwork> CheckPrivateTargets { get; init; } = [];
 
     /// <summary>Hosts that an HTTP check may be redirected to.</summary>
     public IReadOnlyList<string> CheckRedirectHosts { get; init; } = [];
 
-    /// <summary>Hosts whose stores may hold mirrors; empty: see <see cref="Mirrors.MirrorTargets"/>.</summary>
+    /// <summary>Hosts whose stores may hold mirrors. If it is empty, see <see cref="Mirrors.MirrorTargets"/>.</summary>
     public IReadOnlyList<string> MirrorTargets { get; init; } = [];
 
-    /// <summary>Where to gossip with other servers and agents of hosts; null: not at all.</summary>
+    /// <summary>
+    /// The address for gossip with other servers and with the agents of hosts. Null switches gossip off.
+    /// </summary>
     public System.Net.IPEndPoint? GossipListen { get; init; }
 
     /// <summary>
@@ -187,7 +189,7 @@ internal sealed record ServerOptions
     /// </summary>
     public System.Net.IPEndPoint? GossipAdvertise { get; init; }
 
-    /// <summary>Others to join, besides the members of the cluster, which find each other.</summary>
+    /// <summary>Other gossip members to join. The members of the cluster find each other without this.</summary>
     public IReadOnlyList<Concord.Members.GossipSeed> GossipJoin { get; init; } = [];
 
     /// <summary>The keyring file for gossip; empty: nothing is encrypted.</summary>
@@ -198,7 +200,10 @@ internal sealed record ServerOptions
     /// <summary>The zone of this member, for those who select by zone. Empty if it is not set.</summary>
     public string Zone { get; init; } = "";
 
-    /// <summary>Where Redis clients read published configuration, as redis:// or rediss://; none: nowhere.</summary>
+    /// <summary>
+    /// Where Redis clients read published configuration, as redis:// or rediss://. Empty means that there is no such
+    /// port.
+    /// </summary>
     public IReadOnlyList<Uri> ListenRedisUrls { get; init; } = [];
 
     /// <summary>The environment of a key that names none. "default" has the settings of all environments.</summary>
@@ -224,18 +229,18 @@ internal sealed record ServerOptions
     public LogFormat LogFormat { get; init; } = LogFormat.Text;
 
     /// <summary>
-    /// Most connections of clients at once; 0: as many as descriptors and memory allow, see
+    /// The maximum number of client connections. 0 means as many as descriptors and memory allow, see
     /// <see cref="MemoryShare.Connections"/>.
     /// </summary>
     public int MaxConnections { get; init; }
 
-    /// <summary>Most calls that run at once on one connection; further ones wait at the client.</summary>
+    /// <summary>The maximum number of concurrent calls on one connection. Further calls wait at the client.</summary>
     public int MaxConcurrentStreams { get; init; } = 1_000_000;
 
-    /// <summary>A connection that is silent this long is asked whether its client is still there.</summary>
+    /// <summary>After this time of silence, the server pings the client of a connection.</summary>
     public TimeSpan GrpcKeepaliveInterval { get; init; } = TimeSpan.FromHours(2);
 
-    /// <summary>How long the client may take to answer that before the connection is closed.</summary>
+    /// <summary>How long the client may take to answer the ping before the connection is closed.</summary>
     public TimeSpan GrpcKeepaliveTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>Settings that were given and have no effect, each with the reason.</summary>

@@ -129,7 +129,7 @@ internal static class ProcessInstruments
         return process.VirtualMemorySize64;
     }
 
-    /// <summary>Without the descriptor that reads the list.</summary>
+    /// <summary>The count excludes the descriptor that reads the list.</summary>
     private static long? OpenDescriptors() =>
         OperatingSystem.IsLinux() ? Directory.EnumerateFileSystemEntries(DescriptorDirectory).LongCount() - 1 : null;
 }

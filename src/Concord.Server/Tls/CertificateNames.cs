@@ -7,8 +7,8 @@ internal static class CertificateNames
     private const string CommonNameOid = "2.5.4.3";
 
     /// <summary>
-    /// The common name, empty if there is none. <see cref="X509Certificate2.GetNameInfo"/> gives another part of the
-    /// subject then, which an authority may not have checked.
+    /// The common name, empty if there is none. <see cref="X509Certificate2.GetNameInfo"/> would return another part of
+    /// the subject in that case, which an authority may not have checked.
     /// </summary>
     public static string CommonName(this X509Certificate2 certificate) =>
         certificate

@@ -22,7 +22,7 @@ internal sealed class SelfSignedCertificate(
 {
     private const int SerialBytes = 16;
 
-    /// <summary>For clients whose clocks are slow.</summary>
+    /// <summary>The certificate starts this much earlier, for clients whose clocks are slow.</summary>
     private static readonly TimeSpan Backdating = TimeSpan.FromHours(1);
 
     private readonly string[] _hosts = Hosts(urls);

@@ -19,11 +19,14 @@ internal sealed class TlsFiles
     /// </summary>
     public static readonly TimeSpan RenewalInterval = TimeSpan.FromHours(1);
 
-    /// <summary>If a certificate is that old at a start or a reload, somebody has forgotten to renew it.</summary>
+    /// <summary>
+    /// If a certificate expires within this time at a start or a reload, somebody has forgotten to renew it.
+    /// </summary>
     private static readonly TimeSpan ExpiryWarning = TimeSpan.FromDays(7);
 
     /// <summary>
-    /// A script needs less time between two files, and a person with a wrong file does not wait long.
+    /// The time allowed between the replacement of two files. A script needs less, and a person with a wrong file does
+    /// not wait long.
     /// </summary>
     private static readonly TimeSpan ExchangeTime = TimeSpan.FromSeconds(3);
 
@@ -76,7 +79,7 @@ internal sealed class TlsFiles
     }
 
     /// <summary>
-    /// The server may start after one file was replaced and before the next one. The others then follow soon.
+    /// The server may start after one file was replaced and before the next one. The other files then follow soon.
     /// </summary>
     private (TlsFile[] Files, TlsMaterial Material) Begin()
     {

@@ -8,11 +8,13 @@ namespace Concord.Server.Tls;
 
 /// <summary>
 /// TLS of one kind of port, as settings for each handshake: the certificate to present, and the certificates to accept.
-/// Each handshake uses the files as they are then; connections that exist are not touched.
+/// Each handshake uses the files as they are then; existing connections are not affected.
 /// </summary>
 internal sealed class TlsPort
 {
-    /// <summary>Those of TLS 1.3 are always allowed, as with etcd: a list for 1.2 shall not switch 1.3 off.</summary>
+    /// <summary>
+    /// The cipher suites of TLS 1.3 are always allowed, as in etcd. A list for 1.2 must not switch 1.3 off.
+    /// </summary>
     private static readonly TlsCipherSuite[] Suites13 =
     [
         TlsCipherSuite.TLS_AES_256_GCM_SHA384,
@@ -26,8 +28,8 @@ internal sealed class TlsPort
     private readonly SslProtocols _protocols;
     private readonly CipherSuitesPolicy? _suites;
 
-    /// <param name="options">With files, also where the server makes its certificate itself.</param>
-    /// <param name="own">Where the server makes its certificate itself.</param>
+    /// <param name="options">The settings. They name files even if the server makes its certificate itself.</param>
+    /// <param name="own">Given if the server makes its certificate itself.</param>
     /// <param name="server">Versions and cipher suites are the same for all ports.</param>
     /// <exception cref="TlsFilesException">A file cannot be read or does not hold what it must.</exception>
     public TlsPort(
@@ -50,7 +52,7 @@ internal sealed class TlsPort
         }
     }
 
-    /// <summary>For the side that is connected to.</summary>
+    /// <summary>The settings for the side that accepts the connection.</summary>
     /// <param name="address">The address of the client, for the log.</param>
     public SslServerAuthenticationOptions ForAccept(string address)
     {

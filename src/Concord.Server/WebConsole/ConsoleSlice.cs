@@ -17,7 +17,7 @@ internal static class ConsoleSlice
         );
 
     /// <summary>
-    /// Leads browsers that ask for the server's address to the console. Other clients are not redirected.
+    /// Redirects browsers that ask for the server's address to the console. Other clients are not redirected.
     /// </summary>
     public static RequestDelegate Lead(RequestDelegate next) =>
         http =>

@@ -17,7 +17,8 @@ internal sealed class FormKeyRing(IStore store) : IXmlRepository
     private static readonly ReadOnlyMemory<byte> Key = Encoding.UTF8.GetBytes(StoredSecrets.FormKeys);
 
     /// <summary>
-    /// Somebody waits for a page. An election is over by then, and without a leader the page is shown without a key.
+    /// A person waits for the page. An election is over within this time. Without a leader the page is shown without a
+    /// key.
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
@@ -37,7 +38,7 @@ internal sealed class FormKeyRing(IStore store) : IXmlRepository
     /// Adds a key to the ring that was read. The framework calls this some four times a year, and has no asynchronous
     /// version of it.
     /// </summary>
-    /// <exception cref="StoreException">Stopped or timed out.</exception>
+    /// <exception cref="StoreException">The server has stopped, or the call has timed out.</exception>
     /// <exception cref="InvalidOperationException">The store cannot take the key now.</exception>
     public void StoreElement(XElement element, string friendlyName)
     {

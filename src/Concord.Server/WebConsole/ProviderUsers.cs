@@ -10,9 +10,9 @@ using Grpc.Core;
 namespace Concord.Server.WebConsole;
 
 /// <summary>
-/// People who sign in at the provider become users like all others, so that one set of rules holds. Their names have a
-/// prefix, so that no account of the provider can take the name of a user of this server. Each sign-in gives them the
-/// roles of their groups.
+/// People who sign in at the provider become users like all others, so that the same rules apply to all. Their names
+/// have a prefix, so that no account of the provider can take the name of a user of this server. Each sign-in gives
+/// them the roles of their groups.
 /// </summary>
 internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, OidcOptions options)
 {
@@ -68,7 +68,7 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Oidc
 
     /// <summary>
     /// A name belongs to the first account that signs in with it. Providers let people change their names, and give
-    /// free names to others.
+    /// unused names to other people.
     /// </summary>
     /// <returns>Whether the name was free.</returns>
     private async ValueTask<bool> ClaimAsync(string name, string subject, CancellationToken cancellation)

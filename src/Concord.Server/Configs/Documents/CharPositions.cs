@@ -10,7 +10,7 @@ internal struct CharPositions
     private int _newlines;
     private int _lineStart;
 
-    /// <param name="offset">Not before the last one that was asked for.</param>
+    /// <param name="offset">The offset must not be smaller than that of the previous call.</param>
     public (int Line, int Column) At(ReadOnlySpan<char> text, int offset)
     {
         var passed = text[_passed..offset];

@@ -61,7 +61,7 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
                         or IndexOutOfRangeException
             )
         {
-            // These exceptions come from the parsers: they could not understand the document. Only its author can mend
+            // These exceptions come from the parsers: they could not understand the document. Only its author can fix
             // that.
             throw DocumentTree.Malformed(
                 $"The document cannot be read as {Format.Word()}.",

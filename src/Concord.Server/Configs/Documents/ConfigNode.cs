@@ -3,7 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Concord.Server.Configs.Documents;
 
 /// <summary>
-/// The kind of a value in its document. Clients get every value as text. A rendered document has the kinds again.
+/// The kind of a value in its document. Clients get every value as text. In a rendered document, each value has its
+/// kind again.
 /// </summary>
 internal enum ScalarKind : byte
 {
@@ -12,7 +13,9 @@ internal enum ScalarKind : byte
     Boolean,
     Null,
 
-    /// <summary><c>{}</c>. It is a setting too: an entry of a dictionary or of a list may need no more.</summary>
+    /// <summary>
+    /// <c>{}</c>. It is a setting too, because an entry of a dictionary or of a list may consist of nothing else.
+    /// </summary>
     EmptyObject,
     EmptyList,
 }
@@ -25,21 +28,21 @@ internal enum ScalarKind : byte
 internal readonly record struct ConfigValue(string Text, ScalarKind Kind, int Line, int Column, int Layer = 0)
 {
     /// <summary>
-    /// As .NET's provider for JSON has it: null for <c>null</c> and <c>{}</c>, an empty text for <c>[]</c>.
+    /// Follows .NET's JSON provider: <c>null</c> and <c>{}</c> are null, and <c>[]</c> is an empty text.
     /// </summary>
     public bool IsNull => Kind is ScalarKind.Null or ScalarKind.EmptyObject;
 }
 
 /// <summary>
 /// One place in the tree of a document. It is a value, an object or a list. In formats with flat keys it can be a value
-/// and have children as well (<c>a=1</c>, <c>a.b=2</c>). Upper and lower case of names are the same, as in .NET's
+/// and have children as well (<c>a=1</c>, <c>a.b=2</c>). Names are compared without regard to case, as in .NET's
 /// configuration.
 /// </summary>
 internal sealed class ConfigNode(string name)
 {
     private Dictionary<string, ConfigNode>? _children;
 
-    /// <summary>As written; in a merged tree as the highest layer wrote it.</summary>
+    /// <summary>The name as written. In a merged tree, it is the spelling of the highest layer.</summary>
     public string Name { get; internal set; } = name;
 
     public ConfigValue? Value { get; set; }
@@ -62,7 +65,7 @@ internal sealed class ConfigNode(string name)
         return _children is not null && _children.TryGetValue(name, out child);
     }
 
-    /// <summary>The child of this name, made if it is not there.</summary>
+    /// <summary>Returns the child with this name. Creates it if it does not exist.</summary>
     public ConfigNode Child(string name)
     {
         _children ??= new(StringComparer.OrdinalIgnoreCase);

@@ -3,10 +3,12 @@ using System.Text;
 namespace Concord.Server.Configs.Documents;
 
 /// <summary>One setting of a .env file and its position in the text.</summary>
-/// <param name="Start">Of the key, or of the word <c>export</c> before it.</param>
-/// <param name="ValueStart">Of the text after the equals sign. <paramref name="ValueEnd"/> is after the value with its
-/// quotes, before a comment.</param>
-/// <param name="End">Of the line that the value ends on, before its line break.</param>
+/// <param name="Start">The start of the key, or of the word <c>export</c> before it.</param>
+/// <param name="ValueStart">
+/// The start of the text after the equals sign. <paramref name="ValueEnd"/> is after the value with its quotes, before
+/// a comment.
+/// </param>
+/// <param name="End">The end of the last line of the value, before its line break.</param>
 internal readonly record struct EnvLine(string Key, int Start, int ValueStart, int ValueEnd, int End);
 
 /// <summary>

@@ -1,8 +1,8 @@
 namespace Concord.Server.Configs.Documents;
 
 /// <summary>
-/// INI as .NET's provider reads it: the section is the first part of the key, <c>;</c>, <c>#</c> and <c>/</c> begin a
-/// comment at the start of a line only, and double quotes around a value are not part of it.
+/// Reads INI like .NET's provider. The section is the first part of the key. <c>;</c>, <c>#</c> and <c>/</c> begin a
+/// comment only at the start of a line. Double quotes around a value are not part of the value.
 /// </summary>
 internal static class IniReader
 {

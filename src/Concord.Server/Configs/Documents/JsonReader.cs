@@ -5,7 +5,7 @@ using Concord.Server.Configs.Model;
 
 namespace Concord.Server.Configs.Documents;
 
-/// <summary>JSON with comments and trailing commas, as people keep settings files.</summary>
+/// <summary>Reads JSON with comments and trailing commas, because people write settings files that way.</summary>
 internal readonly ref struct JsonReader
 {
     private readonly DocumentTree _tree;
@@ -95,7 +95,9 @@ internal readonly ref struct JsonReader
         );
     }
 
-    /// <summary>The parser's message without the position at its end, which counts in another way.</summary>
+    /// <summary>
+    /// The message of the parser without the position at its end. The parser counts positions in another way.
+    /// </summary>
     private static string Reason(JsonException e)
     {
         var end = e.Message.IndexOf(" LineNumber:", StringComparison.Ordinal);

@@ -61,8 +61,8 @@ internal static class KeyText
     }
 
     /// <summary>
-    /// The order of the UTF-8 bytes, without making them. It differs from the order of UTF-16 in one point: surrogates
-    /// (U+10000 and up) come after U+E000. Only the first difference matters.
+    /// Compares in the order of the UTF-8 bytes, without encoding the texts. It differs from the order of UTF-16 in one
+    /// point: surrogates (U+10000 and up) come after U+E000. Only the first difference matters.
     /// </summary>
     private static int CompareBytes(string a, string b)
     {

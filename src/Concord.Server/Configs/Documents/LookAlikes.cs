@@ -4,8 +4,8 @@ using System.Globalization;
 namespace Concord.Server.Configs.Documents;
 
 /// <summary>
-/// Characters that look like a space or a quotation mark but are others. Word processors, chats and web pages put them
-/// into texts that people copy. They are a common fault in documents, and nobody can see them.
+/// Characters that look like a space or a quotation mark but are different characters. Word processors, chats and web
+/// pages put them into texts that people copy. They are a common fault in documents, and nobody can see them.
 /// </summary>
 internal static class LookAlikes
 {
@@ -41,7 +41,7 @@ internal static class LookAlikes
         return hint;
     }
 
-    /// <summary>The first one outside of quotation marks. Inside they are part of a text.</summary>
+    /// <summary>Finds the first such character outside of quotation marks. Inside them, it is part of a text.</summary>
     private static int Find(ReadOnlySpan<char> line)
     {
         var quotes = 0;

@@ -5,7 +5,9 @@ namespace Concord.Server.Configs.Documents;
 /// <summary>
 /// One setting of a .properties document: its parts and their positions in the text (UTF-16 offsets).
 /// </summary>
-/// <param name="Start">Of its first line. <paramref name="End"/> is after the line break of its last one.</param>
+/// <param name="Start">
+/// The start of its first line. <paramref name="End"/> is after the line break of its last one.
+/// </param>
 /// <param name="ValueEnd">After the last character of the value, before the line break.</param>
 internal readonly record struct PropertiesLine(
     IReadOnlyList<PropertiesSegment> Key,
@@ -25,8 +27,10 @@ internal readonly record struct PropertiesSegment(string Name, bool IsIndex);
 /// white space between key and value, backslash escapes, continued lines. In a key an unescaped <c>.</c> or an escaped
 /// <c>\:</c> separates parts and <c>[0]</c> is an index; <c>\.</c> is a dot inside a part.
 /// </summary>
-/// <param name="marksEscapedReferences">Values have <c>$${</c> where the document writes <c>\${</c> or <c>\u0024{</c>
-/// (<see cref="ReferenceText"/>).</param>
+/// <param name="marksEscapedReferences">
+/// If true, values have <c>$${</c> where the document writes <c>\${</c> or <c>\u0024{</c>
+/// (<see cref="ReferenceText"/>).
+/// </param>
 internal ref struct PropertiesLines(string text, bool marksEscapedReferences = false)
 {
     private const int IndexDigits = 9;
@@ -55,7 +59,7 @@ internal ref struct PropertiesLines(string text, bool marksEscapedReferences = f
             }
             else if (Next("\\\n") || Next("\\\r"))
             {
-                // A line that only continues is empty. The next one can be a comment.
+                // A line that has only the continuation mark is empty. The next one can be a comment.
                 _at++;
                 SkipLineBreak();
             }

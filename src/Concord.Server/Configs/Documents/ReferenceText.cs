@@ -3,10 +3,10 @@ using System.Text.RegularExpressions;
 namespace Concord.Server.Configs.Documents;
 
 /// <summary>
-/// How a document writes the text <c>${</c> that is no reference: as <c>$${</c>, which is Concord's own way, or with an
-/// escape of its format. <c>"\u0024{…}"</c> is <c>${…}</c> for every reader of JSON, and nobody writes that without a
-/// reason. Concord renders documents in the second way. So other programs read the value itself, and Concord can read
-/// its own documents again.
+/// A document has two ways to write a <c>${</c> that is not a reference. The first is Concord's own <c>$${</c>. The
+/// second is an escape of the document's format. <c>"\u0024{…}"</c> is <c>${…}</c> for every reader of JSON, and nobody
+/// writes that without a reason. Concord renders documents in the second way. So other programs read the value itself,
+/// and Concord can read its own documents again.
 /// </summary>
 internal static partial class ReferenceText
 {
@@ -18,7 +18,7 @@ internal static partial class ReferenceText
 
     /// <summary>
     /// Escapes each <c>${</c> in a document, so that Concord reads none as a reference. For other readers the document
-    /// stays the same. For JSON, .properties, and YAML in double quotes.
+    /// stays the same. This works for JSON, .properties, and YAML in double quotes.
     /// </summary>
     public static string EscapeRendered(string document) =>
         document.Replace("${", "\\u0024{", StringComparison.Ordinal);

@@ -5,9 +5,10 @@ using System.Xml;
 namespace Concord.Server.Configs.Documents;
 
 /// <summary>
-/// XML with the keys that .NET's XML configuration provider gives: the top element has no name in them, attributes are
-/// keys, a <c>Name</c> attribute is one more part, and siblings of one name are numbered. <c>&lt;a&gt;&lt;/a&gt;</c> is
-/// an empty text, <c>&lt;a/&gt;</c> says nothing, but keeps its place among siblings. No DTD, no namespaces.
+/// Reads XML with the same keys as .NET's XML configuration provider. The name of the top element is not in the keys.
+/// Attributes are keys, and a <c>Name</c> attribute is one more part of the key. Siblings with the same name are
+/// numbered. <c>&lt;a&gt;&lt;/a&gt;</c> is an empty text. <c>&lt;a/&gt;</c> sets nothing, but keeps its place among its
+/// siblings. DTDs and namespaces are not supported.
 /// </summary>
 internal sealed class XmlDocumentReader
 {
@@ -133,7 +134,8 @@ internal sealed class XmlDocumentReader
             _tree.SetValue(node, text, ScalarKind.Text, element.Line, element.Column);
         }
 
-        // If some siblings have a Name and others do not, the result is no list: it has names and numbers side by side.
+        // If some siblings have a Name and others do not, the result is not a list: it has names and numbers side by
+        // side.
         var named = element
             .Children.Where(static child => child.GivenName is not null)
             .Select(static child => child.Name)

@@ -230,7 +230,7 @@ internal sealed class YamlReader
 
     /// <summary>
     /// Refuses a key that is written twice. YAML forbids it (1.2.2, section 3.2.1.3), and programs differ in which of
-    /// the two counts.
+    /// the two they use.
     /// </summary>
     private void RefuseTwice(YamlItem.Map map)
     {
@@ -322,8 +322,8 @@ internal sealed class YamlReader
         };
 
     /// <summary>
-    /// The kinds that YAML itself defines (<c>!!int "3"</c>). Other types of YAML, such as <c>!!timestamp</c>, become
-    /// texts as written: .NET's configuration has only texts.
+    /// Reads the kinds that YAML itself defines (<c>!!int "3"</c>). Other types of YAML, such as <c>!!timestamp</c>,
+    /// become texts as written: .NET's configuration has only texts.
     /// </summary>
     private static ScalarKind TaggedKind(ScalarEvent scalar)
     {

@@ -5,9 +5,9 @@ using Concord.Server.Configs.Views;
 namespace Concord.Server.Configs.Editing;
 
 /// <summary>
-/// Sets values that come from another document, with the kinds that they have there. Editors write texts, but a program
-/// that reads the rendered document takes <c>"false"</c> for true. So the editor writes a placeholder, and the literal
-/// takes its place.
+/// Sets values that come from another document, with the kinds that they have there. Editors write only texts, but a
+/// program that reads the rendered document treats the text <c>"false"</c> as true. So the editor writes a placeholder,
+/// and the literal takes its place.
 /// </summary>
 internal static partial class CopiedValues
 {

@@ -5,13 +5,13 @@ using Concord.Server.Configs.Views;
 namespace Concord.Server.Configs.Editing;
 
 /// <summary>
-/// Sets and removes single keys of a document and leaves every other character as it was: comments, order, spacing.
-/// The result is read again and compared with what was asked for; an edit that would do anything else is refused.
+/// Sets and removes single keys of a document and leaves every other character as it was: comments, order, spacing. The
+/// result is read again and compared with the request. An edit that would change anything else is refused.
 /// </summary>
 internal static class DocumentEditor
 {
     /// <param name="set">Keys in ':' or '.' form with their new texts.</param>
-    /// <param name="remove">Keys that must be there; a group goes with everything below it.</param>
+    /// <param name="remove">Keys that must exist. A group is removed with everything below it.</param>
     /// <exception cref="ConfigException">The format or the place does not allow it.</exception>
     public static ConfigDocument Edit(
         ConfigDocument document,
@@ -215,8 +215,7 @@ internal static class DocumentEditor
 
     /// <summary>
     /// An empty part, as in <c>a::b</c>, is a typing error, unless the document has this key already. Each part of a
-    /// new key is written on a line of its own with its indentation, so very many parts would make a text that fills
-    /// the memory.
+    /// new key gets its own indented line. So the text for a key with very many parts would fill the memory.
     /// </summary>
     private static void CheckKeys(
         ConfigDocument document,

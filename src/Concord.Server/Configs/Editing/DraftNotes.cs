@@ -76,8 +76,8 @@ internal static class DraftNotes
         && (value.Contains(" # ", StringComparison.Ordinal) || value.Contains(" ; ", StringComparison.Ordinal));
 
     /// <summary>
-    /// What services of an environment will lose when it gets a list of imports of its own, which replaces the list of
-    /// the defaults.
+    /// The imports that the services of an environment lose when the environment gets its own list of imports. That
+    /// list replaces the list of the defaults.
     /// </summary>
     private static List<Import> LostImports(ConfigState state, ConfigPath path, ConfigDocument document)
     {

@@ -6,16 +6,16 @@ using Concord.Server.Configs.Views;
 namespace Concord.Server.Configs.Editing;
 
 /// <summary>
-/// Decides what <c>${…}</c> in a document means when it is put, and tells the writer at once what a publish would
-/// refuse: that may come days later, from somebody else. Logging libraries, Spring and shells write <c>${…}</c> too,
-/// and their files must stay as they are.
+/// Decides what <c>${…}</c> in a document means when the document is uploaded. It tells the writer at once what a
+/// publish would refuse, because somebody else may publish days later. Logging libraries, Spring and shells write
+/// <c>${…}</c> too, and their files must stay as they are.
 /// </summary>
 internal static partial class DraftReferences
 {
     /// <summary>
-    /// The document with the decision. What its writer said counts first, then what the configuration had before. For a
-    /// new one, <c>${…}</c> is a reference. Only in XML and plain text, which mostly belong to other programs, it is
-    /// text if none of them names a key.
+    /// Returns the document with the decision. The choice of the writer has priority, then the earlier choice of the
+    /// configuration. In a new configuration, <c>${…}</c> is a reference. XML and plain text are an exception, because
+    /// they mostly belong to other programs: there it is text if none of the references names a key.
     /// </summary>
     public static ConfigDocument Decide(ConfigState state, ConfigPath path, ConfigDocument document)
     {
@@ -75,8 +75,8 @@ internal static partial class DraftReferences
 
     /// <summary>
     /// Finds a reference to a key of another configuration. A publish accepts it, because services can read both. But
-    /// most read only 'application' and would get the text of the reference. It is not said again if the published
-    /// document has the same reference.
+    /// most services read only 'application' and would get the text of the reference. The note is not repeated if the
+    /// published document has the same reference.
     /// </summary>
     private static ViewProblem? NeedsAnother(ConfigState state, ConfigPath path, ConfigDocument document)
     {
@@ -126,8 +126,10 @@ internal static partial class DraftReferences
     }
 
     /// <summary>What the services would see if all drafts of the application were published with this one.</summary>
-    /// <param name="isAlone">True: as a service sees it that reads only this configuration and 'application'. False:
-    /// with all configurations together.</param>
+    /// <param name="isAlone">
+    /// True: the view of a service that reads only this configuration and 'application'. False: the view of all
+    /// configurations together.
+    /// </param>
     private static IEnumerable<ResolvedView> Views(
         ConfigState state,
         ConfigPath path,

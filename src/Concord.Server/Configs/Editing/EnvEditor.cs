@@ -56,7 +56,7 @@ internal static partial class EnvEditor
         );
     }
 
-    /// <summary>With double quotes, since in single quotes a reference would be text.</summary>
+    /// <summary>Uses double quotes, because a reference in single quotes would be plain text.</summary>
     private static string Quote(string value) =>
         Plain().IsMatch(value)
             ? value

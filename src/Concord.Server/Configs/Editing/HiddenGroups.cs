@@ -7,7 +7,8 @@ namespace Concord.Server.Configs.Editing;
 /// <summary>
 /// Finds places where a document has a single value and a lower layer has a group of settings. There the value replaces
 /// the whole group. This happens easily by mistake: a YAML key is null if all settings below it are commented out.
-/// Likewise <c>servers:0:port</c> replaces a whole list, although it changes only that one value in .NET's own sources.
+/// Likewise <c>servers:0:port</c> replaces a whole list, although in .NET's own configuration sources it changes only
+/// that one value.
 /// </summary>
 internal static class HiddenGroups
 {

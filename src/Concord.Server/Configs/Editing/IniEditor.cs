@@ -47,7 +47,7 @@ internal static class IniEditor
                 changes.Add(new(text.Length, text.Length, $"[{section}]{newline}", 0));
             }
 
-            // New sections come after the keys that are added to the last present one.
+            // New sections come after the keys that are added to the last existing section.
             changes.Add(
                 new(
                     sections[section],

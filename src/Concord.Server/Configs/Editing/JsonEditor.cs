@@ -46,8 +46,8 @@ internal static class JsonEditor
     }
 
     /// <summary>
-    /// Removes a key, and the groups that would be empty without it. An element of a list stays, also if it is empty
-    /// then.
+    /// Removes a key, and the groups that would be empty without it. An element of a list stays, even if it becomes
+    /// empty.
     /// </summary>
     public static string Remove(string text, string key)
     {
@@ -94,7 +94,8 @@ internal static class JsonEditor
         public JsonSyntax Node => Way[^1];
 
         /// <summary>
-        /// True if more parts of the key exist in this place; if equally many do, if this one can take the other parts.
+        /// True if more parts of the key exist in this place. If the number is equal, true if this place can take the
+        /// other parts.
         /// </summary>
         public bool IsBetterThan(Place other) =>
             Rest.Length < other.Rest.Length
@@ -104,8 +105,9 @@ internal static class JsonEditor
     private static Place Find(JsonSyntax top, string key) => Find([top], key.Split(KeyText.Separator));
 
     /// <summary>
-    /// Finds the place of a key. Names may contain ':', and a group may be written several times (<c>"Log": {…},
-    /// "log:level": …</c>). So every member is followed that the key can begin with, long names first.
+    /// Finds the place of a key. Names may contain ':', and a group may be written several times
+    /// (<c>"Log": {…}, "log:level": …</c>). So the search follows every member that the key can begin with, long names
+    /// first.
     /// </summary>
     private static Place Find(JsonSyntax[] way, string[] rest)
     {
@@ -266,7 +268,8 @@ internal static class JsonEditor
         };
 
     /// <summary>
-    /// Removes one member with its comma. If no other member is on its line, the whole line goes, with the comment.
+    /// Removes one member with its comma. If no other member is on its line, it removes the whole line, with the
+    /// comment.
     /// </summary>
     private static string Cut(byte[] utf8, JsonSyntax parent, JsonSyntax node)
     {

@@ -71,7 +71,9 @@ internal static class PropertiesEditor
     /// Writes a new key: with dots between its parts, and special characters escaped. A number becomes an index if the
     /// document has a list there, or if it is 0 and begins a new list. Otherwise it is a name, as in <c>errors.404</c>.
     /// </summary>
-    /// <param name="groups">As <see cref="GroupsOf"/> gives them; gets those that the key makes.</param>
+    /// <param name="groups">
+    /// The groups from <see cref="GroupsOf"/>. This method adds the groups that the key creates.
+    /// </param>
     private static string KeyIn(Dictionary<string, bool> groups, string key, bool asciiOnly)
     {
         var output = new StringBuilder();

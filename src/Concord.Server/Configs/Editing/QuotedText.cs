@@ -4,8 +4,8 @@ using System.Text;
 namespace Concord.Server.Configs.Editing;
 
 /// <summary>
-/// A text in double quotes as JSON and YAML both read it. Letters of all scripts stay as they are, because people read
-/// documents. Quotes, backslashes, control characters and the line breaks that only YAML knows are escaped.
+/// A text in double quotes that JSON and YAML read in the same way. Letters of all scripts stay as they are, because
+/// people read documents. Quotes, backslashes, control characters and the line breaks that only YAML knows are escaped.
 /// </summary>
 internal static class QuotedText
 {

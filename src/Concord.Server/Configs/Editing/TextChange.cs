@@ -3,8 +3,10 @@ using System.Text;
 namespace Concord.Server.Configs.Editing;
 
 /// <summary>Replaces a part of a text, or inserts something at a place.</summary>
-/// <param name="Depth">How deep the group is that gets new lines. They begin on a line of their own. -1 for a change
-/// within a line.</param>
+/// <param name="Depth">
+/// The depth of the group that gets new lines. The new lines begin on a line of their own. -1 for a change within a
+/// line.
+/// </param>
 internal readonly record struct TextChange(int Start, int End, string Text, int Depth = -1)
 {
     /// <summary>
@@ -21,7 +23,7 @@ internal readonly record struct TextChange(int Start, int End, string Text, int 
         {
             if (change.Start < kept)
             {
-                // Two keys name the same place. The first one counts. The check of the result then refuses the second
+                // Two keys name the same place. The first one is used. The check of the result then refuses the second
                 // one.
                 continue;
             }

@@ -181,7 +181,7 @@ internal static partial class TomlEditor
             }
         }
 
-        /// <summary>Also lists and inline tables as a whole.</summary>
+        /// <summary>This includes whole lists and inline tables.</summary>
         public Dictionary<string, ValueSyntax> Values { get; } = new(KeyText.Identity);
 
         /// <summary>

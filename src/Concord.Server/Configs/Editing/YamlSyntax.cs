@@ -63,8 +63,8 @@ internal sealed class YamlSyntax
 
     /// <summary>
     /// The nodes on the way to a key, the top first, and the parts of the key that are not there. Names may contain
-    /// ':', and a group may be written several times. So every member is followed that the key can begin with, long
-    /// names first.
+    /// ':', and a group may be written several times. So the search follows every member that the key can begin with,
+    /// long names first.
     /// </summary>
     public (List<(YamlSyntax Node, Member Member)> Way, YamlSyntax Last, string[] Missing) Find(string key) =>
         Find([], this, key.Split(KeyText.Separator));

@@ -6,17 +6,19 @@ using Concord.Server.Configs.Views;
 namespace Concord.Server.Configs.Edits;
 
 /// <summary>
-/// Guesses which release a document was made from, if its writer does not say. Without it, somebody who edits an older
-/// copy of a file would undo what others have published since, and nobody would notice.
+/// Guesses which release a document was made from, if its writer does not name the release. Without this guess,
+/// somebody who edits an older copy of a file would undo what others have published since, and nobody would notice.
 /// </summary>
 internal static class AssumedBase
 {
     /// <summary>How many releases are looked at. A copy of an older one is treated as a new document.</summary>
     private const int ReleasesMax = 10;
 
-    /// <param name="Release">The release whose text it is most like.</param>
-    /// <param name="Document">That text. Null if the document has parts of later releases, so that its base is not
-    /// clear. Then <paramref name="Release"/> is the release of others that it undoes.</param>
+    /// <param name="Release">The release whose text is most similar to the document.</param>
+    /// <param name="Document">
+    /// The text of that release. Null if the document has parts of later releases, so that its base is not clear. Then
+    /// <paramref name="Release"/> is the release by other people that the document undoes.
+    /// </param>
     /// <param name="IsSame">The document equals that release in every key: somebody puts an old version back.</param>
     /// <param name="Undone">Keys that others have changed since. The document has them as they were before.</param>
     public sealed record Found(long Release, ConfigDocument? Document, bool IsSame, IReadOnlyList<string> Undone);
@@ -80,7 +82,7 @@ internal static class AssumedBase
         return unclear;
     }
 
-    /// <summary>The changes of one release that are still published, and that the document takes back.</summary>
+    /// <summary>The changes of one release that are still published, and that the document undoes.</summary>
     private static List<string> Undone(
         Dictionary<string, Written> before,
         Dictionary<string, Written> after,
@@ -94,7 +96,7 @@ internal static class AssumedBase
                 && your.GetValueOrDefault(key) == before.GetValueOrDefault(key)
             );
 
-    /// <summary>Those who drafted what a release published. They need not be those who published it.</summary>
+    /// <summary>The people who drafted what a release published. Other people may have published it.</summary>
     private static IReadOnlyList<string> WritersOf(ConfigState state, ConfigPath path, long release)
     {
         var record = state.Release(release)?.Record;

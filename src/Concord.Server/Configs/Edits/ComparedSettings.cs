@@ -7,7 +7,8 @@ namespace Concord.Server.Configs.Edits;
 
 /// <summary>
 /// Reads the documents of a merge. Equal texts can mean different things: <c>null</c> hides the lower layer and
-/// <c>{}</c> does not, and a list replaces what an object is merged with. So kinds count if all the formats have them.
+/// <c>{}</c> does not, and a list replaces what an object is merged with. So the kinds of values are compared too, if
+/// all the formats have kinds.
 /// </summary>
 internal sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[] documents)
 {

@@ -7,9 +7,9 @@ using Concord.Server.Configs.Releases;
 namespace Concord.Server.Configs.Edits;
 
 /// <summary>
-/// Merges two edits of one text, key by key. A list is one value: nobody wrote a list that is half of one edit and half
-/// of the other. The result is the text of the second writer, with the first writer's keys set in it. If only
-/// the first writer has changed comments, it is the other way round.
+/// Merges two edits of one text, key by key. A list counts as one value, because a mix of two edits would be a list
+/// that nobody wrote. The result is the text of the second writer, with the first writer's keys set in it. If only the
+/// first writer has changed comments, the first writer's text gets the keys of the second.
 /// </summary>
 internal static partial class DocumentMerge
 {
@@ -112,8 +112,8 @@ internal static partial class DocumentMerge
             .ToList();
 
     /// <summary>
-    /// The keys that the second writer leaves to the first one. If the choices within one list differ, each counts only
-    /// for its own key.
+    /// The keys that the second writer leaves to the first one. If the choices within one list differ, each choice
+    /// applies only to its own key.
     /// </summary>
     private static IEnumerable<string> GivenUp(ConflictResolution settled, List<string> keys) =>
         Colliding(settled.Theirs, keys).Except(Colliding(settled.Mine, keys), KeyText.Identity).Concat(settled.Theirs);

@@ -3,8 +3,8 @@ using Concord.Server.Configs.Views;
 namespace Concord.Server.Configs.Edits;
 
 /// <summary>
-/// What publishing a draft makes of the newest release. If the draft was begun on an older release, only its own
-/// changes are put on top. So it does not undo a newer release, such as a rollback.
+/// Computes the result of publishing a draft on top of the newest release. If the draft was begun on an older release,
+/// only its own changes are put on top. So it does not undo a newer release, such as a rollback.
 /// </summary>
 internal static class DraftRebase
 {

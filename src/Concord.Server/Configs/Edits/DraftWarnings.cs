@@ -10,7 +10,8 @@ namespace Concord.Server.Configs.Edits;
 internal static class DraftWarnings
 {
     /// <summary>
-    /// A draft for an application or environment that does not exist makes it. The name may be misspelt, so it is said.
+    /// A draft for an application or environment that does not exist creates it. The name may be misspelt, so the
+    /// writer gets a note.
     /// </summary>
     public static void Announce(ConfigState state, ConfigPath path, List<string> notes)
     {

@@ -33,7 +33,9 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     /// <summary>The release that the writer had read.</summary>
     private long? _read;
 
-    /// <summary>The new text is made from the present draft, which may have been begun on an older release.</summary>
+    /// <summary>
+    /// True if the new text is made from the present draft, which may have been begun on an older release.
+    /// </summary>
     private bool _isFromDraft;
 
     public ConfigPath Path => path;
@@ -53,7 +55,9 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     /// <param name="document">Null withdraws the configuration.</param>
     /// <param name="match">What the writer had read (<see cref="ReadMark"/>), <see cref="Anything"/>, or null if it
     /// does not say.</param>
-    /// <param name="settled">Collisions that the writer has decided, after having been refused because of them.</param>
+    /// <param name="settled">
+    /// Collisions that the writer has decided after an earlier write was refused because of them.
+    /// </param>
     /// <exception cref="ConfigException">It collides with what somebody else wrote.</exception>
     public DraftRecord Put(ConfigDocument? document, string? match, ConflictResolution settled)
     {
@@ -106,8 +110,8 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
     /// <summary>
     /// The document to set keys in. A draft that was begun on an older release first gets what was published since.
-    /// Otherwise a key that is set back to the value of the older release would be no change of the draft, and the next
-    /// release would not have it.
+    /// Otherwise, setting a key back to its value in the older release would not count as a change. The next release
+    /// would then miss it.
     /// </summary>
     private ConfigDocument? StartOfEdit(string? match)
     {
@@ -211,8 +215,8 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     }
 
     /// <summary>
-    /// A write by a program that does not say what it had read. It works as before, but it must not undo the work of
-    /// others: neither a draft of another person, nor a release that the document was made without.
+    /// Handles a write by a program that does not say what it had read. The write works as before, but it must not undo
+    /// the work of others. That means a draft of another person, or a release that is missing in the document.
     /// </summary>
     private ConfigDocument? PutUnread(ConfigDocument? document)
     {
@@ -275,8 +279,8 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     }
 
     /// <summary>
-    /// The writer knows the draft, but the text may still be without a release that came after the draft was begun.
-    /// Where the two changed the same keys, the writer has chosen. Everything else of that release stays.
+    /// The writer knows the draft, but the text may still lack a release that came after the draft was begun. Where the
+    /// two changed the same keys, the writer has chosen. Everything else of that release stays.
     /// </summary>
     private ConfigDocument? Rebase(ConfigDocument? document, string field)
     {
@@ -304,7 +308,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             merged = DocumentMerge.Merge(path, before, published, document, new(chosen, []));
             if (merged.Collisions.Count > 0)
             {
-                // The other changes of the release cannot be set in this text, as in XML.
+                // The other changes of the release cannot be set in this text, for example in XML.
                 throw Collision(merged.Collisions, _draft.Record.BaseRelease, field, isPublished: true);
             }
 
@@ -377,7 +381,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
     /// <summary>
     /// Refuses writers who may not read the configuration. A merge shows them its texts, and even "they are equal"
-    /// would tell something.
+    /// would reveal something.
     /// </summary>
     private void RequireSight(string field)
     {

@@ -1,28 +1,30 @@
 namespace Concord.Server.Configs.Model;
 
-/// <summary>The limits of the configuration centre. Each says where its number comes from.</summary>
+/// <summary>The limits of the configuration centre. Each comment gives the reason for the number.</summary>
 internal static class ConfigLimits
 {
     /// <summary>
-    /// Of one document, in UTF-8. The number is defined elsewhere, because the command line uses it too; its reason is
-    /// there.
+    /// The size of one document, in UTF-8. The number and its reason are defined elsewhere, because the command line
+    /// uses the number too.
     /// </summary>
     public const int DocumentBytes = Concord.Routing.DocumentBytes.TextMax;
 
-    /// <summary>Of all documents in one release. A release is one log entry, which has at most 1.5 MiB.</summary>
+    /// <summary>
+    /// The size of all documents in one release. A release is one log entry, which has at most 1.5 MiB.
+    /// </summary>
     public const int ReleaseBytes = 1024 * 1024;
 
-    /// <summary>
-    /// Of a whole view in one message. gRPC clients take messages up to 4 MiB by default.
-    /// </summary>
+    /// <summary>The size of a whole view in one message. gRPC clients take messages up to 4 MiB by default.</summary>
     public const int ViewBytes = 3 * 1024 * 1024;
 
-    /// <summary>This is more than a person can oversee, and it keeps parsing below some tens of milliseconds.</summary>
+    /// <summary>
+    /// A person cannot keep track of so many keys. The limit also keeps parsing below some tens of milliseconds.
+    /// </summary>
     public const int KeysPerDocument = 10_000;
 
     /// <summary>
-    /// Groups and values of one document. Each takes some 300 bytes when it is read, and a name such as <c>a:b:c</c>
-    /// makes one for each part: without this limit, a small text of many ':' would fill the memory. Nobody writes three
+    /// Groups and values of one document. Each takes about 300 bytes when it is read. A name such as <c>a:b:c</c> makes
+    /// one for each part. Without this limit, a small text with many ':' would fill the memory. Nobody writes three
     /// groups for each value.
     /// </summary>
     public const int NodesPerDocument = 4 * KeysPerDocument;
@@ -39,7 +41,7 @@ internal static class ConfigLimits
 
     /// <summary>
     /// Characters of all values of one document. Aliases of YAML can repeat a long text thousands of times, and each
-    /// answer about the document has it as often. Without aliases, no document has more than its own text.
+    /// answer about the document repeats it just as often. Without aliases, no document has more than its own text.
     /// </summary>
     public const int ExpandedCharacters = 2 * DocumentBytes;
 
@@ -106,10 +108,10 @@ internal static class ConfigLimits
 
     public const int ReleasesPerPage = 500;
 
-    /// <summary>As many as a sentence has. Each word is searched in every setting.</summary>
+    /// <summary>A sentence has about this many words. Each word is searched in every setting.</summary>
     public const int SearchWords = 16;
 
-    /// <summary>Nobody reads more results. Another word makes them fewer.</summary>
+    /// <summary>Nobody reads more results. One more search word reduces them.</summary>
     public const int SearchResults = 500;
 
     public const int SearchResultsDefault = 100;
@@ -119,7 +121,7 @@ internal static class ConfigLimits
 
     /// <summary>
     /// How often one publish is planned before it gives up. Publishes of one member wait for each other, so only those
-    /// of other members can interfere. Each that does has itself succeeded.
+    /// of other members can interfere. Each publish that interferes has itself succeeded.
     /// </summary>
     public const int PublishAttempts = 64;
 

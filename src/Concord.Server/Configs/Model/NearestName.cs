@@ -17,7 +17,7 @@ internal static class NearestName
 
         string? best = null;
         // One mistake is allowed in a short name, more in a long one, and none in two letters: otherwise nearly every
-        // name would fit.
+        // name would match.
         var bestDistance =
             (
                 name.Length <= 2 ? 0

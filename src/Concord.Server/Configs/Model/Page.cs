@@ -1,7 +1,7 @@
 namespace Concord.Server.Configs.Model;
 
 /// <summary>Which part of a list is asked for.</summary>
-/// <param name="Limit">The most items; 0 for all that are left.</param>
+/// <param name="Limit">The maximum number of items. 0 means all remaining items.</param>
 /// <param name="After">Where the previous page ended. Empty for the first page.</param>
 internal readonly record struct Page(int Limit, string After)
 {

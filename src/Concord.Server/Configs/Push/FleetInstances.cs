@@ -12,14 +12,14 @@ namespace Concord.Server.Configs.Push;
 /// </summary>
 internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServers servers, TimeProvider time)
 {
-    /// <summary>An answer is used again for this long, because open pages often ask for the same list.</summary>
+    /// <summary>An answer is reused for this time, because open pages often ask for the same list.</summary>
     private static readonly TimeSpan IsFresh = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long a member may take to answer. A frozen member must not delay a page.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// So many instances fit into one answer between members. A member with more connections sends only these.
+    /// This many instances fit into one answer between members. A member with more connections sends only these.
     /// </summary>
     private const int ToldMax = 30_000;
 
@@ -41,8 +41,8 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
         return new ListInstancesResponse { Entries = { own } }.ToByteArray();
     }
 
-    /// <summary>As <see cref="ConfigHub.Instances"/>, of all members.</summary>
-    /// <param name="asker">The store as the caller may use it.</param>
+    /// <summary>As <see cref="ConfigHub.Instances"/>, but for all members.</summary>
+    /// <param name="asker">The store with the rights of the caller.</param>
     /// <exception cref="ConfigException">There is none, and no such application or environment either.</exception>
     public async Task<(IReadOnlyList<ConnectedInstance> Instances, IReadOnlyList<string> Silent)> ListAsync(
         ConfigStore asker,

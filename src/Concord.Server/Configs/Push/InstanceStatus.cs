@@ -3,8 +3,8 @@ using Concord.Server.Configs.Views;
 namespace Concord.Server.Configs.Push;
 
 /// <summary>
-/// What was sent to an instance, and what it did with it. A release that does not change its settings is not sent. The
-/// instance then counts as being at the newest release too.
+/// What was sent to an instance, and what the instance did with it. A release that does not change its settings is not
+/// sent. The instance then counts as being at the newest release too.
 /// </summary>
 internal sealed record InstanceStatus(
     InstanceIdentity Instance,

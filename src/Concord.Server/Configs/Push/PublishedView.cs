@@ -5,11 +5,13 @@ namespace Concord.Server.Configs.Push;
 
 /// <summary>
 /// One version of a view, with the messages that lead to it: the full view, and the changes since recent versions. Each
-/// message is made once. It does not change for its readers.
+/// message is made once. To its readers, the object is immutable.
 /// </summary>
 internal sealed class PublishedView
 {
-    /// <summary>Changes can be sent since this many versions. A client with an older one gets the full view.</summary>
+    /// <summary>
+    /// The changes since each of this many recent versions can be sent. A client with an older one gets the full view.
+    /// </summary>
     private const int RecentMax = 8;
 
     private readonly Lock _lock = new();
@@ -47,7 +49,7 @@ internal sealed class PublishedView
     /// <summary>
     /// The message that brings a client from <paramref name="version"/> (null: nothing) to this version. A version is
     /// made from the settings themselves, so the changes are right whichever member or store it came from. A revision
-    /// would not be enough: members can take in several releases at once, and there may have been another store at the
+    /// would not be enough: members can apply several releases at once, and there may have been another store at the
     /// same address.
     /// </summary>
     public WatchEvent From(string? version)
@@ -84,7 +86,7 @@ internal sealed class PublishedView
 /// <summary>
 /// The difference between two lists of settings: <see cref="Removed"/> is applied first, then <see cref="Set"/>. A key
 /// whose spelling changed (<c>pricing:discount</c>, <c>Pricing:Discount</c>) is in both. Without the removal a client
-/// that tells the two spellings apart would keep the old value beside the new one.
+/// that distinguishes the two spellings would keep the old value beside the new one.
 /// </summary>
 internal sealed record ViewDelta(IReadOnlyList<ResolvedSetting> Set, IReadOnlyList<string> Removed)
 {

@@ -18,7 +18,7 @@ internal sealed class PushCounts
     /// <summary>Records how long changes waited. Null if it is not wanted.</summary>
     public Histogram<double>? Latency { get; set; }
 
-    /// <summary>Is signalled for every report, and when instances come and go.</summary>
+    /// <summary>This is signalled for every report, and when instances come and go.</summary>
     public InstanceChangeSignal News { get; } = new();
 
     public void Pushed(TimeSpan took)

@@ -5,8 +5,8 @@ using Concord.Server.Configs.Views;
 namespace Concord.Server.Configs.Push;
 
 /// <summary>
-/// Whether a subscriber may still see its view. It is asked before anything is sent, and checks again only if the
-/// rights or the view have changed. Only the writer of the connection uses it, after the hub has accepted the
+/// Checks whether a subscriber may still see its view. It is called before anything is sent, but it checks again only
+/// if the rights or the view have changed. Only the writer of the connection uses it, after the hub has accepted the
 /// subscription.
 /// </summary>
 internal sealed class ViewAuthorization(ConfigStore store)

@@ -29,7 +29,7 @@ internal sealed class ViewFamily
 
     public bool IsEmpty => _entries.Count == 0;
 
-    /// <summary>The reason if the last change could not be taken into the views; otherwise null.</summary>
+    /// <summary>The reason if the last change could not be applied to the views; otherwise null.</summary>
     public Exception? Failure { get; private set; }
 
     public int ViewCount => _entries.Count;

@@ -38,7 +38,7 @@ internal static class ConfigKeys
     /// </summary>
     public static KeyRange Behind(KeyRange all, KeyVersion item)
     {
-        // It goes by bytes, because a user who may write there can write keys that are not text.
+        // This compares bytes, because a user who may write there can write keys that are not text.
         var application = item.KeySpan[all.Start.Length..].IndexOf((byte)'/') + 1;
         return new(
             application > 0
@@ -74,7 +74,7 @@ internal static class ConfigKeys
     public static ReadOnlyMemory<byte> Content(ConfigPath path, long release) =>
         Bytes($"{Prefix}contents/{path.Text}/{Digits(release)}");
 
-    /// <summary>The contents of one configuration up to and with a release.</summary>
+    /// <summary>The contents of one configuration up to and including a release.</summary>
     public static KeyRange ContentsUpTo(ConfigPath path, long release) =>
         new(Bytes($"{Prefix}contents/{path.Text}/"), Content(path, release + 1));
 

@@ -4,7 +4,7 @@ using Concord.Server.Configs.Views;
 namespace Concord.Server.Configs.Releases;
 
 /// <summary>
-/// Judges a list of imports that is to be published. The imports of an imported application do not count, so importing
+/// Checks a list of imports that is to be published. The imports of an imported application do not count, so importing
 /// such an application is probably a mistake. Entries that were there before are not checked again: people must be able
 /// to correct a list step by step.
 /// </summary>

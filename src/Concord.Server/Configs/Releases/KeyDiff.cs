@@ -21,7 +21,7 @@ internal sealed record KeyDifference(ConfigPath Path, string Key, KeyChangeKind 
 
     public bool NewIsNull { get; init; }
 
-    /// <summary>What it adds to an answer, with the names beside its texts.</summary>
+    /// <summary>The characters that it adds to an answer, including the field names.</summary>
     public long Characters => 100L + Key.Length + (Old?.Length ?? 0) + (New?.Length ?? 0);
 }
 

@@ -5,7 +5,7 @@ using Concord.Server.Configs.Documents;
 namespace Concord.Server.Configs.Releases;
 
 /// <summary>
-/// What one release made of one configuration. The value in the store begins with one byte. A format (plus 64 if
+/// The content of one configuration in one release. The value in the store begins with one byte. A format (plus 64 if
 /// <c>${…}</c> stays as it is) is followed by the document as written. 0 means "removed". 255 is followed by the number
 /// of a release (big endian) and means "the document of that release". So a rollback copies no documents, and always
 /// fits into one transaction.

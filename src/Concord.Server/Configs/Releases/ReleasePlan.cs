@@ -8,7 +8,7 @@ using Concord.Server.Configs.Views;
 
 namespace Concord.Server.Configs.Releases;
 
-/// <summary>What a release makes of one configuration.</summary>
+/// <summary>What a release does with one configuration.</summary>
 /// <param name="Before">The release and the document before. 0 and null if there is none.</param>
 /// <param name="Content">What is written for it.</param>
 /// <param name="DraftRevision">The revision of the draft that is published. Null for a rollback.</param>
@@ -45,8 +45,8 @@ internal sealed record ReleasePlan
     public IReadOnlyList<DraftedByOthers> Others { get; init; } = [];
 
     /// <summary>
-    /// Identifies what the release changes: which draft takes the place of which release. It is made from their numbers
-    /// and not from their texts, because somebody who may not read a text could guess it from its hash.
+    /// Identifies what the release changes: which draft replaces which release. It is made from their numbers and not
+    /// from their texts, because somebody who may not read a text could guess it from its hash.
     /// </summary>
     public required string Mark { get; init; }
 

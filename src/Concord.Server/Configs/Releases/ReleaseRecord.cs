@@ -7,7 +7,9 @@ namespace Concord.Server.Configs.Releases;
 /// <summary>What a client says about the release that it wants to make.</summary>
 /// <param name="DryRun">Plan the release, but do not write it.</param>
 /// <param name="OwnOnly">Refuse a release with changes that others have drafted. A rollback has no drafts.</param>
-/// <param name="IfPlan">The mark of the plan that the client has seen: refuse any other. Empty if any is good.</param>
+/// <param name="IfPlan">
+/// The mark of the plan that the client has seen. Any other plan is refused. If it is empty, any plan is accepted.
+/// </param>
 internal sealed record ReleaseRequest(
     string Author,
     string Message,

@@ -7,8 +7,12 @@ namespace Concord.Server.Configs.Releases;
 /// Which configurations of an application in an environment a publish, a rollback or a diff is about.
 /// </summary>
 /// <param name="Name">Null is every configuration there, with its overlays.</param>
-/// <param name="Selector">With a name: that overlay, or the plain configuration when empty.</param>
-/// <param name="ExpectedRelease">The newest release of the environment that the caller knows; null is no check.</param>
+/// <param name="Selector">
+/// Used together with a name. It selects that overlay, or the plain configuration if it is empty.
+/// </param>
+/// <param name="ExpectedRelease">
+/// The newest release of the environment that the caller knows. Null means no check.
+/// </param>
 internal sealed record ReleaseTarget(
     string Application,
     string Environment,

@@ -10,8 +10,9 @@ namespace Concord.Server.Configs.Releases;
 /// </summary>
 internal static class RollbackPlanner
 {
-    /// <param name="targets">Empty is everything that <paramref name="toRelease"/> and the releases after it
-    /// touched.</param>
+    /// <param name="targets">
+    /// Empty means everything that <paramref name="toRelease"/> and the releases after it touched.
+    /// </param>
     /// <exception cref="ConfigException">There is no such release, or nothing would change.</exception>
     public static ReleasePlan Plan(
         ConfigState state,

@@ -6,8 +6,8 @@ using Concord.Server.Configs.Views;
 namespace Concord.Server.Configs.Releases;
 
 /// <summary>
-/// Checks the documents that steer traffic. When one is put, its fields and values are checked; missing ones may be in
-/// another layer. When it is published, every view that callers and gateways follow is checked as a whole.
+/// Checks the documents that steer traffic. When one is uploaded, its fields and values are checked. Missing fields may
+/// be in another layer. When it is published, every view that callers and gateways follow is checked as a whole.
 /// </summary>
 internal static class TrafficCheck
 {

@@ -7,8 +7,8 @@ namespace Concord.Server.Configs.Releases;
 
 /// <summary>
 /// Checks whether a release brings new problems to the views of one application in one environment. All configurations
-/// of the application are read together, with the default one as the lowest: a reference must lead to a key of any of
-/// them. But most services read only some of them, so a reference that works there must go on working.
+/// of the application are read together, with the default one as the lowest layer. A reference must lead to a key in
+/// one of them. But most services read only some of them, so a reference that works there must go on working.
 /// Configurations that steer traffic are checked one by one, as they are used.
 /// </summary>
 internal sealed class ViewCheck(
@@ -37,8 +37,8 @@ internal sealed class ViewCheck(
     }
 
     /// <summary>
-    /// Checks an importer in the environments that only defaults serve. Defaults that had problems before are made to
-    /// be completed by environments, and so may be those of the imported application.
+    /// Checks an importer in the environments that only defaults serve. If defaults had problems before, their authors
+    /// expect environments to complete them. The same may be true for the defaults of the imported application.
     /// </summary>
     /// <inheritdoc cref="Check(Scope)"/>
     public void CheckDefaults(string importer)
@@ -135,11 +135,11 @@ internal sealed class ViewCheck(
 
     /// <summary>
     /// Refuses the release if a setting was filled in before it and is not afterwards. Documents of the release itself
-    /// may refer to other configurations: their writer was told so at the upload.
+    /// may refer to other configurations: their writer got a note about that at the upload.
     /// </summary>
     /// <remarks>
     /// References to hidden keys do not count as filled in. Otherwise the refusal would tell whether a nested reference
-    /// had found its key, and so what the hidden value is. Those of foreign configurations do count, because the
+    /// had found its key, and so what the hidden value is. References in foreign configurations do count, because the
     /// publisher cannot have written them.
     /// </remarks>
     private ResolvedView CheckLost(ViewKey key)
@@ -215,8 +215,8 @@ internal sealed class ViewCheck(
 
     /// <summary>
     /// New references may lead only to configurations that the publisher may read. Otherwise somebody who may publish
-    /// one configuration could find out by trying what another one holds: from the names that nested references lead
-    /// to, from sizes, or from what a gateway refuses.
+    /// one configuration could learn the content of another one by trial and error. The names that nested references
+    /// lead to, the sizes and the refusals of a gateway would reveal it.
     /// </summary>
     /// <remarks>
     /// A reference is also new if its text stays and its target changes, for example because the release removes a key

@@ -17,7 +17,7 @@ internal static class ConfigsRest
         services.Configure<RouteHandlerOptions>(static routes => routes.ThrowOnBadRequest = true);
         services.ConfigureHttpJsonOptions(static json =>
         {
-            // Otherwise numbers could be texts, and the description would say so.
+            // Otherwise numbers could be sent as texts, and the API description would say so.
             json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict;
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, RestJson.Default);
         });

@@ -65,8 +65,8 @@ internal static class EffectiveEndpoints
 
         var rendered = render is { } kind ? ViewRenderer.Render(view, kind) : null;
 
-        // Weak: the version stands for the settings, not for the bytes of an answer. Documents also tell 1 from "1" and
-        // [] from null.
+        // The ETag is weak, because the version stands for the settings and not for the bytes of an answer. Documents
+        // also distinguish 1 from "1", and [] from null.
         var tag = rendered is null
             ? view.Version
             : $"{view.Version}-"
@@ -145,7 +145,7 @@ internal static class EffectiveEndpoints
         catch (Exception e)
             when (http.RequestAborted.IsCancellationRequested && e is OperationCanceledException or IOException)
         {
-            // The client hung up.
+            // The client has disconnected.
         }
         finally
         {

@@ -95,7 +95,7 @@ internal static class RestDescription
         );
     }
 
-    /// <summary>A password, a token, or neither: many servers do not check access.</summary>
+    /// <summary>A request has a password, a token, or neither, because many servers do not check access.</summary>
     private static void DescribeSignIn(OpenApiDocument document)
     {
         document.Components ??= new();

@@ -7,8 +7,9 @@ using Concord.Server.Configs.Releases;
 namespace Concord.Server.Configs.Views;
 
 /// <summary>A configuration that is published, or was, in one state of the store.</summary>
-/// <param name="Revision">The revision of the store in which the last release changed it. 0 if that release is only
-/// planned.</param>
+/// <param name="Revision">
+/// The revision of the store in which the last release changed it. It is 0 if that release is only planned.
+/// </param>
 internal sealed record PublishedHead(ConfigPath Path, long Release, ConfigFormat Format, bool Removed, long Revision)
 {
     /// <summary>
@@ -35,8 +36,8 @@ internal sealed record StoredDraft(ConfigPath Path, DraftRecord Record, long Rev
 internal sealed record PlannedChange(ConfigPath Path, ConfigDocument? Document);
 
 /// <summary>
-/// The data of the configuration centre in one state of the store, with or without planned changes. It does not change
-/// for its readers. It remembers what it has read, so each head is read once.
+/// The data of the configuration centre in one state of the store, with or without planned changes. To its readers, the
+/// object is immutable. It remembers what it has read, so each head is read once.
 /// </summary>
 internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigRights rights)
 {
@@ -137,7 +138,7 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
         return found;
     }
 
-    /// <summary>The name that the application has for this environment (<see cref="EnvironmentNames"/>).</summary>
+    /// <summary>The name that the application uses for this environment (<see cref="EnvironmentNames"/>).</summary>
     public string Spelled(string application, string environment) =>
         EnvironmentNames.Twin(environment) is { } twin && !Exists(application, environment) && Exists(application, twin)
             ? twin
@@ -296,7 +297,7 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
         Content(path, release) is ReleaseContent.Reference reference ? reference.Release : release;
 
     /// <summary>
-    /// The configuration after a release: the last release until then that changed it, and its document.
+    /// The configuration after a release: the last release up to that one that changed it, and its document.
     /// </summary>
     public (long Release, ConfigDocument? Document) At(ConfigPath path, long release)
     {

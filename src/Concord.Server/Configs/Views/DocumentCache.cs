@@ -9,15 +9,15 @@ namespace Concord.Server.Configs.Views;
 /// releases. All views share the trees and must not change them.
 /// </summary>
 /// <remarks>
-/// A release is known by the revision that wrote it. When somebody deletes everything that the configuration centre
-/// stores, the numbers of the releases begin again, and revisions continue.
+/// The revision that wrote a release identifies it. When somebody deletes everything that the configuration centre
+/// stores, the numbers of the releases begin again, but revisions continue.
 /// </remarks>
 internal sealed class DocumentCache
 {
     /// <summary>
-    /// Characters of the documents behind the trees; a tree takes up to nine times its text. Above this limit all are
-    /// dropped. That is rare, and simpler than to know which one was used last. 32 million are ten thousand documents
-    /// of 3 KB; less where memory is small.
+    /// The limit for the characters of the cached documents. A tree takes up to nine times the size of its text. Above
+    /// this limit, all trees are dropped. That is rare, and it is simpler than tracking which tree was used last. 32
+    /// million characters are ten thousand documents of 3 KB. The limit is lower where memory is small.
     /// </summary>
     private static readonly long CharactersMax = Math.Clamp(
         GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 128,

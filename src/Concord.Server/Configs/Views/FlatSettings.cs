@@ -19,7 +19,7 @@ internal static class FlatSettings
         return settings;
     }
 
-    /// <param name="key">Null for the top, which is no setting.</param>
+    /// <param name="key">Null for the top, which is not a setting.</param>
     private static void Collect(ConfigNode node, string? key, List<FlatSetting> settings)
     {
         if (key is not null && (node.Value is not null || node.IsEmpty))

@@ -22,7 +22,7 @@ internal sealed class ImportIndex
     );
 
     /// <summary>Lists of imports that name an application, or did so earlier. The caller checks each.</summary>
-    /// <param name="state">Without planned changes.</param>
+    /// <param name="state">The state without planned changes.</param>
     public IReadOnlyCollection<ConfigPath> Candidates(ConfigState state, string application) =>
         At(state).Importing.GetValueOrDefault(application, []);
 

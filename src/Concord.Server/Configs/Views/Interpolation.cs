@@ -71,14 +71,14 @@ internal sealed class Interpolation
 
         public int At { get; set; }
 
-        /// <summary>The value and, on top of it, the names of references that are not closed yet.</summary>
+        /// <summary>The value, and above it the names of the references that are not closed yet.</summary>
         public Stack<(StringBuilder Output, int Start)> Parts { get; } = new([(new(), 0)]);
     }
 
     /// <summary>Fills in all references. The values are in the order of the settings.</summary>
     /// <param name="hiddenLayers">Layers that other layers may not refer to, as if they had no keys. Empty for
     /// none.</param>
-    /// <param name="foreignLayers">Layers that may refer to hidden ones all the same.</param>
+    /// <param name="foreignLayers">Layers that may refer to hidden ones anyway.</param>
     public static (string[] Values, List<ViewProblem> Problems) Resolve(
         IReadOnlyList<FlatSetting> settings,
         IReadOnlyList<bool>? hiddenLayers = null,

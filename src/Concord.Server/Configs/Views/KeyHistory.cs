@@ -6,8 +6,9 @@ using Concord.Server.Configs.Releases;
 namespace Concord.Server.Configs.Views;
 
 /// <summary>
-/// Finds the release that gave each key its present value, by reading earlier releases. That are many documents, and
-/// pages ask for it often. So the answer is kept, and after the next release only the new documents are read.
+/// Finds the release that gave each key its present value, by reading earlier releases. That means reading many
+/// documents, and pages ask for it often. So the answer is kept, and after the next release only the new documents are
+/// read.
 /// </summary>
 internal sealed class KeyHistory
 {
@@ -18,8 +19,8 @@ internal sealed class KeyHistory
     private const long CharactersMax = 64L * 1024 * 1024;
 
     /// <summary>
-    /// Keys that are remembered, with some 50 bytes each beside their texts. Above this limit all are dropped, as in
-    /// <see cref="DocumentCache"/>.
+    /// Keys that are remembered, with about 50 bytes each in addition to their texts. Above this limit all are dropped,
+    /// as in <see cref="DocumentCache"/>.
     /// </summary>
     private const int KeysMax = 200_000;
 

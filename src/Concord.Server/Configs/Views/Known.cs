@@ -6,7 +6,7 @@ namespace Concord.Server.Configs.Views;
 /// <summary>Refuses names that do not exist, and suggests the name that was probably meant.</summary>
 internal static class Known
 {
-    /// <summary>An application exists from its first draft on.</summary>
+    /// <summary>An application exists as soon as it has a draft.</summary>
     /// <param name="environment">What the caller asked for: the remedy names it.</param>
     public static void RequireApplication(
         ConfigState state,
@@ -175,7 +175,7 @@ internal static class Known
         }
     }
 
-    /// <summary>Accepts also environments that only the defaults serve, as <see cref="RequireView"/> does.</summary>
+    /// <summary>Also accepts environments that only the defaults serve, as <see cref="RequireView"/> does.</summary>
     public static void RequireServed(ConfigState state, string application, string environment)
     {
         if (state.Heads(application, ConfigNames.DefaultEnvironment).Count == 0)

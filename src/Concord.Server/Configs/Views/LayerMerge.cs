@@ -3,10 +3,10 @@ using Concord.Server.Configs.Documents;
 namespace Concord.Server.Configs.Views;
 
 /// <summary>
-/// Lays one document over others. Objects merge by name, however deep. Values and lists replace everything below them:
-/// nobody wrote a list that is half of one layer and half of another, and such a list could not be made shorter. If the
-/// kinds differ (a value over an object, an object over a value or a list), the upper one replaces the lower one too.
-/// An empty object changes nothing. An empty list empties the list below.
+/// Merges one document into the lower layers. Objects merge by name, at any depth. Values and lists replace everything
+/// below them. A list that mixes two layers would be a list that nobody wrote, and an upper layer could not make it
+/// shorter. If the kinds differ (a value over an object, an object over a value or a list), the upper one replaces the
+/// lower one too. An empty object changes nothing. An empty list empties the list below.
 /// </summary>
 internal static class LayerMerge
 {

@@ -22,10 +22,10 @@ internal sealed class ResolvedView
 {
     private const int TextVersionDigits = 16;
 
-    /// <summary>Memory for one group or setting beside its text, in the tree and in the list.</summary>
+    /// <summary>Memory for one group or setting in addition to its text, in the tree and in the list.</summary>
     private const int NodeBytes = 256;
 
-    /// <summary>How often the text is in memory: as strings, and encoded for followers.</summary>
+    /// <summary>How many copies of the text are in memory: as strings, and encoded for followers.</summary>
     private const int CopiesOfText = 4;
 
     private ResolvedView(
@@ -83,7 +83,7 @@ internal sealed class ResolvedView
 
     /// <param name="maySee">Says whether other configurations may refer to this one; null if all may. It shows a view
     /// as a publisher may see it, and is not used for services.</param>
-    /// <param name="isForeign">Says whether this configuration may refer to all others all the same.</param>
+    /// <param name="isForeign">Says whether this configuration may refer to all others anyway.</param>
     public static ResolvedView Of(
         ConfigState state,
         ViewKey key,
@@ -160,7 +160,7 @@ internal sealed class ResolvedView
 
     /// <summary>
     /// An environment that the application does not have gets the defaults. If another one has a similar name, that is
-    /// probably a mistake. The name is not said, because the reader may not be allowed to know it.
+    /// probably a mistake. The similar name is not shown, because the reader may not be allowed to know it.
     /// </summary>
     private static bool IsMisspelt(ConfigState state, ViewKey key)
     {

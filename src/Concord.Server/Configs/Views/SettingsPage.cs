@@ -5,8 +5,8 @@ namespace Concord.Server.Configs.Views;
 /// <summary>
 /// The part of a view that is asked for. A view may have thousands of settings, and for each the history must be read.
 /// </summary>
-/// <param name="Contains">Words that must all be in the key or the value. Upper and lower case are the same.</param>
-/// <param name="Limit">The most settings; 0 for all.</param>
+/// <param name="Contains">Words that must all be in the key or the value. Case is ignored.</param>
+/// <param name="Limit">The maximum number of settings. 0 means all.</param>
 internal readonly record struct SettingsPage(string Contains, int Skip, int Limit)
 {
     public static SettingsPage All => new("", 0, 0);

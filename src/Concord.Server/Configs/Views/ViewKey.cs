@@ -30,7 +30,9 @@ internal sealed class ViewKey : IEquatable<ViewKey>
 
     public Labels Labels { get; }
 
-    /// <summary>The view is as it was after this release, whatever was published since; 0 follows the newest.</summary>
+    /// <summary>
+    /// The view shows the state after this release and ignores later ones. 0 follows the newest release.
+    /// </summary>
     public long Release { get; }
 
     public string Text { get; }

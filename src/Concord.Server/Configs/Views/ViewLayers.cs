@@ -125,7 +125,9 @@ internal sealed class ViewLayers
     }
 
     /// <summary>Adds one configuration with its overlays. False if none of it is published.</summary>
-    /// <param name="lowest">The kind of its defaults; the next two kinds are its environment and overlays.</param>
+    /// <param name="lowest">
+    /// The layer kind of its defaults. The next two kinds are those of its environment and its overlays.
+    /// </param>
     private bool Add(ConfigState state, string application, string name, LayerKind lowest)
     {
         var defaults = Named(state, application, ConfigNames.DefaultEnvironment, name);

@@ -110,7 +110,7 @@ internal sealed class ViewRenderer
                 json.WriteNullValue();
                 break;
             case ScalarKind.Number or ScalarKind.Boolean:
-                // A raw value would not be indented. An element is, and it keeps the spelling of the number.
+                // A raw value would not be indented. An element is indented, and it keeps the spelling of the number.
                 using (var literal = JsonDocument.Parse(setting.Value))
                 {
                     literal.RootElement.WriteTo(json);

@@ -28,8 +28,8 @@ internal sealed class PeriodicPolicy : CompactionPolicy
     public override TimeSpan Interval { get; }
 
     /// <summary>
-    /// It compares one interval after the last record. So the oldest one is a whole period old, and up to one interval
-    /// more.
+    /// The policy decides one interval after the last record. So the oldest record is a whole period old, and up to one
+    /// interval more.
     /// </summary>
     private int NotesMax => (int)(_period / Interval) + 1;
 

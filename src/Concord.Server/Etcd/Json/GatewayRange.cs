@@ -32,7 +32,7 @@ internal sealed class GatewayRange(GatewayChannel channel)
     /// <summary>How many times a large value is in memory on its way to the gateway.</summary>
     public const int Copies = 4;
 
-    /// <summary>A client that reads slowly does not hold up the others for longer.</summary>
+    /// <summary>A client that reads slowly delays the others for at most this time.</summary>
     private static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(5);
 
     /// <summary>A value is in memory several times while it is converted to text.</summary>

@@ -12,7 +12,7 @@ internal static class JsonAnswers
         JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true)
     );
 
-    /// <param name="isOfStream">The messages of a stream are wrapped, to tell them from errors.</param>
+    /// <param name="isOfStream">The messages of a stream are wrapped, to distinguish them from errors.</param>
     public static void Write(IMessage answer, bool isOfStream, IBufferWriter<byte> output)
     {
         using var text = new Utf8Writer(output);

@@ -51,7 +51,8 @@ internal sealed class WebSocketExchange(WebSocket socket, CallShare? share) : IG
                         throw new JsonException($"a message has more than {MessageBytesMax} bytes");
                     }
 
-                    // Anybody may open a web socket, and need not identify before the first message is complete.
+                    // Anybody may open a web socket, and does not have to authenticate before the first message is
+                    // complete.
                     if (share?.TryHold(2L * length * CallShare.CopiesOfJson) == false)
                     {
                         throw EtcdErrors.TooManyRequests();
@@ -93,7 +94,7 @@ internal sealed class WebSocketExchange(WebSocket socket, CallShare? share) : IG
     {
         var receiving = socket.ReceiveAsync(buffer, CancellationToken.None).AsTask();
 
-        // If the wait is cancelled, the end of the socket makes the task fail. That is no fault.
+        // If the wait is cancelled, the end of the socket makes the task fail. That is not a fault.
         _ = receiving.ContinueWith(
             static failed => failed.Exception,
             CancellationToken.None,

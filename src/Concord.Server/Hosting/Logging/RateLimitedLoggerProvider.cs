@@ -4,7 +4,7 @@ namespace Concord.Server.Hosting.Logging;
 
 /// <summary>
 /// Keeps repeated messages from filling the log. The first few messages of a kind are written, the others are counted,
-/// and one line says how many there were.
+/// and one line reports how many there were.
 /// </summary>
 /// <remarks>
 /// Messages are of one kind if they have the same category and the same id. Debug messages and critical messages are

@@ -21,7 +21,8 @@ internal static class ServerLogging
 
             if (options.LogLevel > LogLevel.Debug && !OtlpExport.IsWanted(options))
             {
-                // Writes nothing at these levels, but would still create an activity and a scope for every request.
+                // This category writes nothing at these levels, but would still create an activity and a scope for
+                // every request.
                 logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
             }
 
@@ -29,7 +30,7 @@ internal static class ServerLogging
             logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.Critical);
             logging.AddFilter("Grpc", options.LogLevel == LogLevel.Debug ? LogLevel.Information : LogLevel.Warning);
 
-            // Repeats the errors that clients get, and these may quote their data.
+            // This category repeats the errors that clients get, and these may quote their data.
             logging.AddFilter("Grpc.AspNetCore.Server.ServerCallHandler", LogLevel.Warning);
             if (options.LogFormat == LogFormat.Json)
             {

@@ -8,7 +8,7 @@ namespace Concord.Server.Hosting.Web;
 /// <summary>
 /// The host names under which the server answers without TLS. The owner of a web page can let the page's host name
 /// point to any address, also to this server (DNS rebinding). For the browser the page and the server then have the
-/// same origin, and only the name tells them apart.
+/// same origin, and only the host name distinguishes them.
 /// </summary>
 internal sealed class KnownHosts
 {

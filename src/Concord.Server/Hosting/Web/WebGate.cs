@@ -13,10 +13,10 @@ namespace Concord.Server.Hosting.Web;
 /// browsers send no origin and are not affected.
 /// </summary>
 /// <remarks>
-/// Three things tell a page from a program: the origin that browsers name, the name by which the server is called (<see
-/// cref="KnownHosts"/>), and content types that a page may send without asking first. Browsers do not speak HTTP/2 in
-/// clear text and ask before they send gRPC's content type, so gRPC calls are judged by their origin alone, if they
-/// name one.
+/// Three things distinguish a page from a program: the origin that browsers send, the host name in the request
+/// (<see cref="KnownHosts"/>), and the content types that a page may send without a preflight request. Browsers do not
+/// use HTTP/2 without TLS, and they send a preflight request before gRPC's content type. So only the origin of a gRPC
+/// call is checked, if it has one.
 /// </remarks>
 internal sealed class WebGate(ServerOptions options, CallGate calls, WebRefusals refusals)
 {
@@ -24,7 +24,7 @@ internal sealed class WebGate(ServerOptions options, CallGate calls, WebRefusals
     private const string Headers = "accept, content-type, authorization, concord-author, if-none-match";
 
     /// <summary>
-    /// Whether the request comes from a page of this server. The browser says this, and no page can change it.
+    /// Whether the request comes from a page of this server. The browser sets this header, and no page can change it.
     /// </summary>
     private const string Site = "Sec-Fetch-Site";
 
@@ -167,7 +167,7 @@ internal sealed class WebGate(ServerOptions options, CallGate calls, WebRefusals
             );
     }
 
-    /// <summary>What a page can send to any server before the browser asks that server.</summary>
+    /// <summary>The content types that a page can send to any server without a preflight request.</summary>
     private static bool IsOfForms(string? contentType) =>
         contentType is not null
         && Array.Exists(FormTypes, type => contentType.StartsWith(type, StringComparison.OrdinalIgnoreCase));
@@ -178,7 +178,7 @@ internal sealed class WebGate(ServerOptions options, CallGate calls, WebRefusals
         && own.IdnHost == page.IdnHost
         && own.Port == page.Port;
 
-    /// <summary>The form of browsers: without the default port of the scheme.</summary>
+    /// <summary>The origin as browsers write it: without the default port of the scheme.</summary>
     private static string Origin(Uri url) => url.GetLeftPart(UriPartial.Authority);
 
     private Task RefuseAsync(HttpContext http, int status, string code, string message, string remedy)

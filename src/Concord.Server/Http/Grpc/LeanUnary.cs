@@ -61,8 +61,10 @@ internal interface ILeanCall
 /// </remarks>
 /// <param name="countAnswer">Counts the memory of a long answer if the call has not passed the gate for memory.
 /// Disposing the result waits for the client.</param>
-/// <param name="leavesDeadline">Calls with a deadline are answered too, and only the client watches the deadline. This
-/// is for reads, which end soon anyway. The framework would keep the whole answer in memory.</param>
+/// <param name="leavesDeadline">
+/// Calls with a deadline are answered too, and only the client enforces the deadline. This is for reads, which end soon
+/// anyway. The framework would keep the whole answer in memory.
+/// </param>
 internal sealed class LeanUnary<TRequest, TAnswer, TWriter>(
     MessageParser<TRequest> parser,
     Func<TRequest, HttpContext, ValueTask<TAnswer>> call,
@@ -121,7 +123,7 @@ internal sealed class LeanUnary<TRequest, TAnswer, TWriter>(
             // The client has disconnected.
             return StatusCode.Cancelled;
         }
-#pragma warning disable CA1031 // As the framework does: the call has failed, the server has not.
+#pragma warning disable CA1031 // As in the framework, only the call fails, not the server.
         catch (Exception error)
 #pragma warning restore CA1031
         {
@@ -169,8 +171,9 @@ internal sealed class LeanUnary<TRequest, TAnswer, TWriter>(
     /// consumed.
     /// </summary>
     /// <remarks>
-    /// The decision for the framework is made as soon as possible, and only on bytes that were not examined before. The
-    /// next reader of the pipe does not get examined bytes at once. It would wait for more bytes, which may never come.
+    /// The decision to pass the call to the framework is made as soon as possible, and only from bytes that were not
+    /// examined before. The next reader of the pipe does not get examined bytes at once. It would wait for more bytes,
+    /// which may never come.
     /// </remarks>
     /// <param name="isGated">The call has passed the gate, which counts the memory of the message. If it has not, a
     /// long message goes to the framework, whose calls pass the gate.</param>

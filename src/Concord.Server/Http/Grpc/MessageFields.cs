@@ -14,7 +14,7 @@ internal static class MessageFields
     /// <summary>The parser refuses deeper messages.</summary>
     private const int DepthMax = 100;
 
-    /// <summary>The objects of so many fields take about a tenth of the memory.</summary>
+    /// <summary>The objects of this many fields take about a tenth of the memory.</summary>
     public static long Most { get; } = ProcessLimits.MemoryBytes / 2048;
 
     /// <param name="empty">Any message of the same type.</param>

@@ -95,7 +95,7 @@ internal static class AuthorityField
     private static bool WriteLetters(int letters, Span<byte> output)
     {
         var longer = (output.Length * BitsPerByte) - (letters * ShortestBits);
-        // The padding has fewer than eight bits, so a text of the longest letters may leave some.
+        // The padding has fewer than eight bits, so a text of the longest letters may leave some bits unused.
         var longest = Letters.Length - 1;
         longer = Math.Min(longer, letters * longest);
         if (longer < 0 || (output.Length * BitsPerByte) - (letters * ShortestBits) - longer >= BitsPerByte)

@@ -59,7 +59,7 @@ internal sealed class AuthorityRepair(PipeReader input) : PipeReader
             return;
         }
 
-        // A reader that has examined all visible bytes waits for more than the bytes that are held back.
+        // A reader that has examined all visible bytes waits for new bytes after those that are held back.
         var isAllExamined = examined.Equals(_shownEnd);
         _seen -= _buffer.Slice(0, consumed).Length;
         input.AdvanceTo(consumed, isAllExamined ? _buffer.End : examined);

@@ -4,7 +4,7 @@ namespace Concord.Server.Http.Http2;
 
 /// <summary>
 /// Lets many threads write to one transport. They add bytes to <see cref="Outgoing"/>, and one of them at a time sends
-/// all that is there with one write.
+/// all collected bytes with one write.
 /// </summary>
 /// <param name="gate">The owner's lock. It guards <see cref="Outgoing"/> and the state of this class.</param>
 /// <param name="refill">Called with the lock held when there is room for more bytes.</param>
@@ -33,7 +33,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
     /// <summary>Nothing is sent any more.</summary>
     public bool IsClosed { get; private set; }
 
-    /// <summary>Sends on another thread, so that bytes that are added until then leave in the same write.</summary>
+    /// <summary>Sends on another thread, so that bytes added in the meantime go into the same write.</summary>
     public void SendSoon()
     {
         lock (gate)
@@ -152,7 +152,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
 
             isClosed = (await write.ConfigureAwait(false)).IsCompleted;
         }
-#pragma warning disable CA1031 // The next flush of the web server gets it, as it would from the transport itself.
+#pragma warning disable CA1031 // The next flush of the web server gets the error, as from the transport.
         catch (Exception error)
 #pragma warning restore CA1031
         {

@@ -34,10 +34,12 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     /// <summary>A block with the usual headers has about 150 bytes, even without compression.</summary>
     private const int BlockBytesMax = 512;
 
-    /// <summary>After so many further streams, a block that was not learned gets another chance.</summary>
+    /// <summary>
+    /// After this many further streams, the class tries again to learn a block that it has not learned.
+    /// </summary>
     private const int StreamsToLearn = 64;
 
-    /// <summary>The most calls whose headers have come and whose end has not.</summary>
+    /// <summary>The maximum number of calls whose headers have arrived, but not their end.</summary>
     private const int BegunMax = 64;
 
     private const ushort HeaderTableSize = 1;
@@ -62,7 +64,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     private long _now;
     private long _passedAt;
 
-    /// <summary>Bytes of messages that were taken and that the client may not send again yet.</summary>
+    /// <summary>Bytes of bypassed messages that were not yet returned to the client's flow-control window.</summary>
     private int _received;
     private bool _isInHeaderBlock;
     private bool _hasSettings;
@@ -129,7 +131,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         return true;
     }
 
-    /// <summary>Sorts the frames that have arrived. True if there is news for Kestrel.</summary>
+    /// <summary>Sorts the frames that have arrived. True if there is something new for Kestrel.</summary>
     private bool Take(in ReadResult result)
     {
         foreach (var segment in result.Buffer)
@@ -398,7 +400,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     {
         public byte[] Bytes => bytes;
 
-        /// <summary>A stream that Kestrel has got with this block.</summary>
+        /// <summary>A stream that Kestrel has received with this block.</summary>
         public int Stream { get; set; }
 
         /// <summary>Null until the handler of that stream has named it.</summary>

@@ -12,9 +12,9 @@ namespace Concord.Server.Http.Http2;
 /// <see cref="Bypass"/> has taken.
 /// </summary>
 /// <remarks>
-/// Both use the client's window for the connection, and Kestrel does not know what the answers have used. So the next
-/// increments of the window pay that back before Kestrel sees them. Until then Kestrel may write more than the client
-/// allows, and its frames are held back.
+/// Both use the client's window for the connection, and Kestrel does not know what the answers have used. So that
+/// amount is subtracted from the next increments of the window before Kestrel sees them. Until then Kestrel may write
+/// more than the client allows, and its frames are held back.
 /// </remarks>
 internal sealed class BypassOutput : PipeWriter
 {
@@ -22,11 +22,11 @@ internal sealed class BypassOutput : PipeWriter
     private const int FirstWindow = 65_535;
 
     /// <summary>
-    /// More calls at once on one connection go to Kestrel, so that one client cannot take all places.
+    /// Further concurrent calls on one connection go to Kestrel, so that one client cannot take all places.
     /// </summary>
     private const int OpenMax = 512;
 
-    /// <summary>So many bytes may wait without being counted, as in the buffer of the socket.</summary>
+    /// <summary>This many bytes may wait without being counted, as in the buffer of the socket.</summary>
     private const int UncountedBytes = 64 << 10;
 
     /// <summary>The error code with which Kestrel resets a stream whose answer has no room.</summary>
@@ -43,7 +43,7 @@ internal sealed class BypassOutput : PipeWriter
     /// <summary>Frames of Kestrel that wait for the window.</summary>
     private readonly PooledBytes _heldBack = new();
 
-    /// <summary>For each stream that is not finished: the increments of its window, less the bytes sent.</summary>
+    /// <summary>For each stream that is not finished: the increments of its window, minus the bytes sent.</summary>
     private readonly Dictionary<int, long> _credit = [];
     private readonly List<(int Stream, PooledBytes Unsent)> _waiting = [];
     private long _held;
@@ -56,7 +56,7 @@ internal sealed class BypassOutput : PipeWriter
     private int _nextStreamWindow = FirstWindow;
     private int _unacknowledgedSettings;
 
-    /// <summary>The part of the window that answers have used and that Kestrel still counts on.</summary>
+    /// <summary>The part of the window that answers have used and that Kestrel still considers free.</summary>
     private long _debt;
 
     private int _open;
@@ -66,8 +66,10 @@ internal sealed class BypassOutput : PipeWriter
     private bool _isClosing;
     private TaskCompletionSource? _allAnswered;
 
-    /// <param name="hold">Is told how many bytes wait for the client's windows. It returns false if there is no room
-    /// for them.</param>
+    /// <param name="hold">
+    /// A callback that gets how many bytes wait for the client's windows. It returns false if there is no room for
+    /// them.
+    /// </param>
     public BypassOutput(ConnectionContext connection, Func<long, bool> hold)
     {
         (_connection, _hold) = (connection, hold);
@@ -105,7 +107,9 @@ internal sealed class BypassOutput : PipeWriter
         }
     }
 
-    /// <summary>All frames that have arrived are read. The answers since the first of them leave together.</summary>
+    /// <summary>
+    /// Call this when all received frames are read. The answers written since the first of them are sent together.
+    /// </summary>
     public void EndBatch()
     {
         lock (_lock)
@@ -203,8 +207,9 @@ internal sealed class BypassOutput : PipeWriter
     }
 
     /// <summary>The client has sent settings, which Kestrel will acknowledge.</summary>
-    /// <param name="streamWindow">The window that each stream begins with, if they have it. It applies to open streams
-    /// too.</param>
+    /// <param name="streamWindow">
+    /// The initial window of each stream, if the settings contain it. It applies to open streams too.
+    /// </param>
     public void ApplySettings(int? streamWindow)
     {
         lock (_lock)
@@ -234,7 +239,7 @@ internal sealed class BypassOutput : PipeWriter
                 _sender.Close();
                 _isClosing = true;
 
-                // The end of a connection runs code of others, which must not have this lock.
+                // The end of a connection runs foreign code, which must not run with this lock held.
                 ThreadPool.UnsafeQueueUserWorkItem(
                     static state => state.Connection.Abort(new(state.Reason)),
                     (Connection: _connection, Reason: reason),
@@ -340,7 +345,7 @@ internal sealed class BypassOutput : PipeWriter
             }
         }
 
-        // If more answers will come, some of them can leave in the same write.
+        // If more answers will come, some of them can be sent in the same write.
         if (isLast)
         {
             _sender.SendNow();
@@ -392,7 +397,7 @@ internal sealed class BypassOutput : PipeWriter
         return true;
     }
 
-    /// <summary>Pings and increments do not wait, because the client would take the connection for dead.</summary>
+    /// <summary>Pings and increments do not wait, because the client would think that the connection is dead.</summary>
     private void HoldBack(ReadOnlySpan<byte> frames)
     {
         while (!frames.IsEmpty)

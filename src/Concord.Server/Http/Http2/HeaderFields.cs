@@ -8,7 +8,7 @@ internal ref struct HeaderFields(ReadOnlySpan<byte> block)
     private readonly ReadOnlySpan<byte> _block = block;
     private int _position;
 
-    /// <summary>The entry of the table that has the name of the field; 0 if the block has the name.</summary>
+    /// <summary>The table entry with the name of the field. 0 if the block itself contains the name.</summary>
     public int Index { get; private set; }
 
     /// <summary>Where the value is in the block; null if it is in the table.</summary>

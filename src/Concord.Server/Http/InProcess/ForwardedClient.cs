@@ -58,8 +58,8 @@ internal static class ForwardedClient
     public static void AddWhole(Metadata metadata) => metadata.Add(WholeHeader, "1");
 
     /// <summary>
-    /// Reads the request of a refused call, if it ends soon. An earlier answer would abort the request, and the caller
-    /// might see only the abort.
+    /// Reads the request of a refused call, if the request ends soon. An earlier answer would abort the request, and
+    /// the caller might see only the abort.
     /// </summary>
     public static Task PassOverAsync(HttpContext http) =>
         IsWithin(http) && http.Request.Headers.ContainsKey(WholeHeader)
@@ -67,7 +67,8 @@ internal static class ForwardedClient
             : Task.CompletedTask;
 
     /// <summary>
-    /// The client's address, as far as it tells clients apart; the same text for the same client on every connection.
+    /// The part of the client's address that identifies the client. The same client gets the same text on every
+    /// connection.
     /// </summary>
     public static string AddressOf(HttpContext http)
     {
@@ -101,7 +102,7 @@ internal static class ForwardedClient
             return http.Connection.ClientCertificate is { } certificate ? certificate.CommonName() : "";
         }
 
-        // Written by Add, so it can be read.
+        // Add wrote this header, so it is well-formed.
         return http.Request.Headers[NameHeader].ToString() is { Length: > 0 } text
             ? Encoding.UTF8.GetString(Convert.FromBase64String(Padded(text)))
             : "";
@@ -110,6 +111,6 @@ internal static class ForwardedClient
     public static bool IsWithin(HttpContext http) =>
         http.Features.Get<IConnectionEndPointFeature>()?.LocalEndPoint is InProcessEndPoint;
 
-    /// <summary>gRPC sends binary values without the characters that fill up the last group.</summary>
+    /// <summary>gRPC sends binary values as base64 without padding.</summary>
     private static string Padded(string base64) => base64.PadRight((base64.Length + 3) / 4 * 4, '=');
 }

@@ -20,7 +20,7 @@ internal sealed class ExpiryPlan(ExpiryRules rules)
 {
     private readonly Dictionary<string, Page> _pages = [];
 
-    /// <summary>Since when this member leads; null: it has led from the start.</summary>
+    /// <summary>The time since which this member leads. Null if it has led from the start.</summary>
     private TimeSpan? _begun;
 
     private sealed class Page
@@ -42,7 +42,9 @@ internal sealed class ExpiryPlan(ExpiryRules rules)
         [.. _pages.Where(static page => page.Value.Seen.Count > 0).Select(static page => page.Key)];
 
     /// <summary>Another member leads.</summary>
-    /// <param name="now">On any clock that only goes forward, as everywhere here.</param>
+    /// <param name="now">
+    /// The time on any clock that only goes forward. All times in this class use such a clock.
+    /// </param>
     public void Clear(TimeSpan now)
     {
         _pages.Clear();
@@ -82,7 +84,7 @@ internal sealed class ExpiryPlan(ExpiryRules rules)
         var allowed = rules.Allowed(instances.Count + page.Gone.Count);
         var mayTurn = allowed - page.Critical.Count;
 
-        // The state does not show how many instances the former leader has removed. It may have been all that were
+        // The state does not show how many instances the former leader has removed. It may have removed as many as were
         // allowed.
         var mayGo = _begun is { } begun && !IsOver(begun) ? 0 : allowed - page.Gone.Count;
         var (critical, gone, held) = (new List<RegistryInstance>(), new List<RegistryInstance>(), 0);
@@ -131,8 +133,8 @@ internal sealed class ExpiryPlan(ExpiryRules rules)
 
         bool IsOver(TimeSpan then) => now - then >= rules.Interval;
 
-        // If an instance was critical for another reason before it expired, its time to live was time enough until the
-        // removal.
+        // If an instance was critical for another reason before it expired, it needs no further wait before its
+        // removal. Its time to live was long enough.
         bool IsDue(RegistryInstance one, TimeSpan seen) =>
             !IsDoneByExpiry(one) || seen >= rules.RemoveAfter || Age(one, unixMs) >= rules.RemoveAfter;
     }

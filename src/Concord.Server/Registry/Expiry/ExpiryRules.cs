@@ -2,8 +2,9 @@ namespace Concord.Server.Registry.Expiry;
 
 /// <summary>How fast instances without renewals become critical and are removed.</summary>
 /// <param name="SharePercent">
-/// The share of a service's instances within one interval; at least one. If more expire at once, the cause is rarely
-/// the instances, but the network or the registry itself. 100: no limit.
+/// The share of a service's instances that may become critical or be removed within one interval. At least one instance
+/// always may. If more expire at once, the cause is usually the network or the registry itself, not the instances. 100
+/// means no limit.
 /// </param>
 internal sealed record ExpiryRules(int SharePercent)
 {

@@ -51,7 +51,7 @@ internal sealed class InstanceQuery : IEquatable<InstanceQuery>
     /// <summary>All instances of one service, or the healthy ones.</summary>
     public bool IsWholeService => Service.Length > 0 && Zone.Length + Version.Length + Tags.Count + States.Count == 0;
 
-    /// <summary>Canonical.</summary>
+    /// <summary>The canonical text of the query.</summary>
     public string Text { get; }
 
     public static InstanceQuery From(

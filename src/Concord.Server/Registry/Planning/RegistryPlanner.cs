@@ -17,11 +17,11 @@ namespace Concord.Server.Registry.Planning;
 internal static class RegistryPlanner
 {
     /// <summary>
-    /// Registers an instance, or continues one. An instance that an operator has set to draining stays so when it is
-    /// continued, unless the client reports a new state: a client that only moved to another server does not know about
-    /// the operator's change.
+    /// Registers an instance, or continues one. If an operator has set the instance to draining, it stays draining when
+    /// it is continued, unless the client reports a new state. The reason is that a client that only moved to another
+    /// server does not know about the operator's change.
     /// </summary>
-    /// <param name="generation">The generation to continue; 0: a new registration.</param>
+    /// <param name="generation">The generation to continue. 0 means a new registration.</param>
     /// <param name="lease">The lease that keeps the instance; none if it needs no renewal.</param>
     public static RegistryPlan Register(
         RegistryState state,
@@ -152,8 +152,9 @@ internal static class RegistryPlanner
     }
 
     /// <summary>
-    /// A state reported by the instance or by an operator. The last report counts, with one exception: an instance does
-    /// not know that an operator has drained it, so of its own reports only passing ends that drain.
+    /// A state reported by the instance or by an operator. The last report wins, with one exception. An instance does
+    /// not know that an operator has drained it. So its own report ends that drain only if the reported state is
+    /// passing.
     /// </summary>
     /// <param name="generation">0: any generation.</param>
     /// <param name="isOwn">The instance reports it itself, on its own stream.</param>
@@ -337,7 +338,7 @@ internal static class RegistryPlanner
     /// The gossip group has found the host dead. Its instances become critical, although their leases may still run.
     /// Their former state is kept, in case the host was only cut off.
     /// </summary>
-    /// <param name="runs">Of <see cref="Expiry.HostView.Runs"/>.</param>
+    /// <param name="runs">The value of <see cref="Expiry.HostView.Runs"/>.</param>
     public static RegistryPlan LoseHost(
         IReadOnlyList<RegistryInstance> lost,
         long now,
@@ -373,7 +374,7 @@ internal static class RegistryPlanner
     /// agent was restarted, perhaps the host was too, and the processes may be gone. Then instances with a check wait
     /// for the next result.
     /// </summary>
-    /// <param name="runs">Of <see cref="Expiry.HostView.Runs"/>.</param>
+    /// <param name="runs">The value of <see cref="Expiry.HostView.Runs"/>.</param>
     public static RegistryPlan FindHost(
         IReadOnlyList<RegistryInstance> found,
         long now,
@@ -411,8 +412,9 @@ internal static class RegistryPlanner
         );
 
     /// <summary>
-    /// The gossip group no longer knows the lost host. Instances with checks or renewals get their former state, which
-    /// these will correct. About the others nothing else is known, so they stay critical until a new state is reported.
+    /// The gossip group no longer knows the lost host. Instances with checks or renewals get their former state, and
+    /// the checks or renewals correct it later. Nothing is known about the other instances, so they stay critical until
+    /// a new state is reported.
     /// </summary>
     public static RegistryPlan ForgetHost(IReadOnlyList<RegistryInstance> forgotten, long now) =>
         Known(
@@ -448,7 +450,7 @@ internal static class RegistryPlanner
         state.Rights.RequireMaintain(service, id);
         var present = state.Get(RegistryKeys.Maintenance(service, id));
 
-        // Maintenance outlives the instance, so it can be ended without one.
+        // Maintenance lasts longer than the instance, so it can be ended even if the instance is gone.
         if (record is not null && state.Instance(service, id) is null)
         {
             throw Unknown(state, service, id);
@@ -527,9 +529,9 @@ internal static class RegistryPlanner
 
     /// <summary>
     /// Applies a reported state. While the host counts as dead, this changes only the state that the instance gets when
-    /// the host returns. Gossip decides about hosts; otherwise the two would overwrite each other in turns.
+    /// the host returns. Gossip decides about hosts. Otherwise the report and gossip would keep overwriting each other.
     /// </summary>
-    /// <param name="isFromHost">The host's agent reports it, so the fate of the instance is known.</param>
+    /// <param name="isFromHost">The host's agent reports it, so the real state of the instance is known.</param>
     private static RegistryPlan? Judge(
         RegistryInstance known,
         InstanceState next,

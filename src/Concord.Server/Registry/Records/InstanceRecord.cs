@@ -14,8 +14,8 @@ internal sealed record InstanceRecord(
 )
 {
     /// <summary>
-    /// The reason of instances whose time to live has ended. It is stored, and every version recognizes by it why an
-    /// instance is critical.
+    /// The reason for instances whose time to live has ended. This text is stored, and every version uses it to
+    /// recognize why an instance is critical.
     /// </summary>
     public const string NoSignOfLife = "no sign of life: its time to live is over";
 
@@ -59,8 +59,8 @@ internal sealed record InstanceRecord(
 
     /// <summary>
     /// The last state that the instance itself has reported. When the instance continues its registration and reports
-    /// the same state again, a state that others have set since then stays. Null if a version wrote the record that did
-    /// not store this.
+    /// the same state again, a state that others have set since then stays. Null if the record comes from a server
+    /// version that did not store this.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public InstanceState? Said { get; init; }

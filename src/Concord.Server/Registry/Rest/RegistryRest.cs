@@ -490,7 +490,9 @@ internal static class RegistryRest
             "Give the 'view' of the last answer, or none."
         );
 
-    /// <summary>How long an answer may wait for a change: 30s, 500ms or 2m; none: not at all.</summary>
+    /// <summary>
+    /// Parses how long an answer may wait for a change, such as 30s, 500ms or 2m. Without a value, it does not wait.
+    /// </summary>
     private static TimeSpan Wait(string? text)
     {
         if (string.IsNullOrEmpty(text))

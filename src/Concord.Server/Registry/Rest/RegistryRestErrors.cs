@@ -14,7 +14,7 @@ internal static class RegistryRestErrors
     {
         try
         {
-            // One of the errors is that there is no room for a long list.
+            // This is inside the try block, because it throws if there is no room for a long list.
             var memory = context.HttpContext.RequestServices.GetRequiredService<RestMemory>();
             return await memory.FilterAsync(context, next);
         }

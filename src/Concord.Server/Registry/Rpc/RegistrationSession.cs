@@ -27,7 +27,7 @@ internal sealed class RegistrationSession(
     /// </summary>
     private const int RenewalsPerTtl = 3;
 
-    /// <summary>Attempts within one renewal, if the store cannot do it at the moment.</summary>
+    /// <summary>Attempts within one renewal, if the store cannot renew the lease at the moment.</summary>
     private const int RetriesPerRenewal = 8;
 
     /// <summary>How many instances are marked as lost at once when a stream breaks; they share flushes.</summary>
@@ -136,7 +136,7 @@ internal sealed class RegistrationSession(
         {
             Volatile.Write(ref _lastHeard, time.GetTimestamp());
 
-            // During a slow request (an election, for example) heartbeats wait unread, so the client must not count as
+            // During a slow request (an election, for example) heartbeats are not read, so the client must not count as
             // silent.
             _isAnswering = true;
             var answer = await AnswerAsync(requests.Current, started, cancellation);
@@ -402,7 +402,9 @@ internal sealed class RegistrationSession(
     /// When permissions change, removes the instances that the client may no longer register. The client's heartbeats
     /// keep the lease alive, so nothing else would end them.
     /// </summary>
-    /// <exception cref="RegistryException">The client is no user any more, or has to sign in again.</exception>
+    /// <exception cref="RegistryException">
+    /// The user of the client no longer exists, or the client has to sign in again.
+    /// </exception>
     private async Task FollowRightsAsync(CancellationToken cancellation)
     {
         // Notices are sent concurrently with the removals. Otherwise a client that does not read them could keep its
@@ -547,7 +549,7 @@ internal sealed class RegistrationSession(
         }
     }
 
-    /// <summary>Why an instance no longer belongs to this stream; null: it does.</summary>
+    /// <summary>Why an instance no longer belongs to this stream. Null if it still does.</summary>
     private RegistryError? Loss(string service, string id, long generation)
     {
         var known = store.State().Instance(service, id);

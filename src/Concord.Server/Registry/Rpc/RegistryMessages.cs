@@ -6,7 +6,7 @@ using Concord.Server.Registry.Views;
 
 namespace Concord.Server.Registry.Rpc;
 
-/// <summary>From the slice's values to messages.</summary>
+/// <summary>Converts the values of the slice to messages.</summary>
 internal static class RegistryMessages
 {
     public static ServiceInstance Instance(RegistryInstance instance) =>

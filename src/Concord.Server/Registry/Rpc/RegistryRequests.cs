@@ -6,7 +6,8 @@ using InstanceState = Concord.Server.Registry.Model.InstanceState;
 namespace Concord.Server.Registry.Rpc;
 
 /// <summary>
-/// From messages to the slice's values; everything is checked here, with the field's name in the proto.
+/// Converts messages to the values of the slice. Everything is checked here, and errors use the field names of the
+/// proto.
 /// </summary>
 internal static class RegistryRequests
 {

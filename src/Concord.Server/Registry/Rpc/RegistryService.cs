@@ -252,7 +252,7 @@ internal sealed class RegistryService(
         catch (Exception e)
             when (context.CancellationToken.IsCancellationRequested && e is OperationCanceledException or IOException)
         {
-            // The client hung up.
+            // The client has disconnected.
         }
         catch (OperationCanceledException) when (hub.Stopping.IsCancellationRequested)
         {
@@ -297,7 +297,7 @@ internal sealed class RegistryService(
                 && e is OperationCanceledException or IOException or InvalidOperationException
             )
         {
-            // The agent hung up.
+            // The agent has disconnected.
         }
         catch (OperationCanceledException)
         {

@@ -48,7 +48,7 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
         Join(RegistryKeys.InstancesFrom(prefix), RegistryKeys.BeatsFrom(prefix), RegistryKeys.MaintenancesFrom(prefix));
 
     /// <summary>
-    /// The instances that a query chooses from. Queries about the same ones that come one after another share them:
+    /// The instances that a query chooses from. Consecutive queries about the same instances share the list, because
     /// somebody may follow thousands of parts of one service.
     /// </summary>
     public IReadOnlyList<RegistryInstance> InstancesFor(InstanceQuery query)
@@ -88,9 +88,9 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
         [.. Range(RegistryKeys.Checkers).Select(static item => RegistryKeys.Tail(item, RegistryKeys.CheckersPrefix))];
 
     /// <summary>
-    /// The rights of a host's agents, as far as some server sends them their instances. An agent checks only instances
-    /// that it may register. Anybody can call itself the agent of a host, so it must not count for others. Empty: no
-    /// server has the stream of an agent.
+    /// The rights of those agents of a host to which some server sends their instances. An agent checks only instances
+    /// that it may register. Any client can claim to be the agent of a host, so it must not count as the agent of other
+    /// instances. Empty if no server has the stream of an agent.
     /// </summary>
     public IReadOnlyList<RegistryRights> AgentsOf(string node)
     {
@@ -115,7 +115,7 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
         return error == StoreError.None ? result!.Items : throw new HistoryCompactedException();
     }
 
-    /// <summary>Three sorted lists, walked side by side.</summary>
+    /// <summary>Walks three sorted lists side by side.</summary>
     private List<RegistryInstance> Join(KeyRange instances, KeyRange beats, KeyRange maintenances)
     {
         var items = Range(instances);
@@ -202,5 +202,5 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
     private string? ZoneReason(string zone) => zone.Length > 0 ? ZonesOut.GetValueOrDefault(zone) : null;
 }
 
-/// <summary>Compaction took the revision that was asked for.</summary>
+/// <summary>A compaction has removed the revision that was asked for.</summary>
 internal sealed class HistoryCompactedException : Exception;

@@ -19,14 +19,14 @@ internal sealed record ResolvedInstances(
 
     /// <summary>
     /// A fingerprint of the view's content; never 0. Revisions alone do not tell whether a client and this server have
-    /// the same history: a store that was emptied counts through the same numbers again.
+    /// the same history, because a store that was emptied uses the same numbers again.
     /// </summary>
     public ulong Fingerprint => _print.Value;
 
-    /// <exception cref="RegistryException">There are more than one answer may hold.</exception>
+    /// <exception cref="RegistryException">There are more instances than one answer may hold.</exception>
     public static ResolvedInstances Of(RegistryState state, InstanceQuery query) => Of(state, query, Page.All).Found;
 
-    /// <summary>One page of the instances with the services that they are of, and where it ends.</summary>
+    /// <summary>One page of the instances with their services, and where it ends.</summary>
     /// <inheritdoc cref="Of(RegistryState, InstanceQuery)"/>
     public static (ResolvedInstances Found, string Next) Of(RegistryState state, InstanceQuery query, Page page)
     {
@@ -101,8 +101,9 @@ internal sealed record ResolvedInstances(
     }
 
     /// <summary>
-    /// FNV-1a over whole words. For each instance: who it is; when it was written, which no two histories have in
-    /// common; and whether it is held or in maintenance, which is stored elsewhere.
+    /// FNV-1a over whole words. It covers three things for each instance. The first is its identity. The second is when
+    /// it was written, which differs between any two histories. The third is whether it is held or in maintenance,
+    /// which is stored elsewhere.
     /// </summary>
     private static ulong Print(IReadOnlyList<RegistryInstance> instances)
     {
@@ -138,7 +139,7 @@ internal sealed record ResolvedInstances(
         }
     }
 
-    /// <summary>Neighbours of the same service, as slices of the list.</summary>
+    /// <summary>Consecutive instances of the same service, as slices of the list.</summary>
     public static IEnumerable<(string Service, ReadOnlyMemory<RegistryInstance> Instances)> ByService(
         IReadOnlyList<RegistryInstance> sorted
     )

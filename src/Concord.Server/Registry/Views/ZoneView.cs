@@ -6,7 +6,7 @@ namespace Concord.Server.Registry.Views;
 /// <param name="Reason">Why it is out of service; null if it is not.</param>
 internal sealed record ZoneView(string Name, int Total, int Healthy, string? Reason)
 {
-    /// <param name="zonesOut">Those that are out of service; they are listed without an instance, too.</param>
+    /// <param name="zonesOut">The zones that are out of service. They are listed even if they have no instance.</param>
     public static IReadOnlyList<ZoneView> Of(
         IEnumerable<RegistryInstance> instances,
         IReadOnlyDictionary<string, string> zonesOut
