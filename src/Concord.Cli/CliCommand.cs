@@ -9,7 +9,9 @@ internal abstract class CliCommand : Command
     protected CliCommand(string name, string description)
         : base(name, description) => SetAction(InvokeAsync);
 
-    /// <summary>Complete command lines. They work when pasted, against the server of README's five minutes.</summary>
+    /// <summary>
+    /// Complete command lines. They work when pasted, against the server from the section "Five minutes" of the README.
+    /// </summary>
     public abstract IReadOnlyList<string> Examples { get; }
 
     /// <summary>How long the command may keep running after Ctrl-C or SIGTERM before the process is ended.</summary>

@@ -4,8 +4,7 @@ using Concord.Cli.Output;
 namespace Concord.Cli;
 
 /// <summary>
-/// What a command uses of the outside world, except files and servers: the terminal, the environment variables, the
-/// clock.
+/// The surroundings of a command, except files and servers: the terminal, the environment variables, the clock.
 /// </summary>
 internal sealed class CliHost : IDisposable
 {

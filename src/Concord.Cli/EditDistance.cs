@@ -1,11 +1,14 @@
 namespace Concord.Cli;
 
-/// <summary>How many letters must be added, dropped or replaced to make one text of the other (Levenshtein).</summary>
+/// <summary>
+/// How many letters must be added, dropped or replaced to turn one text into the other (Levenshtein).
+/// </summary>
 internal static class EditDistance
 {
     public static int Between(string left, string right)
     {
-        // One row of the table: entry j is the distance of the part of left read so far to the first j of right.
+        // One row of the table: entry j is the distance between the part of left read so far and the first j letters of
+        // right.
         var row = Enumerable.Range(0, right.Length + 1).ToArray();
         for (var i = 1; i <= left.Length; i++)
         {

@@ -37,9 +37,9 @@ internal sealed record PermissionJson
 
     public required string Key { get; init; }
 
-    /// <summary>Left out for a single key, and where every key from <see cref="Key"/> on is meant.</summary>
+    /// <summary>Left out for a single key, and for a range of all keys from <see cref="Key"/> on.</summary>
     public string? End { get; init; }
 
-    /// <summary>True where every key from <see cref="Key"/> on is meant; else left out.</summary>
+    /// <summary>True for a range of all keys from <see cref="Key"/> on. Otherwise it is left out.</summary>
     public bool? ToEnd { get; init; }
 }

@@ -39,7 +39,10 @@ internal static class PermissionText
             _ => "readwrite",
         };
 
-    /// <summary>One key, "prefix*", "from …", or "from up to but without".</summary>
+    /// <summary>
+    /// Describes a range: one key, a prefix with "*", all keys from a start, or the keys from a start to an exclusive
+    /// end.
+    /// </summary>
     public static string KeysOf(KeyRange range)
     {
         var start = KvEncoding.Text.Show(range.Start);

@@ -45,7 +45,7 @@ internal sealed record ClusterHealth
     }
 }
 
-/// <summary>What is not known of a member that does not answer is left out.</summary>
+/// <summary>If a member does not answer, its unknown fields are left out.</summary>
 internal sealed record MemberHealth
 {
     public required string Id { get; init; }

@@ -51,7 +51,7 @@ internal static class MemberArguments
             );
     }
 
-    /// <summary>What people call a member; one that was never started has only its id.</summary>
+    /// <summary>The name of a member for people. A member that was never started has only its id.</summary>
     public static string NameOf(Member member) => member.Name.Length > 0 ? member.Name : Hex(member.Id);
 
     public static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
@@ -82,5 +82,7 @@ internal static class MemberArguments
     }
 }
 
-/// <summary>A new member as it was written: a name for its start, addresses for the others.</summary>
+/// <summary>
+/// A new member as it was written: the name to start it with, and the addresses for the other members.
+/// </summary>
 internal sealed record NewcomerText(string Name, IReadOnlyList<string> PeerUrls);

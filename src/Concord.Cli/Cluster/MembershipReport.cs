@@ -6,7 +6,7 @@ namespace Concord.Cli.Cluster;
 /// <summary>Makes a change of members and tells what was done and what to do next.</summary>
 internal static class MembershipReport
 {
-    /// <param name="newcomers">To be added, each with the voter that it replaces or null.</param>
+    /// <param name="newcomers">The members to add, each with the voter that it replaces or null.</param>
     public static async Task<ExitCode> ChangeAsync(
         Invocation call,
         IReadOnlyList<(NewcomerText Text, bool IsLearner, Member? Replaces)> newcomers,

@@ -1,6 +1,6 @@
 namespace Concord.Cli.Cluster;
 
-/// <summary>Addresses that members reach each other by. The server has the same rules for its flags.</summary>
+/// <summary>The addresses at which members reach each other. The server has the same rules for its flags.</summary>
 internal static class PeerAddress
 {
     /// <summary>The address without a slash at the end, or what is wrong with it.</summary>
@@ -23,7 +23,7 @@ internal static class PeerAddress
         return null;
     }
 
-    /// <summary>A port that was left out reads as 80, which nobody means here.</summary>
+    /// <summary>A missing port is read as 80, which nobody wants here.</summary>
     private static bool HasPort(string text)
     {
         var authority = text.AsSpan(text.IndexOf("//", StringComparison.Ordinal) + 2).TrimEnd('/');

@@ -87,7 +87,7 @@ internal static class ConfigArguments
         };
         key.Validators.Add(result =>
         {
-            // Otherwise a misspelt option is taken for a key that does not exist.
+            // Otherwise a misspelt option is treated as a key that does not exist.
             if (result.Tokens is [{ Value: ['-', '-', ..] } word])
             {
                 result.AddError($"there is no option '{word.Value}'");
@@ -115,7 +115,7 @@ internal static class ConfigArguments
             },
         };
 
-    /// <summary>Labels of the asking instance, in addition to those behind '@'.</summary>
+    /// <summary>Labels of the asking instance, in addition to those after '@'.</summary>
     public static Option<Dictionary<string, string>> Labels() =>
         new("--label", "-l")
         {
@@ -183,7 +183,7 @@ internal static class ConfigArguments
 /// <summary>What a list is limited to. Null is everything.</summary>
 internal readonly record struct Scope(string? Application, string? Environment)
 {
-    /// <summary>Compares names as the server does, where upper and lower case are the same.</summary>
+    /// <summary>Compares names as the server does, without regard to case.</summary>
     public bool Includes(string application, string environment) =>
         (Application is null || Application.Equals(application, StringComparison.OrdinalIgnoreCase))
         && (Environment is null || Short(Environment) == Short(environment));

@@ -137,7 +137,8 @@ internal static class DocumentFiles
     }
 
     /// <summary>
-    /// Reads not more than a document can have. A longer file is refused here, because it may not fit into a request.
+    /// Reads at most the size limit of a document. A longer file is refused here, because it may not fit into a
+    /// request.
     /// </summary>
     private static async Task<ReadOnlyMemory<byte>> ReadBytesAsync(Invocation call, string file, CancellationToken stop)
     {

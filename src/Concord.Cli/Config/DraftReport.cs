@@ -30,7 +30,7 @@ internal static class DraftReport
         return ExitCode.Ok;
     }
 
-    /// <summary>Notes go to standard error, so people see them also if a script reads the output.</summary>
+    /// <summary>Notes go to standard error, so people see them even if a script reads the output.</summary>
     public static void Warn(Invocation call, ConfigurationDraft draft)
     {
         foreach (var note in draft.Notes ?? [])

@@ -109,7 +109,7 @@ internal sealed class ImportCommand : CliCommand
         var exitCode = ExitCode.Ok;
         foreach (var file in files.Found)
         {
-            // The import continues after a bad file, so people hear about all of them at once.
+            // The import continues after a bad file, so people learn about all bad files at once.
             call.Source = null;
             try
             {
@@ -144,7 +144,7 @@ internal sealed class ImportCommand : CliCommand
     }
 
     /// <summary>
-    /// Refuses a part that would replace one of another file. The names of the files do not show this if they hold
+    /// Refuses a part that would replace a part of another file. The names of the files do not show this if they hold
     /// several documents or are ConfigMaps.
     /// </summary>
     private static void Take(Dictionary<string, string> taken, ImportPart part)

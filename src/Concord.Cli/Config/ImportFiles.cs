@@ -125,7 +125,7 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
     }
 
     /// <summary>
-    /// A folder of Spring Cloud Config holds what all applications share (application.yml) beside a file of each
+    /// A folder of Spring Cloud Config holds a shared file for all applications (application.yml) and files for each
     /// application (orders.yml, orders-prod.yml). An import is for one application, so the error names the commands
     /// that import such a folder.
     /// </summary>

@@ -63,7 +63,7 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
         };
 
     /// <summary>
-    /// The profile of a Spring file NAME[-PROFILE].yml; It is empty without a profile, and null if the file is not of
+    /// The profile of a Spring file NAME[-PROFILE].yml. It is empty without a profile, and null if the file is not of
     /// this kind.
     /// </summary>
     public static string? ProfileOf(string file, string name)

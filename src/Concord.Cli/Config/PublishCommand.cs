@@ -156,8 +156,8 @@ internal sealed class PublishCommand : CliCommand
     }
 
     /// <summary>
-    /// The server compares the newest release of each environment. People know only one number: the newest release when
-    /// they looked, whichever environment it changed.
+    /// The server compares the newest release of each environment. But people know only one number. It is the newest
+    /// release at the time when they looked, in any environment.
     /// </summary>
     private static async Task<PublishResult> PublishAsync(
         ConfigsClient configs,

@@ -4,8 +4,7 @@ namespace Concord.Cli.Config;
 internal sealed record Settings(string? Key, IReadOnlyList<KeyValuePair<string, string>> Pairs)
 {
     /// <summary>
-    /// Finds the key as it was typed, or with ':' instead of '.', because people write both. Upper and lower case are
-    /// the same.
+    /// Finds the key as it was typed, or with ':' instead of '.', because people write both. Case is ignored.
     /// </summary>
     public static Settings Below(IReadOnlyList<KeyValuePair<string, string>> all, string? key)
     {

@@ -11,7 +11,7 @@ internal readonly record struct ImportPart(string File, ImportTarget Target, Con
 
 /// <summary>
 /// A configuration has one document, but YAML files of Spring hold one for each profile, and a ConfigMap of Kubernetes
-/// holds whole files. An import takes them apart. If it does not understand a text, it sends the text as it is, and the
+/// holds whole files. An import splits them. If it does not understand a text, it sends the text as it is, and the
 /// server says what is wrong.
 /// </summary>
 internal static partial class YamlParts
@@ -109,7 +109,7 @@ internal static partial class YamlParts
         return parts;
     }
 
-    /// <summary>True if there are only comments, marks and directives, which are no document.</summary>
+    /// <summary>True if there are only comments, marks and directives, which are not a document.</summary>
     private static bool IsBlank(string text) => text.Split('\n').All(BlankLine().IsMatch);
 
     private static YamlMappingNode? Top(string text)
@@ -154,7 +154,9 @@ internal static partial class YamlParts
             );
     }
 
-    /// <summary>If the file is for one environment, the profiles of a document cannot take it to another.</summary>
+    /// <summary>
+    /// If the file is for one environment, the profiles of a document cannot move it to another environment.
+    /// </summary>
     private static ImportTarget[] TargetsOf(ImportFile file, string[] profiles, Scope scope)
     {
         var environment = ImportTarget.EnvironmentOf(file.Target.Path.Environment);
@@ -344,7 +346,7 @@ internal static partial class YamlParts
     [GeneratedRegex(@"\A(?:%|(?:---|\.\.\.)?\s*(?:#|\z))", RegexOptions.CultureInvariant)]
     private static partial Regex BlankLine();
 
-    /// <summary>The value of a setting such as <c>app.env</c> or <c>logging.config</c>. It is no document.</summary>
+    /// <summary>The value of a setting such as <c>app.env</c> or <c>logging.config</c>. It is not a document.</summary>
     [GeneratedRegex(@"\A[^\s={\[<]+\z", RegexOptions.CultureInvariant)]
     private static partial Regex OneWord();
 

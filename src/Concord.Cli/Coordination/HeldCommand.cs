@@ -19,7 +19,7 @@ internal abstract class HeldCommand : CliCommand
 
     /// <summary>
     /// A terminal sends its signals to the command too, so the command may end before this process has handled the same
-    /// signal. Only after this time without a signal has the command ended by itself.
+    /// signal. If no signal arrives within this time, the command has ended by itself.
     /// </summary>
     private static readonly TimeSpan SignalDelay = TimeSpan.FromSeconds(1);
 

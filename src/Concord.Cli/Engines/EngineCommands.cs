@@ -11,7 +11,7 @@ internal sealed record EngineJson(string? Store, string? MovesTo, string? Error,
 
 internal static class EngineCommands
 {
-    /// <summary>What the argument says for the cluster's own servers.</summary>
+    /// <summary>The value of the argument that means the cluster's own servers.</summary>
     public const string Servers = "servers";
 
     public static CommandGroup Create() =>

@@ -31,7 +31,7 @@ internal static class ServerErrors
         };
 
     /// <summary>
-    /// etcd uses the same status for errors about users and for other errors. Only the text tells them apart.
+    /// etcd uses the same status for errors about users and for other errors. Only the text distinguishes them.
     /// </summary>
     private static bool IsAboutWho(ConcordServerException exception) =>
         exception.Code is "permission_denied" or "unauthenticated"

@@ -6,9 +6,10 @@ using Concord.Mirrors;
 namespace Concord.Cli.Mirrors;
 
 /// <param name="Behind">The newest release is not there yet.</param>
-/// <param name="BehindSince">When the first release was published that is not there; null for a moment after each
-/// one.</param>
-/// <param name="Since">When the state or the error was another one.</param>
+/// <param name="BehindSince">
+/// When the first missing release was published. It is null for a moment after each release.
+/// </param>
+/// <param name="Since">When the state or the error last changed.</param>
 internal sealed record MirrorJson(
     string Name,
     string Url,

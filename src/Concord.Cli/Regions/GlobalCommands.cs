@@ -147,7 +147,7 @@ internal sealed class GlobalWatchCommand : CliCommand
             await call.Host.Out.FlushAsync(stop);
         }
 
-        // Without a value, the watch begins at the beginning. So it does not miss a change that comes now.
+        // Without a value, the watch begins at the first revision. So it does not miss a change that comes now.
         var options = new WatchOptions { StartRevision = (present?.ModRevision ?? 0) + 1 };
         await foreach (var news in call.Client.Kv.WatchAsync(KeyRange.Single(key), options, stop))
         {

@@ -46,7 +46,7 @@ internal sealed record ServiceInstanceJson
     public required bool Persistent { get; init; }
 
     /// <summary>
-    /// The instance is silent but keeps its state, because too many others fell silent at the same time.
+    /// The instance is silent but keeps its state, because too many others became silent at the same time.
     /// </summary>
     public required bool Held { get; init; }
 

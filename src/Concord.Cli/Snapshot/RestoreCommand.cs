@@ -14,7 +14,8 @@ namespace Concord.Cli.Snapshot;
 internal sealed class RestoreCommand : CliCommand
 {
     /// <summary>
-    /// More revisions than a busy cluster makes between two backups, and still a tiny part of the 2⁶³ that there are.
+    /// This is more revisions than a busy cluster makes between two backups, and still a tiny part of the 2⁶³ that
+    /// there are.
     /// </summary>
     private const long DefaultBump = 1_000_000_000;
 

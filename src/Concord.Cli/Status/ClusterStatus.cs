@@ -23,7 +23,7 @@ internal sealed record ClusterStatus
     }
 }
 
-/// <summary>All but the endpoint, the state and the problem is left out when the endpoint did not answer.</summary>
+/// <summary>If the endpoint did not answer, only the endpoint, the state and the problem are written.</summary>
 internal sealed record EndpointJson
 {
     public required string Endpoint { get; init; }

@@ -22,7 +22,7 @@ internal sealed record EndpointStatus(
         await using var client = call.Connect([endpoint]);
         try
         {
-            // The first call connects; the second one shows what a call takes from then on.
+            // The first call connects; the second one shows how long later calls take.
             var members = await client.Cluster.ListMembersAsync(stop);
             var started = Stopwatch.GetTimestamp();
             var status = await client.Cluster.GetStatusAsync(stop);

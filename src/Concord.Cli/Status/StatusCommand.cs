@@ -29,7 +29,7 @@ internal sealed class StatusCommand : CliCommand
         return status.Healthy ? ExitCode.Ok : ExitCode.Unavailable;
     }
 
-    /// <param name="remedy">If no endpoint answers.</param>
+    /// <param name="remedy">The remedy to show if no endpoint answers.</param>
     private static void Write(Screen screen, ClusterStatus status, string remedy)
     {
         var table = new TableView(

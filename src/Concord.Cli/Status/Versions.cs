@@ -9,7 +9,9 @@ internal sealed record Versions(ProgramVersion Client, IReadOnlyList<EndpointVer
         new(ProgramVersion.OfThis, [.. asked.Select(EndpointVersion.Of)]);
 }
 
-/// <param name="Commit">What it was built from; null if that was no git checkout.</param>
+/// <param name="Commit">
+/// The commit that the program was built from. Null if it was not built from a git checkout.
+/// </param>
 internal sealed record ProgramVersion(string Version, string? Commit)
 {
     /// <summary>The build writes both into the program, as 0.1.0+1ea588c….</summary>
