@@ -15,10 +15,10 @@ internal sealed record AgentOptions
     /// <summary>The servers.</summary>
     public required IReadOnlyList<Uri> Endpoints { get; init; }
 
-    /// <summary>Where the processes of this host find it; a loopback address.</summary>
+    /// <summary>The loopback address at which the processes of this host reach the agent.</summary>
     public required IPEndPoint Listen { get; init; }
 
-    /// <summary>Where it gossips.</summary>
+    /// <summary>The address of the agent for gossip.</summary>
     public required IPEndPoint GossipListen { get; init; }
 
     public IPEndPoint? GossipAdvertise { get; init; }
@@ -37,7 +37,9 @@ internal sealed record AgentOptions
 
     public ConcordTlsOptions Tls { get; init; } = new();
 
-    /// <summary>Private networks beside this host's own addresses that checks of its instances may reach.</summary>
+    /// <summary>
+    /// The private networks that checks of this host's instances may reach, in addition to the host's own addresses.
+    /// </summary>
     public IReadOnlyList<IPNetwork> CheckPrivateTargets { get; init; } = [];
 
     /// <summary>Hosts that an HTTP check may be redirected to.</summary>

@@ -44,7 +44,7 @@ internal sealed class AgentProcess : IAsyncDisposable
     public IServiceProvider Services => _app.Services;
 
     /// <exception cref="AgentStartException">An address cannot be bound.</exception>
-    /// <exception cref="IOException">Likewise.</exception>
+    /// <exception cref="IOException">An address cannot be bound.</exception>
     public static async Task<AgentProcess> StartAsync(
         AgentOptions options,
         ILoggerFactory logging,

@@ -10,7 +10,7 @@ namespace Concord.Agent.Cache;
 internal sealed class AnswerStore
 {
     /// <summary>
-    /// The greatest number of remembered answers. A host needs some dozen; a process that keeps making new requests
+    /// The maximum number of remembered answers. A host needs a few dozen. A process that keeps making new requests
     /// must not fill the disk.
     /// </summary>
     public const int FilesMax = 4096;
@@ -45,7 +45,8 @@ internal sealed class AnswerStore
     }
 
     /// <summary>
-    /// Changes when all answers were deleted. Answers that the servers still confirm have to be stored again.
+    /// The era is a number that changes when all answers are deleted. Answers that the servers still confirm have to be
+    /// stored again.
     /// </summary>
     public int Era => Volatile.Read(ref _era);
 

@@ -16,7 +16,7 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
 {
     private const string Kind = "Rights";
 
-    /// <summary>A look costs two calls, and one more for each role.</summary>
+    /// <summary>One check costs two calls, and one more for each role.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private static readonly Etcd.Permission Everything = new()
@@ -30,10 +30,10 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
 
     private readonly Etcd.Auth.AuthClient _auth = new(client.Invoker);
 
-    /// <summary>The permissions at the last look, which may have been in an earlier run.</summary>
+    /// <summary>The permissions at the last check, which may have been in an earlier run.</summary>
     private Etcd.AuthRoleGetResponse? _known = store.Recall(Kind, Question, Etcd.AuthRoleGetResponse.Parser);
 
-    /// <summary>Compares the permissions with those of the last look. Not to be called concurrently.</summary>
+    /// <summary>Compares the permissions with those of the last check. Not to be called concurrently.</summary>
     public async Task LookAsync(CancellationToken stop)
     {
         Etcd.AuthRoleGetResponse present = new();
@@ -48,7 +48,7 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
         catch (Exception error)
             when (error is ConcordException or IOException or UnauthorizedAccessException or CryptographicException)
         {
-            // The servers are away, or the certificate is being replaced. The calls of processes report both.
+            // The servers are unreachable, or the certificate is being replaced. The calls of processes report both.
             return;
         }
 

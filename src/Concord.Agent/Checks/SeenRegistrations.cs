@@ -11,8 +11,9 @@ namespace Concord.Agent.Checks;
 internal sealed class SeenRegistrations
 {
     /// <summary>
-    /// As many as an agent checks. Entries outlive their instances, so the one that was not needed for the longest time
-    /// makes room for a new one. The oldest one may belong to a database that has run since the host was set up.
+    /// The limit equals the number of instances that an agent checks. Entries live longer than their instances, so a
+    /// new entry replaces the least recently used one. It does not simply replace the oldest entry, because that may
+    /// belong to a database that has run since the host was set up.
     /// </summary>
     private const int Max = CheckTable.InstancesMax;
 

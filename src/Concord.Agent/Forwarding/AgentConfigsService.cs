@@ -26,7 +26,7 @@ internal sealed class AgentConfigsService(
     /// </summary>
     private const string SomethingElse = "-";
 
-    /// <summary>As the servers do.</summary>
+    /// <summary>The same interval as the servers use.</summary>
     private static readonly TimeSpan SignOfLife = TimeSpan.FromSeconds(15);
 
     /// <summary>How often the agent checks whether the servers are back.</summary>

@@ -6,8 +6,8 @@ namespace Concord.Agent.Forwarding;
 
 /// <summary>
 /// Refuses calls that only servers answer: keys, leases, locks, users, the cluster. The agent does not pass on anything
-/// that could let one process harm the others of its host. The error says so, or callers would look for a fault in the
-/// servers.
+/// that could let one process harm the others of its host. The error explains this. Otherwise callers would look for a
+/// fault in the servers.
 /// </summary>
 internal static class ServerCalls
 {

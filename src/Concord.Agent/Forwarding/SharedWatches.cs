@@ -24,7 +24,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     /// <summary>How long to wait for a view from the servers before the one on disk is used.</summary>
     private static readonly TimeSpan FreshWithin = TimeSpan.FromSeconds(2);
 
-    /// <summary>So a process that restarts finds the watch still open.</summary>
+    /// <summary>
+    /// A watch stays open for this time without followers, so that a restarted process finds it still open.
+    /// </summary>
     private static readonly TimeSpan Linger = TimeSpan.FromMinutes(1);
 
     /// <summary>
@@ -168,7 +170,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     }
 
     /// <summary>
-    /// Gives the view of an earlier run if the servers do not answer soon, and heartbeats as long as there are no
+    /// Sends the view of an earlier run if the servers do not answer soon. It also sends heartbeats while there are no
     /// messages.
     /// </summary>
     private async Task OfferKnownAsync(Shared shared, CancellationToken stop)
@@ -374,7 +376,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         {
             if (Whole)
             {
-                // The whole view, which is read later, includes it.
+                // The whole view, which is read later, includes this change.
                 return;
             }
 

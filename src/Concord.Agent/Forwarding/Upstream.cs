@@ -10,14 +10,14 @@ namespace Concord.Agent.Forwarding;
 /// <summary>Passes calls on to the servers, and answers from memory while they are unreachable.</summary>
 internal sealed class Upstream(ConcordClient client, AgentOptions options, AnswerStore store, AgentLog log)
 {
-    /// <summary>After this time, an answer from memory is better than a fresh one.</summary>
+    /// <summary>After this time, the agent stops waiting for a fresh answer and uses the remembered one.</summary>
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
     private int _isAway;
 
     /// <summary>
-    /// How long to wait for a sign that any server is there. It is long enough to skip a frozen server, and shorter
-    /// during an outage, when each starting process has to wait for it.
+    /// How long to wait for a sign that any server is there. It is long enough to skip a frozen server. During an
+    /// outage it is shorter, because each starting process has to wait for it.
     /// </summary>
     public TimeSpan ProbeTimeout => Volatile.Read(ref _isAway) == 0 ? ReadTimeout : client.Options.ConnectTimeout;
 
@@ -96,7 +96,7 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     }
 
     /// <summary>
-    /// Deletes the remembered answer to this request, unless the server only cannot answer at the moment.
+    /// Deletes the remembered answer to this request, unless the server is only temporarily unable to answer.
     /// </summary>
     public void Refused(string kind, IMessage question, ConcordException error)
     {

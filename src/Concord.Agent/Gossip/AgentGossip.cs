@@ -230,7 +230,7 @@ internal sealed class AgentGossip(
         );
         if (heard)
         {
-            // One server is enough to hear of all others.
+            // One server is enough to learn about all others.
             return [];
         }
 
