@@ -35,8 +35,10 @@ public enum CheckState
 }
 
 /// <summary>The result of one check.</summary>
-/// <param name="Reason">Tells people why the instance is not passing. It never contains what the target answered,
-/// because people who may see a service may not see that.</param>
+/// <param name="Reason">
+/// Tells people why the instance is not passing. It never contains what the target answered, because people who may see
+/// a service are not always allowed to see that answer.
+/// </param>
 public readonly record struct ProbeResult(CheckState State, string Reason)
 {
     /// <summary>The length of a sentence. The servers refuse longer reasons.</summary>

@@ -7,7 +7,7 @@ namespace Concord.Checks;
 /// <param name="fault">Gets the exception of a check that failed because of a bug. The checks continue.</param>
 public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
 {
-    /// <summary>The most checks at once. Each of them needs a socket.</summary>
+    /// <summary>The maximum number of concurrent checks. Each of them needs a socket.</summary>
     private const int ChecksMax = 128;
 
     private readonly FairPlaces _places = new(ChecksMax);
@@ -129,7 +129,7 @@ public sealed class FairPlaces(int count)
                     _waiting.Remove(group);
                 }
 
-                // False if the one that waited was cancelled.
+                // False if the waiting caller was cancelled.
                 if (next.TrySetResult())
                 {
                     return;

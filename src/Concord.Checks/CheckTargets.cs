@@ -14,7 +14,7 @@ public sealed class ForbiddenTargetException(string message) : Exception(message
 /// </summary>
 /// <param name="privateNetworks">Networks that are allowed although they are not public.</param>
 /// <param name="redirectHosts">Hosts that an HTTP check may be redirected to.</param>
-/// <param name="remedy">Ends the error about an address that is not public.</param>
+/// <param name="remedy">The remedy at the end of the error about an address that is not public.</param>
 /// <param name="isOwn">Whether an address is always allowed; null: none is.</param>
 public sealed class CheckTargets(
     IReadOnlyList<IPNetwork> privateNetworks,

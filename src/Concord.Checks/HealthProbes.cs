@@ -9,7 +9,7 @@ namespace Concord.Checks;
 /// <summary>Runs single checks. Each one makes a new connection, as a new caller would.</summary>
 public sealed class HealthProbes(CheckTargets targets) : IDisposable
 {
-    /// <summary>A longer chain of redirects is probably a circle.</summary>
+    /// <summary>A longer chain of redirects is probably a loop.</summary>
     private const int RedirectsMax = 3;
 
     /// <summary>The limit for the headers of an answer, in KiB. The body is not read.</summary>
