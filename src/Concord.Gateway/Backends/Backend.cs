@@ -10,8 +10,8 @@ using Yarp.ReverseProxy.Model;
 namespace Concord.Gateway.Backends;
 
 /// <summary>
-/// The instances of a service as some routes use them. Requests that began with it also end with it, even if no route
-/// uses it any more.
+/// The instances of a service as some routes use them. A request keeps its backend until it ends, even if no route uses
+/// it any more.
 /// </summary>
 internal sealed class Backend : IAsyncDisposable
 {

@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Connections;
 namespace Concord.Gateway.Hosting;
 
 /// <summary>
-/// Marks connections to the address for health and metrics, so that requests are told apart by where they came in
-/// rather than by what they say.
+/// Marks connections to the address for health and metrics. So the gateway recognises such requests by the address that
+/// received them, not by their content.
 /// </summary>
 internal sealed class AdminConnection
 {

@@ -4,11 +4,11 @@ using Concord.Routing;
 namespace Concord.Gateway.Hosting;
 
 /// <summary>
-/// Refuses requests of web pages for health and metrics, which name the services behind the gateway. A browser sends
-/// what a page asks it to send, also to addresses that only its own network reaches. Probes and scrapers send no origin
-/// and are not affected.
+/// Refuses requests from web pages for health and metrics, because these show the names of the services behind the
+/// gateway. A browser sends what a page asks it to send, also to addresses that only its own network reaches. Probes
+/// and scrapers send no origin and are not affected.
 /// </summary>
-/// <param name="url">The address as it was given: its name is known.</param>
+/// <param name="url">The address as it was given. Its host name is accepted in requests.</param>
 internal sealed class AdminGate(Uri url)
 {
     private const string UnknownName =

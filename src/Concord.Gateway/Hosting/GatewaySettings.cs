@@ -11,18 +11,23 @@ namespace Concord.Gateway.Hosting;
 /// </summary>
 internal sealed record GatewaySettings
 {
-    /// <summary>Empty: from the environment, as every service on Concord takes them.</summary>
+    /// <summary>
+    /// If it is empty, the endpoints come from the environment, as for every service that uses Concord.
+    /// </summary>
     public IReadOnlyList<Uri> Endpoints { get; init; } = [];
 
     /// <summary>HTTP/1.1 without TLS, HTTP/1.1 and HTTP/2 with TLS.</summary>
     public IReadOnlyList<Uri> ListenUrls { get; init; } = [new("http://localhost:8080")];
 
     /// <summary>
-    /// HTTP/2 without TLS, as gRPC clients in a closed network speak it: without TLS a port speaks one version.
+    /// HTTP/2 without TLS, as gRPC clients in a closed network use it. Without TLS, a port can serve only one HTTP
+    /// version.
     /// </summary>
     public IReadOnlyList<Uri> ListenHttp2Urls { get; init; } = [];
 
-    /// <summary>Health and metrics, apart from the traffic, so that no route can hide or expose them.</summary>
+    /// <summary>
+    /// The address for health and metrics. It is separate from the traffic, so that no route can hide or expose them.
+    /// </summary>
     public Uri AdminUrl { get; init; } = new("http://localhost:8081");
 
     /// <summary>
@@ -31,7 +36,7 @@ internal sealed record GatewaySettings
     /// </summary>
     public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
 
-    /// <summary>PEM files for https among the addresses.</summary>
+    /// <summary>The PEM files for the addresses that are https.</summary>
     public string? CertificateFile { get; init; }
 
     public string? KeyFile { get; init; }
@@ -51,8 +56,8 @@ internal sealed record GatewaySettings
     public string Register { get; init; } = "";
 
     /// <summary>
-    /// The folder for the last valid routes. A folder in it has the last instances and rules of their services. With
-    /// them the gateway can start without a server. Null: a folder of the user.
+    /// The folder for the last valid routes. A subfolder has the last instances and rules of their services. With them
+    /// the gateway can start without a server. Null: a folder of the user.
     /// </summary>
     public string? CacheDirectory { get; init; }
 

@@ -26,7 +26,7 @@ internal static class Problem
             writer.WriteEndObject();
         }
 
-        // Without the request's token, which has fired if this is the answer to a timeout.
+        // The write does not use the request's token, which is cancelled if this answers a timeout.
         context.Response.ContentLength = json.WrittenCount;
         await context.Response.Body.WriteAsync(json.WrittenMemory, CancellationToken.None).ConfigureAwait(false);
     }

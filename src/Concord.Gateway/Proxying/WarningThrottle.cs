@@ -1,8 +1,8 @@
 namespace Concord.Gateway.Proxying;
 
 /// <summary>
-/// Lets the first warning through, then one every ten seconds with the number of omitted ones: when a service is down,
-/// thousands of requests fail.
+/// Lets the first warning through, and then one every ten seconds with the number of omitted ones. This is necessary
+/// because thousands of requests fail when a service is down.
 /// </summary>
 internal sealed class WarningThrottle
 {
@@ -12,7 +12,7 @@ internal sealed class WarningThrottle
     private long? _last;
     private int _leftOut;
 
-    /// <param name="leftOut">Since the last warning that was let through.</param>
+    /// <param name="leftOut">The number of warnings that were omitted since the last one that was let through.</param>
     public bool TryTake(TimeProvider time, out int leftOut)
     {
         lock (_gate)

@@ -5,8 +5,9 @@ using Prometheus;
 namespace Concord.Gateway.Telemetry;
 
 /// <summary>
-/// The metrics of the gateway and of what is below it as Prometheus' text, named as OpenTelemetry names them there: '_'
-/// for '.', the unit, and _total for counters. Counts from its creation on, so it is created with the gateway.
+/// The metrics of the gateway and its libraries in the text format of Prometheus. The names follow OpenTelemetry's
+/// rules for Prometheus: '_' for '.', the unit, and _total for counters. This class counts only after its creation, so
+/// it is created with the gateway.
 /// </summary>
 internal sealed class MetricsPage : IDisposable
 {
@@ -48,7 +49,7 @@ internal sealed class MetricsPage : IDisposable
         await _reading.WaitAsync(context.RequestAborted).ConfigureAwait(false);
         try
         {
-            // What is not observed any more is gone.
+            // Series that are no longer observed are removed.
             foreach (var gauge in _observed)
             {
                 foreach (var labels in gauge.GetAllLabelValues().ToList())
