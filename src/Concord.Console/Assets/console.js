@@ -1,9 +1,10 @@
-// What pages do beyond links and forms. The pages work without it, but then they do not update by themselves.
+// This script adds what links and forms cannot do. The pages work without it, but then they do not update by
+// themselves.
 "use strict";
 (() => {
   const each = (selector, act, root = document) => root.querySelectorAll(selector).forEach(act);
 
-  // --- times in the reader's zone; the exact one in UTC stays in the title --------------------------------------------------
+  // --- Times are shown in the reader's zone. The title keeps the exact time in UTC. ----------------------------------
   const sameDay = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit" });
   const otherDay = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" });
   const otherYear = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
@@ -17,20 +18,21 @@
     });
   }
 
-  // --- the live parts of a page are fetched again, and nothing else is touched ------------------------------------------------
+  // --- The live parts of a page are fetched again. Nothing else is changed. ------------------------------------------
   const retryMs = 2000;
-  // A page that takes longer is asked for again: its connection may have been cut silently.
+  // A page that takes longer is requested again, because its connection may have been cut silently.
   const patienceMs = 30000;
   let fetching;
   let retrying;
 
-  // A page that answers a form may have an address that cannot be opened. It was never kept up to date, so nothing is lost.
+  // A page that answers a form may have an address that cannot be opened. It was never kept up to date, so nothing is
+  // lost.
   let wasFresh = false;
 
-  // Rows and cards are known by where they lead, so that a new one on top does not take the focus from the one below it.
+  // Rows and cards are identified by their link. So a new one at the top does not take the focus from the one below it.
   const keyOf = node => node.nodeName === "TR" || node.nodeName === "LI" ? (node.querySelector(".act a") ?? node.querySelector("a"))?.getAttribute("href") : undefined;
 
-  // Changes a part to look like a fresh one. What stays the same keeps its focus, its selection and what is unfolded.
+  // Updates a part to match a fresh one. Unchanged elements keep their focus, their selection and their open state.
   function patch(part, fresh) {
     if (part.nodeType !== fresh.nodeType || part.nodeName !== fresh.nodeName) {
       part.replaceWith(fresh);
@@ -79,7 +81,8 @@
       if (isStranded) return location.reload();
       if (answer.status >= 500) throw new Error(`status ${answer.status}`);
 
-      // Another page came, to sign in for example. What is shown now does not change any more, and its reader has to know.
+      // The server sent another page, for example the sign-in page. The present page is no longer updated, and its
+      // reader has to know that.
       if (answer.redirected || answer.status === 403 || answer.status === 404) return wasFresh && tell("This page is not kept up to date any more. ", true);
       const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
       each("[data-live]", part => {
@@ -102,7 +105,7 @@
     }
   }
 
-  // --- filters act while one types ------------------------------------------------------------------------------------------
+  // --- Filters apply while the user types. ---------------------------------------------------------------------------
   let typing;
 
   document.addEventListener("input", event => {
@@ -117,7 +120,7 @@
     }, 200);
   });
 
-  // --- the search is a key away, from everywhere but from where one types ----------------------------------------------------
+  // --- Ctrl+K or Cmd+K opens the search. So does "/", except while the user types in a field. ------------------------
   document.addEventListener("keydown", event => {
     const isTyping = event.target.matches("input, textarea, select, [contenteditable]");
     const isWanted = (event.key === "k" && (event.ctrlKey || event.metaKey)) || (event.key === "/" && !isTyping && !event.ctrlKey && !event.metaKey && !event.altKey);
@@ -128,7 +131,7 @@
     find.select();
   });
 
-  // --- menus close when one looks elsewhere ----------------------------------------------------------------------------------
+  // --- Menus close when the user leaves them. ------------------------------------------------------------------------
   document.addEventListener("click", event => each("details.menu[open]", menu => menu.contains(event.target) || (menu.open = false)));
   document.addEventListener("keydown", event => {
     if (event.key !== "Escape") return;
@@ -138,9 +141,9 @@
     });
   });
 
-  // --- each visible tab has one stream, which says when to fetch the page again
-  // ------------------------------------------------ The server sends a sign of life every 15 s. A connection that was
-  // cut silently, by a firewall or while the computer slept, has none.
+  // --- Each visible tab has one stream, which says when to fetch the page again. -------------------------------------
+  // The server sends a heartbeat every 15 s. No heartbeats arrive if the connection was cut silently, by a firewall or
+  // while the computer slept.
   const silenceMs = 40000;
   let stream;
   let heardAt = 0;
@@ -151,7 +154,8 @@
       stream?.close();
       stream = undefined;
     } else if (!stream || stream.readyState === EventSource.CLOSED) {
-      // The first event of a stream says that it follows from now on: what changed before is fetched then.
+      // The first event of a stream says that the server now reports changes. Earlier changes are fetched at that
+      // moment.
       stream = new EventSource(new URL("live", document.baseURI));
       stream.addEventListener("change", changed);
       stream.addEventListener("open", found);
@@ -169,7 +173,8 @@
     follow();
   }, 5000);
 
-  // The next page may have been rendered before a change and come after it. So it is fetched again when it has arrived.
+  // The next page may have been rendered before a change and arrive after it. So it is fetched again when it has
+  // arrived.
   let isLeaving = false;
   let hasMissed = false;
 
@@ -211,7 +216,7 @@
     refresh();
   });
 
-  // A server that ends its stream is asked again at once; only when that fails does the reader need to know.
+  // If a server ends its stream, the script connects again at once. The reader is told only if that fails.
   let missing;
 
   function found() {
@@ -242,7 +247,7 @@
 
   document.addEventListener("visibilitychange", follow);
 
-  // The framework leaves the focus on a link that may be gone; readers begin with the new page.
+  // The framework leaves the focus on a link that may be gone. Readers should begin at the new page instead.
   let place = location.pathname;
 
   // On a narrow screen the navigation and the tabs are wider than the page.

@@ -1,14 +1,16 @@
-// What is typed into a form. The forms work without this script; then the browser alone keeps what was typed.
+// This script handles what the user types into forms. The forms work without it, but then only the browser keeps what
+// was typed.
 "use strict";
 (() => {
   const each = (selector, act, root = document) => root.querySelectorAll(selector).forEach(act);
 
-  // --- what is typed stays in this tab until the server has it
-  // --------------------------------------------------------------- The person is part of the name: the next user who
-  // signs in in this tab must not be offered what somebody else has written.
+  // --- Typed text stays in this tab until the server has it. ---------------------------------------------------------
+  // The storage key contains the user. The next user who signs in in this tab must not be offered the text of somebody
+  // else.
   const keptAs = form => `concord form ${document.documentElement.dataset.user ?? ""} ${form.dataset.keep}`;
   const typedFields = form => [...form.elements].filter(one => one.name && one.name !== "author" && one.matches("textarea, select, input:not([type=hidden], [type=radio])"));
-  // These say which version the writer had read. They are kept with the text: the server needs the two together to see what others have changed.
+  // These fields say which version the writer had read. They are kept with the text, because the server needs both to
+  // see what others have changed.
   const baseFields = form => [...form.querySelectorAll("[data-base]")];
   const valuesOf = fields => Object.fromEntries(fields.map(one => [one.name, one.value]));
   const fill = (fields, values) => fields.filter(one => one.name in values).forEach(one => one.value = values[one.name]);
@@ -20,7 +22,8 @@
       sessionStorage.setItem(keptAs(form), JSON.stringify({ id: Math.random(), typed: valuesOf(typedFields(form)), base: valuesOf(baseFields(form)) }));
   });
 
-  // Only the server can say that it has taken a form: it may be dead when the form is sent. It says so by a cookie with the form's number.
+  // Only the server can confirm that it has accepted a form, because it may be down when the form is sent. It confirms
+  // with a cookie that has the form's number.
   document.addEventListener("submit", event => {
     const form = event.target;
     // A form that the server gave back after a sign-in keeps its number.
@@ -43,13 +46,14 @@
     document.cookie = "concord-taken=; path=/; max-age=0; samesite=strict";
   }
 
-  // What is kept ends with the tab, so the browser asks before it closes one with a text that is not saved.
+  // The kept text is lost when the tab closes. So the browser asks before it closes a tab with unsaved text.
   window.addEventListener("beforeunload", event => {
     if (document.querySelector("form[data-sending]")) return;
     each("form[data-keep] textarea", field => readKept(keptAs(field.form)) && event.preventDefault());
   });
 
-  // --- in a value of one line, Enter saves as in other fields: a line break would become a part of the value ------------------
+  // --- In a value of one line, Enter saves, as in other fields. ------------------------------------------------------
+  // A line break would become a part of the value.
   document.addEventListener("keydown", event => {
     const field = event.target;
     if (event.key !== "Enter" || event.shiftKey || event.isComposing || !field.matches("[data-short]") || field.value.includes("\n")) return;
@@ -93,7 +97,7 @@
     form.prepend(note);
   }
 
-  // --- a text is checked while it is written; saving checks it again ---------------------------------------------------------
+  // --- A text is checked while it is written. Saving checks it again. ------------------------------------------------
   let typing;
   let checking;
 
@@ -105,7 +109,7 @@
     typing = setTimeout(async () => {
       const asked = checking = new AbortController();
       const body = new URLSearchParams(new FormData(field.form));
-      // This is no save, so the server must not count it as one.
+      // This request does not save, so the server must not count it as a save.
       body.delete("_sent");
       try {
         const answer = await fetch(new URL(field.dataset.check, document.baseURI), { method: "POST", body, signal: asked.signal });
@@ -119,7 +123,7 @@
     }, 500);
   });
 
-  // --- a problem in a text is shown at its line -------------------------------------------------------------------------------
+  // --- A problem in a text is shown at its line. ---------------------------------------------------------------------
   function goToLine() {
     each("textarea[data-line]", field => {
       const lines = field.value.split("\n");
@@ -131,7 +135,8 @@
     });
   }
 
-  // --- a form is sent once: the second click of a double click would only learn that everything is done already ------------------
+  // --- A form is sent only once. -------------------------------------------------------------------------------------
+  // The second click of a double click would only show that everything is done already.
   const sendingMs = 5000;
 
   document.addEventListener("submit", event => {
@@ -143,7 +148,7 @@
     setTimeout(() => delete form.dataset.sending, sendingMs);
   });
 
-  // --- after a form the reader goes on at the answer, and not at the top of the page ------------------------------------------
+  // --- After a form, the focus moves to the answer, not to the top of the page. --------------------------------------
   document.addEventListener("submit", event => {
     if (event.target.method === "post" && !event.defaultPrevented) sessionStorage.setItem("concord acted", "yes");
   });
@@ -154,11 +159,11 @@
     if (!hasActed || document.querySelector("[autofocus]")) return;
     const place = document.querySelector("main [role=alert], main [role=status].note:not(.offer)") ?? document.getElementById("main");
     place.tabIndex = -1;
-    // The top of a new page stays in sight: it says whether this is production.
+    // The top of a new page stays visible, because it shows whether this is production.
     place.focus({ preventScroll: place.id === "main" });
   }
 
-  // --- colours change without leaving the page: somebody may be typing on it ---------------------------------------------------
+  // --- Colours change without leaving the page, because the user may be typing on it. --------------------------------
   document.addEventListener("submit", event => {
     const chosen = event.submitter;
     if (chosen?.name !== "theme") return;

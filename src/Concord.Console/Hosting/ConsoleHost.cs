@@ -12,8 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Concord.WebConsole.Hosting;
 
 /// <summary>
-/// What all pages share. The first request to a page makes it, so a server whose console nobody opens does not load any
-/// of this.
+/// What all pages share. The first request to a page creates it, so a server whose console nobody opens does not load
+/// any of this.
 /// </summary>
 internal sealed class ConsoleHost(IConsoleServer server, ILoggerFactory logging)
 {

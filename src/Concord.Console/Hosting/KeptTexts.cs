@@ -4,9 +4,9 @@ using Microsoft.AspNetCore.Http;
 namespace Concord.WebConsole.Hosting;
 
 /// <summary>
-/// The script keeps what somebody types until the server has taken it. It gives each form that it sends a number, and a
-/// cookie with this number says that the form was taken. A server that dies before sends no cookie, so the text is
-/// kept.
+/// The script keeps what somebody types until the server has accepted it. The script gives each form that it sends a
+/// number. A cookie with this number says that the form was accepted. If the server dies before that, it sends no
+/// cookie, so the text is kept.
 /// </summary>
 internal static partial class KeptTexts
 {

@@ -6,12 +6,12 @@ namespace Concord.WebConsole.Hosting;
 
 /// <summary>
 /// Tells an open page that something may have changed, by server-sent events. The page then fetches its live parts
-/// again, so it always shows what its handler shows this visitor. The server keeps nothing for a tab but this stream.
+/// again, so it always shows what its handler shows this visitor. The server keeps only this stream for a tab.
 /// </summary>
 internal static class LiveStream
 {
     /// <summary>
-    /// Each stream takes some 20 KB and a watch. A page without one says that it is not kept up to date.
+    /// Each stream takes some 20 KB and a watch. A page without a stream says that it is not kept up to date.
     /// </summary>
     private const int StreamsMax = 2_000;
 
@@ -24,8 +24,8 @@ internal static class LiveStream
     private static readonly TimeSpan Lasts = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// A sign of life. The script connects again if several are missing (silenceMs in console.js): a firewall may have
-    /// cut the connection silently.
+    /// The interval of heartbeats. The script connects again if several are missing (silenceMs in console.js): a
+    /// firewall may have cut the connection silently.
     /// </summary>
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(15);
 

@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Concord.WebConsole.Hosting;
 
-/// <summary>Why a page has nothing to show. People act differently in each case, so pages tell them apart.</summary>
+/// <summary>
+/// Why a page has nothing to show. People act differently in each case, so pages distinguish the cases.
+/// </summary>
 public enum ProblemKind
 {
     /// <summary>There is no such thing.</summary>

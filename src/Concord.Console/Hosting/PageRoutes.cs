@@ -102,8 +102,8 @@ public sealed class PageRoutes
     }
 
     /// <summary>
-    /// Pages show the problems that they expect beside the form. This is for all others: what was written comes back
-    /// here too.
+    /// Pages show the problems that they expect beside the form. This method handles all other problems. It also gives
+    /// the user's input back.
     /// </summary>
     private static Task RefuseAsync(Visit visit, PageProblem problem) =>
         HttpMethods.IsPost(visit.Http.Request.Method)

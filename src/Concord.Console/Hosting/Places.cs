@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 namespace Concord.WebConsole.Hosting;
 
 /// <summary>
-/// The place of a page below the console's root. All addresses in pages are relative to that root, and the page gives
+/// The path of a page below the console's root. All addresses in pages are relative to that root, and the page gives
 /// the root relative to itself. So the console works below any path of a proxy without a setting.
 /// </summary>
 /// <param name="Text">Without a slash in front; empty for the first page.</param>

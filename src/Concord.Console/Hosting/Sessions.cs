@@ -19,7 +19,8 @@ internal static class Sessions
     private const string KeptPlace = "_kept";
 
     /// <summary>
-    /// A conflict in the largest documents has two fields for each key: the key's values, and the writer's choice.
+    /// The limit covers a conflict in the largest document. That form has two fields for each key: the key's values,
+    /// and the writer's choice.
     /// </summary>
     private static readonly FormOptions FormLimits = new() { ValueCountLimit = 20_100 };
 

@@ -78,8 +78,8 @@ public sealed class Visit
     public bool IsBehind => Server.BehindSince is not null;
 
     /// <summary>
-    /// The visitor may see everything, so an empty list means that there is nothing; for others it may mean that they
-    /// lack a right.
+    /// The visitor may see everything, so an empty list means that there is nothing. For other visitors it may mean
+    /// that they lack a right.
     /// </summary>
     public bool SeesEverything =>
         !Visitor.IsAccessChecked || (Visitor.User is { } user && Server.Administrators().Contains(user));
@@ -92,7 +92,7 @@ public sealed class Visit
     internal Visit As(string user, string session) => new(_host, Http, Visitor with { User = user }, session);
 
     /// <summary>
-    /// The first key for forms must be written to the store, which may be impossible now. The page is still readable; a
+    /// The first key for forms must be written to the store, which may be impossible now. The page is still readable. A
     /// form that is sent from it is shown once more, with a token, before it is carried out.
     /// </summary>
     private string MakeToken()

@@ -68,7 +68,7 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
         }
     }
 
-    /// <summary>Takes the provider's answer, which the browser brings.</summary>
+    /// <summary>Receives the provider's answer from the browser.</summary>
     /// <exception cref="ProviderException">It does not prove who the person is.</exception>
     public async Task<(ProvenPerson Person, string Back)> ReceiveAsync(HttpContext http)
     {

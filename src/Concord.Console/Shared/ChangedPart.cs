@@ -10,7 +10,7 @@ namespace Concord.WebConsole.Shared;
 /// <param name="More">How many characters of <paramref name="Text"/> are left out.</param>
 internal sealed record ChangedPart(string Before, string Text, string After, int More)
 {
-    /// <summary>Shorter values are compared at a glance.</summary>
+    /// <summary>People can compare shorter values without help.</summary>
     private const int ShortLength = 40;
 
     private const int CharactersAround = 80;

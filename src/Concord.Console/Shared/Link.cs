@@ -11,7 +11,7 @@ internal static class Link
 
     public static string Release(long number) => FormattableString.Invariant($"releases/{number}");
 
-    /// <param name="of">Only environments that this release touched go back; 0 is no such limit.</param>
+    /// <param name="of">Only environments that this release touched are rolled back. 0 means no such limit.</param>
     public static string Rollback(long to, string application = "", string environment = "", long of = 0) =>
         With(
             $"{Release(to)}/rollback",

@@ -38,7 +38,8 @@ internal static class Right
     /// <param name="place">An application, or one environment of it.</param>
     public static (ByteString Key, bool Writes) Needed(string deed, string place)
     {
-        // If the right includes writing, only the keys that it writes decide. The others are only read with them.
+        // If the right includes writing, only the keys that it writes decide. The other keys are only read together
+        // with those.
         var (begin, writes) = ConfigurationRight
             .All.Single(right => right.Name == deed)
             .Keys.OrderByDescending(static keys => keys.Writes)

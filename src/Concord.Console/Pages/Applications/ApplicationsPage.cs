@@ -13,7 +13,7 @@ public sealed record ApplicationRow(
 );
 
 /// <param name="Total">Rows that match the filter.</param>
-/// <param name="Silent">Servers that do not tell which instances are connected to them.</param>
+/// <param name="Silent">Servers that did not report which instances are connected to them.</param>
 public sealed record ApplicationsModel(
     string Filter,
     int Page,

@@ -18,7 +18,8 @@ public sealed record ChangesModel(
 )
 {
     /// <summary>
-    /// The documents to show. The changes are read after the head, so they may be of a draft that it does not have.
+    /// The documents to show. The changes are read after the head, so they may belong to a draft that the head does not
+    /// have.
     /// </summary>
     public IEnumerable<ConfigurationId> Drafts =>
         Head

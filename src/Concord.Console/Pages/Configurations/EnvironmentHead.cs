@@ -7,8 +7,8 @@ namespace Concord.WebConsole.Pages.Configurations;
 
 /// <summary>What every page about an application in an environment shows on top.</summary>
 /// <param name="Configurations">Published or drafted there, as far as the visitor may see them.</param>
-/// <param name="Instances">The instances that get settings of it.</param>
-/// <param name="Silent">Servers that do not tell which instances are connected to them.</param>
+/// <param name="Instances">The instances that get settings from this environment.</param>
+/// <param name="Silent">Servers that did not report which instances are connected to them.</param>
 /// <param name="Others">The other environments of the application, as far as the visitor may see them.</param>
 public sealed record EnvironmentHead(
     string Application,

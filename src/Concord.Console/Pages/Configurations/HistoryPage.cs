@@ -3,7 +3,7 @@ using Concord.WebConsole.Hosting;
 
 namespace Concord.WebConsole.Pages.Configurations;
 
-/// <param name="Before">Only releases below this one are shown; 0 is from the newest.</param>
+/// <param name="Before">Only releases below this one are shown. 0 starts at the newest.</param>
 public sealed record HistoryModel(EnvironmentHead Head, long Before, ListReleasesResponse Found);
 
 /// <summary>The releases that touched an application in an environment.</summary>

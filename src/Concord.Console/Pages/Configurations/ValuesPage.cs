@@ -23,13 +23,13 @@ public sealed record ValuesModel(
 {
     public const int EntriesPerPage = 200;
 
-    /// <summary>The published values must stay in sight. The page of the changes has all new keys.</summary>
+    /// <summary>The published values must stay visible. The page of the changes has all new keys.</summary>
     public const int AddedShown = 20;
 
     /// <summary>What the drafts of this environment change, by key, as far as they are for these labels.</summary>
     public ILookup<string, KeyChange>? Drafted { get; init; }
 
-    /// <summary>Keys that drafts add and that have no row yet. They stand on top of the first page.</summary>
+    /// <summary>Keys that drafts add and that have no row yet. They are shown at the top of the first page.</summary>
     public IReadOnlyList<KeyChange> Added =>
         Drafted is null || Page > 1 || All == 0
             ? []

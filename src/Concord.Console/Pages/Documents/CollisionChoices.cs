@@ -7,8 +7,8 @@ using Grpc.Core;
 namespace Concord.WebConsole.Pages.Documents;
 
 /// <summary>
-/// Which value the writer keeps where two people changed the same key. A choice holds for the two values that were
-/// shown: if a third person has changed the key since, the writer chooses again.
+/// Which value the writer keeps where two people changed the same key. A choice applies only to the two values that
+/// were shown. If a third person has changed the key since, the writer chooses again.
 /// </summary>
 internal static class CollisionChoices
 {

@@ -84,7 +84,7 @@ internal static class DocumentPage
         await visit.GoTo(await ChangesOrAllAsync(visit, id));
     }
 
-    /// <summary>With its only draft, an application that was never published is gone.</summary>
+    /// <summary>An application that was never published disappears when its only draft is discarded.</summary>
     private static async Task<string> ChangesOrAllAsync(Visit visit, ConfigurationId id)
     {
         try

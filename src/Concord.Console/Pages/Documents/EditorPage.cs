@@ -93,7 +93,7 @@ internal static class EditorPage
             var present = await FindAsync(visit, id);
             var draft = await visit.Configs.PutDraftAsync(request, cancellationToken: visit.Aborted);
 
-            // A merge keeps the comments of one text only, and this is the last sight of the other one.
+            // A merge keeps the comments of only one text. This is the writer's last chance to see the other text.
             var theirs = present.Etag == model.Etag ? null : Written(present)?.Content;
             await visit.ShowAsync<Editor>(
                 model with

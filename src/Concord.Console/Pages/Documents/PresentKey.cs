@@ -22,7 +22,8 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
     public static async Task<PresentKey> ReadAsync(Visit visit, ConfigurationId id, string key)
     {
         // The version comes first. If somebody writes between these calls, the page shows a value that is newer than
-        // the version, and saving finds the conflict. The other way round it would overwrite a value that nobody saw.
+        // the version, and saving finds the conflict. In the opposite order, saving would overwrite a value that nobody
+        // saw.
         var (etag, hasDraft) = await DocumentAsync(visit, id);
         if (key.Length == 0)
         {
@@ -40,7 +41,7 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
     }
 
     /// <summary>
-    /// Sets or removes a key, unless the document has a value for it that the writer has not seen: then the result is
+    /// Sets or removes a key, unless the document has a value for it that the writer has not seen. Then the result is
     /// null, and nothing is saved.
     /// </summary>
     /// <param name="request">With the version that the writer has read, and one key.</param>
@@ -83,7 +84,7 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
     private static bool Holds(string typed, string key) =>
         key.Length > typed.Length && key[typed.Length] == ':' && Names(typed, key[..typed.Length]);
 
-    /// <summary>The server takes <c>Pricing.Discount</c> for <c>Pricing:Discount</c>.</summary>
+    /// <summary>The server treats <c>Pricing.Discount</c> as <c>Pricing:Discount</c>.</summary>
     private static bool Names(string typed, string key) =>
         key.Equals(typed, StringComparison.OrdinalIgnoreCase)
         || (

@@ -29,7 +29,7 @@ public enum NeedKind
     Draft,
 }
 
-/// <param name="Silent">Servers that do not tell which instances are connected to them.</param>
+/// <param name="Silent">Servers that did not report which instances are connected to them.</param>
 /// <param name="KnowsServices">False if there are more instances than can be checked for a page.</param>
 public sealed record HomeModel(
     IReadOnlyList<Need> Needs,

@@ -11,9 +11,9 @@ namespace Concord.WebConsole.Pages.Keys;
 public sealed record KeyEntry(string Name, string Key, long Count);
 
 /// <summary>
-/// One level of the tree that the slashes in keys make. The store has no levels. So this asks for the first key, and
-/// then for the first key after everything with the same prefix. A level costs two calls for each entry, however many
-/// keys are below.
+/// The slashes in keys form a tree, and this is one level of it. The store has no levels. So this asks for the first
+/// key, and then for the first key after everything with the same prefix. A level costs two calls for each entry,
+/// however many keys are below.
 /// </summary>
 /// <param name="Next">Where the next page begins; empty if this is the last one.</param>
 public sealed record KeyLevel(IReadOnlyList<KeyEntry> Entries, string Next)

@@ -35,7 +35,7 @@ internal static class KeysPage
         catch (RpcException e)
             when (e.StatusCode == StatusCode.PermissionDenied && prefix.IsEmpty && visit.Visitor.User is { } user)
         {
-            // A user who may read only some keys gets links to it instead of an error.
+            // A user who may read only some keys gets links to those keys instead of an error.
             await visit.ShowAsync<Keys>(model with { Readable = await ReadableAsync(visit, user) });
         }
         catch (RpcException e) when (e.StatusCode is StatusCode.PermissionDenied or StatusCode.OutOfRange)
@@ -63,7 +63,7 @@ internal static class KeysPage
         }
     }
 
-    /// <summary>A prefix, taken apart at its slashes.</summary>
+    /// <summary>A prefix, split at its slashes.</summary>
     public static IReadOnlyList<(string Name, string Prefix)> Levels(ByteString prefix)
     {
         var levels = new List<(string, string)>();

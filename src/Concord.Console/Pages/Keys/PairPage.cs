@@ -26,10 +26,10 @@ public sealed record PairModel(
     /// <summary>The page shows only the beginning of larger values, and they cannot be edited here.</summary>
     public const int BytesShown = 64 << 10;
 
-    /// <summary>The revision that the writer had read, after a refusal that does not tell of a newer one.</summary>
+    /// <summary>The revision that the writer had read, after a refusal that does not report a newer one.</summary>
     public long? Seen { get; init; }
 
-    /// <summary>The last part of its name.</summary>
+    /// <summary>The levels of the key. The last one is the last part of its name.</summary>
     public IReadOnlyList<(string Name, string Prefix)> Levels => KeysPage.Levels(Pair.Key);
 
     /// <summary>Concord's own records have pages of their own, which keep them consistent.</summary>

@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Concord.WebConsole.Pages.Releases;
 
 /// <param name="Instances">The instances that the release reached. Empty if a later release has replaced it.</param>
-/// <param name="Silent">Servers that do not tell which instances are connected to them.</param>
+/// <param name="Silent">Servers that did not report which instances are connected to them.</param>
 /// <param name="IsCurrent">No later release has changed the same environments.</param>
 public sealed record ReleaseModel(
     Release Release,
@@ -15,7 +15,7 @@ public sealed record ReleaseModel(
     bool IsCurrent
 )
 {
-    /// <summary>Production, if the release touched it.</summary>
+    /// <summary>A production environment if the release touched one, otherwise its first environment.</summary>
     public string Environment =>
         Release
             .Items.Select(static item => item.Id.Environment)

@@ -3,7 +3,7 @@ using Concord.WebConsole.Hosting;
 
 namespace Concord.WebConsole.Pages.Releases;
 
-/// <param name="Before">Only releases below this one are shown; 0 is from the newest.</param>
+/// <param name="Before">Only releases below this one are shown. 0 starts at the newest.</param>
 public sealed record ReleasesModel(long Before, ListReleasesResponse Found);
 
 /// <summary>All releases, newest first.</summary>

@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Http;
 
 namespace Concord.WebConsole.Pages.Releases;
 
-/// <param name="Application">Only this application goes back; empty for all.</param>
-/// <param name="Of">Only environments that this release touched go back; 0 for all.</param>
+/// <param name="Application">Only this application is rolled back. Empty means all.</param>
+/// <param name="Of">Only environments that this release touched are rolled back. 0 means all.</param>
 /// <param name="Plan">What the rollback would change; null if it is refused.</param>
 public sealed record RollbackModel(
     long To,
@@ -23,10 +23,12 @@ public sealed record RollbackModel(
     /// <summary>An undo names the release that is undone, not the one before it.</summary>
     public string Title => Of == To + 1 && Later.Count == 0 ? $"Undo release {Of}" : $"Roll back to release {To}";
 
-    /// <summary>The newest of the other releases that an undo would take back too.</summary>
+    /// <summary>The newest of the other releases that an undo would revert too.</summary>
     public IReadOnlyList<Release> Later { get; init; } = [];
 
-    /// <summary>Production, if the rollback changes it.</summary>
+    /// <summary>
+    /// A production environment if the rollback changes one, otherwise the environment of the request.
+    /// </summary>
     public string Look =>
         Plan?.Reaches.Select(static place => place.Environment).FirstOrDefault(Environments.IsProduction)
         ?? Environment;

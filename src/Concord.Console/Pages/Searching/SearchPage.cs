@@ -70,7 +70,8 @@ internal static class SearchPage
         }
         catch (RpcException e) when (PageProblem.Of(e).Kind is ProblemKind.Refused or ProblemKind.NotAllowed)
         {
-            // There are too many instances to list all services, or the visitor may not see them. The rest is found.
+            // There are too many instances to list all services, or the visitor may not see them. The search still
+            // finds everything else.
             return [];
         }
     }

@@ -56,7 +56,7 @@ internal static class InstancePage
         var client = Client(visit);
         try
         {
-            // Whoever puts an instance back, or replaces the reason, must have seen why it is out of service now.
+            // A person who puts an instance back or replaces the reason must have seen why it is out of service now.
             var present = await ReadAsync(visit, id);
             if (
                 (visit.Form("do") == "back" || present.Instance.State == InstanceState.Maintenance)

@@ -40,7 +40,7 @@ internal static class ZonesPage
         var (zone, reason) = (visit.Route("zone"), visit.Form("reason").Trim());
         try
         {
-            // Whoever puts a zone back, or replaces the reason, must have seen why it is out of service now.
+            // A person who puts a zone back or replaces the reason must have seen why it is out of service now.
             if (await ReadOneAsync(visit) is { Maintenance: true } present && visit.Form("seen") != Mark(present))
             {
                 var moved = new PageProblem(
