@@ -53,6 +53,16 @@ public static class TrafficDocuments
         return reader.Faults;
     }
 
+    /// <summary>
+    /// Finds routes that match some, but not all, of the same requests equally well. Another layer can change that.
+    /// </summary>
+    /// <param name="root">One document of <see cref="GatewayApplication"/>. It may contain references.</param>
+    public static IReadOnlyList<DocumentFault> OverlapsOf(DocumentNode root)
+    {
+        ArgumentNullException.ThrowIfNull(root);
+        return Gateway.GatewayRoutesReader.Overlaps(root);
+    }
+
     /// <summary>Reads the rules of a service from its complete view.</summary>
     /// <returns>The rules and the errors. The rules are only valid if there are no errors.</returns>
     public static (RouteRules Rules, IReadOnlyList<DocumentFault> Faults) ReadRules(DocumentNode root)

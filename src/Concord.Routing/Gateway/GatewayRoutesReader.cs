@@ -62,6 +62,28 @@ internal static class GatewayRoutesReader
         return new(routes);
     }
 
+    /// <summary>
+    /// Finds the overlaps in a document that is not resolved yet. A route with a reference, or with neither a path nor
+    /// hosts, does not tell yet what it matches.
+    /// </summary>
+    public static IReadOnlyList<DocumentFault> Overlaps(DocumentNode root)
+    {
+        var (layer, whole) = (new DocumentReader(isLayer: true), new DocumentReader(isLayer: false));
+        if (root.TryGet(TrafficDocuments.RoutesSection, out var section) && section.Children.Count <= RoutesMax)
+        {
+            var routes = section
+                .Children.Where(route => !route.IsEmpty && !HasReference(route))
+                .Select(route => Route(layer, route))
+                .Where(route => route.Match.Hosts.Count > 0 || route.Match.Path.Length > 0);
+            RefuseOverlaps(whole, section, [.. routes]);
+        }
+
+        return whole.Faults;
+
+        static bool HasReference(DocumentNode node) =>
+            node.Value?.Contains("${", StringComparison.Ordinal) == true || node.Children.Any(HasReference);
+    }
+
     private static void RefuseOverlaps(DocumentReader reader, DocumentNode section, List<GatewayRoute> routes)
     {
         // Only routes with the same path can match equally well, so few pairs are compared.

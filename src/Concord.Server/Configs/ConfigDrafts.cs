@@ -38,7 +38,7 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                 // Parsing takes memory. So it is done during the turn of the call, and only for callers who may edit.
                 if (document is not null)
                 {
-                    Check(path, document, isNew: true);
+                    Check(state, writer.Path, document, isNew: true);
                 }
 
                 path = writer.Path;
@@ -113,7 +113,7 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                             set,
                             remove
                         );
-                        Check(path, document, isNew: false);
+                        Check(state, path, document, isNew: false);
                         return document;
                     },
                     set.Select(static pair => pair.Key),
@@ -158,7 +158,7 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             || await DiscardAsync(path, cancellation, match);
     }
 
-    private static void Check(ConfigPath path, ConfigDocument document, bool isNew)
+    private static void Check(ConfigState state, ConfigPath path, ConfigDocument document, bool isNew)
     {
         if (path.IsImports)
         {
@@ -169,6 +169,7 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             var tree = document.Parse(path.Name, isNew);
             CheckReferences(tree);
             TrafficCheck.Layer(path, tree);
+            TrafficCheck.Overlaps(state, path, tree);
         }
     }
 

@@ -26,6 +26,44 @@ internal static class TrafficCheck
     }
 
     /// <summary>
+    /// Checks a new draft for overlapping routes, if it is the only layer of its view. Otherwise another layer may
+    /// give them an order, and only the release can tell. Overlaps that were published before block no draft.
+    /// </summary>
+    /// <exception cref="ConfigException">Two routes match some requests equally well.</exception>
+    public static void Overlaps(ConfigState state, ConfigPath path, ConfigNode tree)
+    {
+        if (
+            path.Application != TrafficDocuments.GatewayApplication
+            || path.Environment == ConfigNames.DefaultEnvironment
+            || TrafficDocuments.OverlapsOf(NodeOf(tree, null)) is not { Count: > 0 } overlaps
+        )
+        {
+            return;
+        }
+
+        var isAlone = !state
+            .AllHeads(path.Application)
+            .Where(static head => !head.Removed)
+            .Select(static head => head.Path)
+            .Concat(state.Drafts(path.Application).Select(static draft => draft.Path))
+            .Any(other =>
+                other != path
+                && (other.IsImports || other.Name == path.Name)
+                && (other.Environment == path.Environment || other.Environment == ConfigNames.DefaultEnvironment)
+            );
+        if (
+            isAlone
+            && (
+                state.Head(path) is not { Removed: false } published
+                || TrafficDocuments.OverlapsOf(NodeOf(state.Tree(published), null)).Count == 0
+            )
+        )
+        {
+            Refuse(path, "", overlaps, DocumentTree.DocumentField);
+        }
+    }
+
+    /// <summary>
     /// The views that callers and gateways follow, one for each configuration. Only those that the release can change
     /// are returned. Otherwise the cost would grow with the number of services.
     /// </summary>

@@ -1,0 +1,62 @@
+using Concord.Server.Configs.Documents;
+using Concord.Server.Configs.Model;
+
+namespace Concord.Tests.Configs;
+
+/// <summary>When the server refuses routes that match some requests equally well.</summary>
+public sealed class OverlappingRoutesTests
+{
+    private const string First = "routes.a.service=shop\nroutes.a.match.hosts=a.example.com,b.example.com\n";
+    private const string Both = First + "routes.b.service=shop\nroutes.b.match.hosts=b.example.com,c.example.com\n";
+
+    [Fact]
+    public async Task They_are_refused_when_they_are_put_or_set()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("gateway/staging", First);
+
+        var error = await ConfigErrors.Of(
+            () => centre.PutAsync("gateway/prod", Both),
+            ConfigErrorCode.MalformedDocument,
+            DocumentTree.DocumentField
+        );
+        Assert.Contains("'a' and 'b' match some of the same requests", error.Message, StringComparison.Ordinal);
+
+        await ConfigErrors.Of(
+            () =>
+                centre.Drafts.EditAsync(
+                    ConfigCentre.Path("gateway/staging"),
+                    [new("routes:b:match:hosts", "b.example.com")],
+                    [],
+                    null,
+                    "ann",
+                    default
+                ),
+            ConfigErrorCode.MalformedDocument,
+            DocumentTree.DocumentField
+        );
+    }
+
+    [Fact]
+    public async Task A_reference_may_give_them_an_order()
+    {
+        await using var centre = new ConfigCentre();
+
+        await centre.ReleaseAsync("gateway/prod", Both + "routes.b.order=${late}\nlate=1\n");
+
+        Assert.Contains("routes:b:order=1", centre.Settings("gateway", "prod"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task With_another_layer_only_the_release_can_tell()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("gateway/default", First);
+        await centre.PutAsync("gateway/prod", Both);
+
+        await ConfigErrors.Of(() => centre.PublishAsync("gateway/prod"), ConfigErrorCode.MalformedDocument, "targets");
+
+        await centre.ReleaseAsync("gateway/default", First + "routes.a.order=1\n");
+        await centre.PublishAsync("gateway/prod");
+    }
+}
