@@ -177,6 +177,7 @@ internal sealed class AgentConfigsService(
     )
     {
         var token = upstream.Servers.Tokens?.Version ?? 0;
+        var member = upstream.Servers.Ring.CurrentIndex;
         using var call = _servers.Watch(new CallOptions(upstream.Headers, cancellationToken: stop));
         var table = new ConfigTable();
         var gate = new Lock();
@@ -209,6 +210,13 @@ internal sealed class AgentConfigsService(
         void Seen(WatchConfigResponse response)
         {
             upstream.RequireToken(response.Refusal?.Error, token);
+            if (response.Refusal?.Error is { Code: CallErrors.NoLeader } uncertain)
+            {
+                // The process opens the stream again, and gets the view from another member or from the agent's disk.
+                upstream.Servers.Ring.MoveOnFrom(member);
+                throw new RpcException(new Status(StatusCode.Unavailable, uncertain.Message));
+            }
+
             lock (gate)
             {
                 var era = store.Era;

@@ -18,6 +18,9 @@ internal static class CallErrors
     /// </summary>
     public const string ServersAway = "servers_away";
 
+    /// <summary>The error code of a member that cannot answer because it reaches no leader.</summary>
+    public const string NoLeader = "no_leader";
+
     /// <summary>RFC 9113, section 7.</summary>
     private const long ProtocolError = 1;
 

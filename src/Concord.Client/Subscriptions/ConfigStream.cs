@@ -124,6 +124,11 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
             subscription = _subscriptions.GetValueOrDefault(answer.Subscription);
         }
 
+        if (subscription?.NeedsAnotherMember(answer, Invoker.Ring.Count) == true)
+        {
+            throw new ConcordServerException(StatusCode.Unavailable, answer.Refusal!.Error, inner: null);
+        }
+
         subscription?.OnMessage(answer, endpoint);
     }
 

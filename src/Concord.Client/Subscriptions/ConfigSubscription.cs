@@ -34,6 +34,9 @@ public sealed class ConfigSubscription : IAsyncDisposable
     // stream writes it.
     private volatile SettingsSnapshot? _received;
 
+    // How many members in a row could not tell whether the view exists. Only the reader of the stream uses it.
+    private long _uncertainAnswers;
+
     // Guarded by the gate.
     private long _knownRevision;
     private bool _wantsFullView;
@@ -184,6 +187,16 @@ public sealed class ConfigSubscription : IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// True if a member without a leader does not know the view, and others were not asked yet. After one round the
+    /// stream stays where it is, because its other subscriptions need it while no member has a leader.
+    /// </summary>
+    internal bool NeedsAnotherMember(V1.WatchConfigResponse message, int endpoints)
+    {
+        _uncertainAnswers = message.Refusal?.Error.Code == CallErrors.NoLeader ? _uncertainAnswers + 1 : 0;
+        return _uncertainAnswers > 0 && _uncertainAnswers < endpoints;
+    }
+
     internal void OnMessage(V1.WatchConfigResponse message, Uri endpoint)
     {
         switch (message.EventCase)
@@ -205,6 +218,11 @@ public sealed class ConfigSubscription : IAsyncDisposable
                 when message.Refusal.Error.Code == CallErrors.ServersAway:
                 // The request is sent again with the next stream, when the servers are back.
                 OnDisconnected(endpoint, message.Refusal.Error.Message, everyEndpointFailed: true);
+                break;
+            case V1.WatchConfigResponse.EventOneofCase.Refusal when message.Refusal.Error.Code == CallErrors.NoLeader:
+                // The member may get a leader without ending the stream.
+                OnDisconnected(endpoint, message.Refusal.Error.Message, everyEndpointFailed: true);
+                AskAgainLater();
                 break;
             case V1.WatchConfigResponse.EventOneofCase.Refusal:
                 OnRefused(
@@ -419,7 +437,12 @@ public sealed class ConfigSubscription : IAsyncDisposable
         );
         _answeredOrOutOfReach.TrySetResult();
 
-        // It may be published later, so the request is repeated.
+        // It may be published later.
+        AskAgainLater();
+    }
+
+    private void AskAgainLater()
+    {
         var wait = _client.BackoffMax * (0.5 + (Random.Shared.NextDouble() / 2));
         lock (_gate)
         {

@@ -43,6 +43,8 @@ internal sealed class ConfigStore : CallerStore
     /// <summary>The name of this member, for the list of instances.</summary>
     public string MemberName() => Store.Status.MemberName;
 
+    public bool HasLeader() => Store.Status.HasLeader;
+
     /// <summary>The store as one caller may use it.</summary>
     public ConfigStore For(Caller? caller, CallShare? call = null, bool isForPage = false) =>
         new(Store, caller, isServer: false, _caches) { Call = call, IsForPage = isForPage };
@@ -66,6 +68,24 @@ internal sealed class ConfigStore : CallerStore
     /// </summary>
     public async ValueTask<ConfigState> ReadToServeAsync(CancellationToken cancellation) =>
         State((await ReadIfPossibleAsync(cancellation)).View);
+
+    /// <summary>As <see cref="ReadToServeAsync"/>, for a view that must exist.</summary>
+    /// <exception cref="ConfigException">It does not exist, or this member cannot tell.</exception>
+    public async ValueTask<ConfigState> ReadWithViewAsync(ViewKey key, CancellationToken cancellation)
+    {
+        var (view, isNewest) = await ReadIfPossibleAsync(cancellation);
+        var state = State(view);
+        try
+        {
+            Known.RequireView(state, key, "view");
+            return state;
+        }
+        catch (ConfigException e) when (!isNewest && !IsForPage && Known.IsMissing(e.Error))
+        {
+            // A page says itself that its server has no leader.
+            throw Known.Uncertain(key, e.Error);
+        }
+    }
 
     /// <summary>Runs a transaction. Returns its revision, or null if a comparison failed.</summary>
     /// <param name="required">The rights that the caller needs. They are checked again when the write is

@@ -224,8 +224,7 @@ internal sealed class ConfigViews(ConfigStore store)
 
     public async Task<ResolvedView> EffectiveAsync(ViewKey key, CancellationToken cancellation)
     {
-        var state = await store.ReadToServeAsync(cancellation);
-        Known.RequireView(state, key, "view");
+        var state = await store.ReadWithViewAsync(key, cancellation);
         var view = ResolvedView.Of(state, key);
         state.Rights.RequireView(view);
         return view;
@@ -260,8 +259,7 @@ internal sealed class ConfigViews(ConfigStore store)
             throw NoKey(prefix, null);
         }
 
-        var state = await store.ReadToServeAsync(cancellation);
-        Known.RequireView(state, key, "view");
+        var state = await store.ReadWithViewAsync(key, cancellation);
         var view = ResolvedView.Of(state, key);
         state.Rights.RequireView(view);
         var found = view.Settings.Where(setting => IsBelow(setting.Key, prefix) && page.Includes(setting)).ToList();

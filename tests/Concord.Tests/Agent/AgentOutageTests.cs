@@ -7,6 +7,7 @@ using Concord.Client.Subscriptions;
 using Concord.Protocol.V1;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Agent;
@@ -125,6 +126,23 @@ public sealed class AgentOutageTests : IDisposable
         using var reader = watches.Open(filter, saved.Revision, saved.View);
 
         Assert.Equal(saved, (await reader.NextAsync(patience.Token)).Full);
+    }
+
+    [Fact]
+    public async Task A_process_gets_its_view_from_another_member_if_one_without_a_leader_does_not_know_it()
+    {
+        using var patience = new CancellationTokenSource(Wait.Bound);
+        await using var one = await FakeConfigServer.StartAsync(("a", "1"));
+        await using var other = await FakeConfigServer.StartAsync(("a", "1"));
+        var options = Options(one.Endpoint) with { Endpoints = [one.Endpoint, other.Endpoint] };
+        await using var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, patience.Token);
+        var cutOff = agent.Services.GetRequiredService<ConcordClient>().CurrentEndpoint == one.Endpoint ? one : other;
+        cutOff.Refuse(new() { Code = "no_leader", Message = "This member cannot tell." });
+        await using var process = new ConcordClient($"http://{agent.Address}");
+
+        var view = await process.Subscribe(TestClients.Orders).WaitForServerAsync(patience.Token);
+
+        Assert.Equal("1", view.Settings["a"]);
     }
 
     [Fact]

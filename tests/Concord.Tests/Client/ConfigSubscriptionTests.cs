@@ -420,6 +420,27 @@ public sealed class ConfigSubscriptionTests
         Assert.Equal(1, server.StreamsOpened);
     }
 
+    [Fact]
+    public async Task Members_that_cannot_tell_whether_a_view_exists_are_left_once_each_and_then_asked_again()
+    {
+        await using var first = await FakeConfigServer.StartAsync(("a", "1"));
+        await using var second = await FakeConfigServer.StartAsync(("a", "2"));
+        var uncertain = new ErrorDetail { Code = "no_leader", Message = "This member cannot tell." };
+        first.Refuse(uncertain);
+        second.Refuse(uncertain);
+        await using var client = new ConcordClient(TestClients.Options(first.Endpoint, second.Endpoint));
+        var subscription = client.Subscribe(TestClients.Orders);
+
+        await second.NextSubscribeAsync();
+        await second.NextSubscribeAsync();
+        await subscription.FirstAttempt.WaitAsync(Wait.Bound, Stop);
+        Assert.Null(subscription.State.Refusal);
+        second.Refuse(null);
+
+        Assert.Equal("2", (await subscription.WaitForServerAsync(Stop).WaitAsync(Wait.Bound, Stop)).Settings["a"]);
+        Assert.Equal((1, 1), (first.StreamsOpened, second.StreamsOpened));
+    }
+
     /// <summary>
     /// Each new connection asks at once, and that question takes the place of the one that was to come.
     /// </summary>

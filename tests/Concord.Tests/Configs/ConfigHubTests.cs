@@ -323,6 +323,43 @@ public sealed class ConfigHubTests
         Assert.StartsWith("view a=", await fresh.NextAsync(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_member_that_missed_a_first_release_and_has_no_leader_does_not_say_that_there_is_none()
+    {
+        await using var centre = await StartAsync("a=1\n");
+        await centre.PutAsync("billing/prod", "b=1\n");
+        var old = centre.Keys;
+        await centre.PublishAsync("billing/prod");
+        var key = ConfigCentre.Key("billing", "prod");
+        Task SubscribeAsync(string application) =>
+            new Client(centre).SubscribeAsync(application, "prod", ResumePoint.Nothing);
+
+        // The second attempt does not wait for a leader again.
+        (centre.Lagging, centre.IsWithoutLeader) = (old, true);
+        await ConfigErrors.Of(() => SubscribeAsync("billing"), ConfigErrorCode.NoLeader, "subscribe.view.environment");
+        await ConfigErrors.Of(() => SubscribeAsync("other"), ConfigErrorCode.NoLeader, "subscribe.view.application");
+        await ConfigErrors.Of(
+            () => centre.Views.EffectiveAsync(key, default),
+            ConfigErrorCode.NoLeader,
+            "view.environment"
+        );
+        await ConfigErrors.Of(
+            () => centre.Views.ExplainAsync(key, "", default),
+            ConfigErrorCode.NoLeader,
+            "view.environment"
+        );
+        await SubscribeAsync("orders");
+
+        centre.IsWithoutLeader = false;
+        centre.Time.Advance(TimeSpan.FromSeconds(11));
+        await SubscribeAsync("billing");
+        await ConfigErrors.Of(
+            () => SubscribeAsync("other"),
+            ConfigErrorCode.UnknownApplication,
+            "subscribe.view.application"
+        );
+    }
+
     /// <summary>
     /// Somebody has written an invalid head record, or a newer member has written one that this version cannot read.
     /// </summary>

@@ -30,6 +30,9 @@ internal enum ConfigErrorCode
     /// <summary>The request names no user, or its credentials are no longer valid.</summary>
     Unauthenticated,
     PermissionDenied,
+
+    /// <summary>This member does not know the view, but it may lack the release that made it.</summary>
+    NoLeader,
 }
 
 internal static class ConfigErrorCodes
@@ -58,6 +61,7 @@ internal static class ConfigErrorCodes
             ConfigErrorCode.Unreadable => "unreadable",
             ConfigErrorCode.Unauthenticated => "unauthenticated",
             ConfigErrorCode.PermissionDenied => "permission_denied",
+            ConfigErrorCode.NoLeader => "no_leader",
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 }

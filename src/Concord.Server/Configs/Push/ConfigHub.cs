@@ -18,6 +18,9 @@ namespace Concord.Server.Configs.Push;
 /// </remarks>
 internal sealed class ConfigHub : IDisposable
 {
+    /// <summary>An election takes a second or two. After more ticks without a leader, nobody waits for one.</summary>
+    private const int ElectionTicks = 3;
+
     private readonly ConfigStore _store;
     private readonly TimeProvider _time;
     private readonly Lock _lock = new();
@@ -30,6 +33,7 @@ internal sealed class ConfigHub : IDisposable
     private bool _isStopping;
     private long _revision;
     private long _failedToCatchUp;
+    private long _ticksWithoutLeader;
 
     /// <summary>The revision of the store that the views were last refreshed from. Guarded by the lock.</summary>
     private long _refreshed;
@@ -106,7 +110,9 @@ internal sealed class ConfigHub : IDisposable
     /// <param name="known">What the client holds. A member that is behind it catches up before it answers.</param>
     /// <param name="store">As the caller may use it.</param>
     /// <exception cref="ConfigException">There is no such view, or the caller may not see it. A member that may be
-    /// behind has asked for the newest state first.</exception>
+    /// behind has asked for the newest state first. If it got none, the code is
+    /// <see cref="ConfigErrorCode.NoLeader"/>. That ends only this subscription, because the client needs its other
+    /// views while no member has a leader.</exception>
     /// <exception cref="StoreException">The client has something newer, and without a leader this member cannot get the
     /// newest state. The client keeps what it has and asks another member. An older release would undo what was
     /// published.</exception>
@@ -126,7 +132,7 @@ internal sealed class ConfigHub : IDisposable
             {
                 return Subscribe(connection, store, number, key, known.Version, instance);
             }
-            catch (ConfigException) when (MayCatchUp())
+            catch (ConfigException e) when (MayCatchUp() || Known.IsMissing(e.Error))
             {
                 // The view may have been published, or the right granted, through another member a moment ago.
             }
@@ -143,7 +149,14 @@ internal sealed class ConfigHub : IDisposable
             throw StoreFailures.BehindClient();
         }
 
-        return Subscribe(connection, store, number, key, known.Version, instance);
+        try
+        {
+            return Subscribe(connection, store, number, key, known.Version, instance);
+        }
+        catch (ConfigException e) when (!isNewest && Known.IsMissing(e.Error))
+        {
+            throw Known.Uncertain(key, e.Error);
+        }
     }
 
     /// <summary>As <see cref="SubscribeAsync"/>, but with the present state of this member.</summary>
@@ -452,12 +465,15 @@ internal sealed class ConfigHub : IDisposable
     }
 
     /// <summary>
-    /// False for some time after an attempt without an answer: services must be able to start quickly while there is no
-    /// leader.
+    /// False during an outage, and for some time after an attempt without an answer: services must be able to start
+    /// quickly while there is no leader.
     /// </summary>
-    private bool MayCatchUp() =>
-        Volatile.Read(ref _failedToCatchUp) is var failed
-        && (failed == 0 || _time.GetElapsedTime(failed) > TimeSpan.FromSeconds(10));
+    private bool MayCatchUp()
+    {
+        var (ticks, failed) = (Volatile.Read(ref _ticksWithoutLeader), Volatile.Read(ref _failedToCatchUp));
+        return (ticks > 0 && _store.HasLeader())
+            || (ticks < ElectionTicks && (failed == 0 || _time.GetElapsedTime(failed) > TimeSpan.FromSeconds(10)));
+    }
 
     /// <returns>False if the newest state cannot be known now.</returns>
     private async Task<bool> CatchUpAsync(ConfigStore store, CancellationToken cancellation)
@@ -503,6 +519,16 @@ internal sealed class ConfigHub : IDisposable
 
     private void OnTick()
     {
+        if (!_store.HasLeader())
+        {
+            Interlocked.Increment(ref _ticksWithoutLeader);
+        }
+        else if (Volatile.Read(ref _ticksWithoutLeader) > 0)
+        {
+            Volatile.Write(ref _failedToCatchUp, 0);
+            Volatile.Write(ref _ticksWithoutLeader, 0);
+        }
+
         WatchEvent.Heartbeat? heartbeat = null;
         var quiet = new List<WatchConnection>();
         lock (_lock)

@@ -116,6 +116,7 @@ internal static class RestErrors
             ConfigErrorCode.Unauthenticated => StatusCodes.Status401Unauthorized,
             ConfigErrorCode.PermissionDenied => StatusCodes.Status403Forbidden,
             ConfigErrorCode.Unreadable => StatusCodes.Status500InternalServerError,
+            ConfigErrorCode.NoLeader => StatusCodes.Status503ServiceUnavailable,
             _ => StatusCodes.Status400BadRequest,
         };
 }

@@ -51,6 +51,7 @@ internal static class RpcErrors
             ConfigErrorCode.Unauthenticated => StatusCode.Unauthenticated,
             ConfigErrorCode.PermissionDenied => StatusCode.PermissionDenied,
             ConfigErrorCode.Unreadable => StatusCode.Internal,
+            ConfigErrorCode.NoLeader => StatusCode.Unavailable,
             _ => StatusCode.InvalidArgument,
         };
 }

@@ -175,6 +175,29 @@ internal static class Known
         }
     }
 
+    /// <summary>True if the error says that a view does not exist. Only the newest state can tell that.</summary>
+    public static bool IsMissing(ConfigError error) =>
+        error.Code
+            is ConfigErrorCode.UnknownApplication
+                or ConfigErrorCode.UnknownEnvironment
+                or ConfigErrorCode.UnknownConfiguration
+                or ConfigErrorCode.UnknownRelease;
+
+    /// <summary>
+    /// Replaces such an error at a member that may be behind. A service would believe the error and fail to start, and
+    /// an agent would delete its saved view.
+    /// </summary>
+    public static ConfigException Uncertain(ViewKey key, ConfigError missing) =>
+        new(
+            new ConfigError(
+                ConfigErrorCode.NoLeader,
+                $"This member cannot reach a leader, so it cannot tell whether this view of "
+                    + $"{key.Application}/{key.Environment} is published.",
+                missing.Field,
+                "Use another member. If the error stays, check that a majority of the members is running."
+            )
+        );
+
     /// <summary>Also accepts environments that only the defaults serve, as <see cref="RequireView"/> does.</summary>
     public static void RequireServed(ConfigState state, string application, string environment)
     {
