@@ -158,7 +158,13 @@ internal static class AgentCommand
                     return await run(options, cancellation);
                 }
                 catch (Exception error)
-                    when (error is FormatException or KeyringException or IOException or AgentStartException)
+                    when (error
+                            is FormatException
+                                or KeyringException
+                                or IOException
+                                or UnauthorizedAccessException
+                                or AgentStartException
+                    )
                 {
                     await parsed.InvocationConfiguration.Error.WriteLineAsync(
                         $"concord-agent cannot start: {error.Message}"

@@ -80,7 +80,7 @@ internal sealed partial class AgentLog(ILogger logger)
     [LoggerMessage(
         2114,
         LogLevel.Error,
-        "{File} contains an answer that the agent's user may no longer read, and could not be deleted: {Problem}"
+        "{File} may contain answers that the agent's user may no longer read, and could not be emptied: {Problem}"
     )]
     public partial void NotForgotten(string file, string problem);
 }

@@ -87,6 +87,7 @@ internal sealed class AgentProcess : IAsyncDisposable
             services.AddHostedService(static provider => provider.GetRequiredService<AgentGossip>());
             services.AddHostedService<HostChecks>();
             services.AddHostedService<RightsWatch>();
+            services.AddHostedService<DiskRetry>();
             services.AddGrpc(static grpc =>
             {
                 grpc.MaxReceiveMessageSize = MessageBytesMax;

@@ -5,7 +5,8 @@ namespace Concord.Agent.Cache;
 
 /// <summary>
 /// Keeps the last answer to each request of this host's processes on disk, for times when the servers are unreachable.
-/// One file for each answer, readable only by the agent's user, because answers may contain secrets. Thread-safe.
+/// One file for each answer, readable only by the agent's user, because answers may contain secrets. Changes
+/// that the disk refuses wait in memory, and count as if they were made. Thread-safe.
 /// </summary>
 internal sealed class AnswerStore
 {
@@ -15,12 +16,20 @@ internal sealed class AnswerStore
     /// </summary>
     public const int FilesMax = 4096;
 
+    /// <summary>
+    /// The most memory for answers that wait for the disk. One that does not fit is dropped, with its older version.
+    /// </summary>
+    private const long WaitingBytesMax = 64 << 20;
+
     private readonly string _folder;
     private readonly AgentLog _log;
     private readonly Lock _lock = new();
 
     /// <summary>Hashes of the answers that this run has written. An unchanged answer is not written again.</summary>
     private readonly Dictionary<string, byte[]> _written = [];
+
+    /// <summary>Changes that the disk has refused: the new answer, or null if the file has to be deleted.</summary>
+    private readonly Dictionary<string, byte[]?> _waiting = [];
 
     /// <summary>Requests that the agent's user has no permission for.</summary>
     private readonly HashSet<string> _forbidden = [];
@@ -36,13 +45,23 @@ internal sealed class AnswerStore
     private int _files;
     private int _era;
 
+    /// <summary>
+    /// Files of an earlier era are left. Until they are deleted, no file is read or written. A written file could be
+    /// the new permissions, and then the next run would not notice the loss.
+    /// </summary>
+    private bool _hasForbiddenFiles;
+
     public AnswerStore(AgentOptions options, AgentLog log)
     {
         _folder = Path.Combine(options.DataDir, "answers");
         _log = log;
         CreateFolder();
         _files = Directory.EnumerateFiles(_folder).Count();
+        HadAnswers = _files > 0;
     }
+
+    /// <summary>Earlier runs have left answers.</summary>
+    public bool HadAnswers { get; }
 
     /// <summary>
     /// The era is a number that changes when all answers are deleted. Answers that the servers still confirm have to be
@@ -57,51 +76,13 @@ internal sealed class AnswerStore
     public void Remember(string kind, IMessage question, IMessage answer, int? era = null)
     {
         var path = PathOf(kind, question);
-        var fresh = path + ".new";
         var bytes = answer.ToByteArray();
-        var hash = SHA256.HashData(bytes);
         lock (_lock)
         {
-            try
+            if ((era ?? _era) == _era)
             {
-                if ((era ?? _era) != _era)
-                {
-                    return;
-                }
-
-                RestoreFolder();
                 _forbidden.Remove(path);
-                if (_written.TryGetValue(path, out var before) && before.AsSpan().SequenceEqual(hash))
-                {
-                    return;
-                }
-
-                var isNew = !File.Exists(path);
-                if (isNew && !HasRoom())
-                {
-                    return;
-                }
-
-                var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-                if (!OperatingSystem.IsWindows())
-                {
-                    options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-                }
-
-                // The checksum comes first, so a file that a crash left incomplete is recognised.
-                using (var stream = new FileStream(fresh, options))
-                {
-                    stream.Write(hash);
-                    stream.Write(bytes);
-                }
-
-                File.Move(fresh, path, overwrite: true);
-                _files += isNew ? 1 : 0;
-                _written[path] = hash;
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-            {
-                _log.NotRemembered(path, error.Message);
+                Change(path, bytes);
             }
         }
     }
@@ -112,7 +93,7 @@ internal sealed class AnswerStore
         var path = PathOf(kind, question);
         lock (_lock)
         {
-            Delete(path);
+            Change(path, null);
         }
     }
 
@@ -145,10 +126,28 @@ internal sealed class AnswerStore
         lock (_lock)
         {
             _era++;
-            RestoreFolder();
-            foreach (var file in Directory.EnumerateFiles(_folder))
+            _written.Clear();
+            _waiting.Clear();
+            if (DeleteAll() is { } problem)
             {
-                Delete(file);
+                _log.NotForgotten(_folder, problem);
+            }
+        }
+    }
+
+    /// <summary>Makes the changes that the disk has refused. An answer may never be sent a second time.</summary>
+    public void Retry()
+    {
+        lock (_lock)
+        {
+            if (_hasForbiddenFiles && DeleteAll() is not null)
+            {
+                return;
+            }
+
+            foreach (var (path, bytes) in _waiting.ToList())
+            {
+                Change(path, bytes);
             }
         }
     }
@@ -157,9 +156,17 @@ internal sealed class AnswerStore
     public T? Recall<T>(string kind, IMessage question, MessageParser<T> parser)
         where T : class, IMessage<T>
     {
+        var path = PathOf(kind, question);
         try
         {
-            var path = PathOf(kind, question);
+            lock (_lock)
+            {
+                if (_waiting.TryGetValue(path, out var waiting) || _hasForbiddenFiles)
+                {
+                    return waiting is null ? null : parser.ParseFrom(waiting);
+                }
+            }
+
             var bytes = File.ReadAllBytes(path);
             var content = bytes.AsSpan(Math.Min(SHA256.HashSizeInBytes, bytes.Length));
             if (
@@ -184,6 +191,113 @@ internal sealed class AnswerStore
         }
     }
 
+    /// <param name="bytes">The new answer. Null deletes the file.</param>
+    private void Change(string path, byte[]? bytes)
+    {
+        var hasFailedBefore = _waiting.Remove(path);
+        if (_hasForbiddenFiles)
+        {
+            Postpone(path, bytes);
+            return;
+        }
+
+        try
+        {
+            if (bytes is null)
+            {
+                Delete(path);
+            }
+            else
+            {
+                Write(path, bytes);
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            Postpone(path, bytes);
+            if (!hasFailedBefore)
+            {
+                _log.NotRemembered(path, error.Message);
+            }
+        }
+    }
+
+    private void Postpone(string path, byte[]? bytes)
+    {
+        _written.Remove(path);
+        if (
+            bytes is not null
+            && _waiting.Count < FilesMax
+            && bytes.Length + _waiting.Values.Sum(static one => one?.LongLength ?? 0) <= WaitingBytesMax
+        )
+        {
+            _waiting[path] = bytes;
+        }
+        else if (File.Exists(path))
+        {
+            _waiting[path] = null;
+        }
+    }
+
+    private void Write(string path, byte[] bytes)
+    {
+        RestoreFolder();
+        var hash = SHA256.HashData(bytes);
+        if (_written.TryGetValue(path, out var before) && before.AsSpan().SequenceEqual(hash))
+        {
+            return;
+        }
+
+        var isNew = !File.Exists(path);
+        if (isNew && !HasRoom())
+        {
+            return;
+        }
+
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        // The checksum comes first, so a file that a crash left incomplete is recognised.
+        var fresh = path + ".new";
+        using (var stream = new FileStream(fresh, options))
+        {
+            stream.Write(hash);
+            stream.Write(bytes);
+        }
+
+        File.Move(fresh, path, overwrite: true);
+        _files += isNew ? 1 : 0;
+        _written[path] = hash;
+    }
+
+    /// <summary>Returns why files may be left, or null. A file that stays does not keep the others.</summary>
+    private string? DeleteAll()
+    {
+        string? problem = null;
+        Try(() =>
+        {
+            RestoreFolder();
+            Array.ForEach(Directory.GetFiles(_folder), file => Try(() => File.Delete(file)));
+        });
+        (_files, _hasForbiddenFiles) = (0, problem is not null);
+        return problem;
+
+        void Try(Action step)
+        {
+            try
+            {
+                step();
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                problem = error.Message;
+            }
+        }
+    }
+
     /// <summary>Whether another answer may be stored. Answers that this run has not needed make room for it.</summary>
     private bool HasRoom()
     {
@@ -197,9 +311,9 @@ internal sealed class AnswerStore
             );
             while (_files >= FilesMax && _old.TryDequeue(out var path))
             {
-                if (!_written.ContainsKey(path) && !_recalled.Contains(path))
+                if (!_written.ContainsKey(path) && !_recalled.Contains(path) && !_waiting.ContainsKey(path))
                 {
-                    Delete(path);
+                    Change(path, null);
                 }
             }
         }
@@ -236,17 +350,10 @@ internal sealed class AnswerStore
     private void Delete(string path)
     {
         _written.Remove(path);
-        try
+        if (File.Exists(path))
         {
-            if (File.Exists(path))
-            {
-                File.Delete(path);
-                _files--;
-            }
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            _log.NotForgotten(path, error.Message);
+            File.Delete(path);
+            _files--;
         }
     }
 

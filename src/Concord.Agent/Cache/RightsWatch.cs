@@ -30,8 +30,12 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
 
     private readonly Etcd.Auth.AuthClient _auth = new(client.Invoker);
 
-    /// <summary>The permissions at the last check, which may have been in an earlier run.</summary>
-    private Etcd.AuthRoleGetResponse? _known = store.Recall(Kind, Question, Etcd.AuthRoleGetResponse.Parser);
+    /// <summary>
+    /// The permissions at the last check, which may have been in an earlier run. If that run has left answers but not
+    /// its permissions, the answers may have needed any permission.
+    /// </summary>
+    private Etcd.AuthRoleGetResponse? _known = store.Recall(Kind, Question, Etcd.AuthRoleGetResponse.Parser)
+        ?? (store.HadAnswers ? new() { Perm = { Everything } } : null);
 
     /// <summary>Compares the permissions with those of the last check. Not to be called concurrently.</summary>
     public async Task LookAsync(CancellationToken stop)

@@ -88,7 +88,7 @@ internal sealed class HostChecks : BackgroundService
         // Which addresses a check may use depends on who registered the instance.
         _checker = new(
             (one, check, stop) =>
-                (seen.Contains(one.Service, one.Id, one.Generation) ? _ownHost : _elsewhere).RunAsync(check, stop),
+                (seen.Allows(one.Service, one.Id, one.Generation, check) ? _ownHost : _elsewhere).RunAsync(check, stop),
             SendAsync,
             time,
             log

@@ -1,5 +1,8 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Concord.Checks;
 
 namespace Concord.Agent.Checks;
 
@@ -20,11 +23,15 @@ internal sealed class SeenRegistrations
     private readonly string _path;
     private readonly AgentLog _log;
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string Service, string Id), long> _generations = [];
+    private readonly Dictionary<(string Service, string Id), Entry> _entries = [];
 
     /// <summary>For the entries that this run has needed: the number of the last use.</summary>
     private readonly Dictionary<(string Service, string Id), long> _used = [];
     private long _uses;
+
+    /// <summary>The file lacks a change.</summary>
+    private bool _isNews;
+    private bool _hasFailed;
 
     public SeenRegistrations(AgentOptions options, AgentLog log)
     {
@@ -39,7 +46,7 @@ internal sealed class SeenRegistrations
                 ) ?? []
             )
             {
-                _generations[(one.Service, one.Id)] = one.Generation;
+                _entries[(one.Service, one.Id)] = one;
             }
         }
         catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
@@ -57,17 +64,18 @@ internal sealed class SeenRegistrations
     {
         lock (_lock)
         {
-            var key = (service.ToLowerInvariant(), id);
-            if (_generations.GetValueOrDefault(key) == generation)
+            var key = (Service: service.ToLowerInvariant(), Id: id);
+            var entry = new Entry(key.Service, id, generation);
+            if (_entries.GetValueOrDefault(key) == entry)
             {
                 return;
             }
 
-            (_generations[key], _used[key]) = (generation, ++_uses);
-            if (_generations.Count > Max)
+            (_entries[key], _used[key]) = (entry, ++_uses);
+            if (_entries.Count > Max)
             {
-                var unused = _generations.MinBy(one => (_used.GetValueOrDefault(one.Key), one.Value)).Key;
-                _generations.Remove(unused);
+                var unused = _entries.MinBy(one => (_used.GetValueOrDefault(one.Key), one.Value.Generation)).Key;
+                _entries.Remove(unused);
                 _used.Remove(unused);
             }
 
@@ -75,17 +83,47 @@ internal sealed class SeenRegistrations
         }
     }
 
-    public bool Contains(string service, string id, long generation)
+    /// <summary>
+    /// Whether this check may reach the host's own addresses. The servers make its target from the registration, so
+    /// the first check of a noted generation tells it. The generation alone is not enough: a restored store uses its
+    /// numbers again, and may bring back an earlier registration with the same target.
+    /// </summary>
+    public bool Allows(string service, string id, long generation, CheckSpec check)
     {
+        var target = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{check.Kind} {check.Target}")));
         lock (_lock)
         {
-            if (!_generations.TryGetValue((service, id), out var seen) || seen != generation)
+            if (!_entries.TryGetValue((service, id), out var seen))
+            {
+                return false;
+            }
+
+            if (seen.Target is null && seen.Generation == generation)
+            {
+                // It is written later, because thousands of checks may begin together.
+                _entries[(service, id)] = seen = seen with { Target = target };
+                _isNews = true;
+            }
+
+            if (seen.Target != target || generation > seen.Generation)
             {
                 return false;
             }
 
             _used[(service, id)] = ++_uses;
             return true;
+        }
+    }
+
+    /// <summary>Writes the file if it lacks a change.</summary>
+    public void Retry()
+    {
+        lock (_lock)
+        {
+            if (_isNews)
+            {
+                Write();
+            }
         }
     }
 
@@ -96,19 +134,26 @@ internal sealed class SeenRegistrations
             File.WriteAllBytes(
                 _path + ".new",
                 JsonSerializer.SerializeToUtf8Bytes(
-                    [.. _generations.Select(static one => new Entry(one.Key.Service, one.Key.Id, one.Value))],
+                    [.. _entries.Values],
                     SeenRegistrationsJson.Default.IReadOnlyListEntry
                 )
             );
             File.Move(_path + ".new", _path, overwrite: true);
+            (_isNews, _hasFailed) = (false, false);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            _log.NotRemembered(_path, error.Message);
+            if (!_hasFailed)
+            {
+                _log.NotRemembered(_path, error.Message);
+            }
+
+            (_isNews, _hasFailed) = (true, true);
         }
     }
 
-    internal sealed record Entry(string Service, string Id, long Generation);
+    /// <param name="Target">A hash, because a URL may contain a secret. Null until the first check.</param>
+    internal sealed record Entry(string Service, string Id, long Generation, string? Target = null);
 }
 
 [JsonSourceGenerationOptions(

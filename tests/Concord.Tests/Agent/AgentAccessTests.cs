@@ -123,13 +123,21 @@ public sealed class AgentAccessTests : IAsyncLifetime
         Assert.Null(store.Recall("ConfigView", new ViewId(), EffectiveConfiguration.Parser));
     }
 
-    [Fact]
-    public async Task A_right_that_was_taken_away_while_the_agent_did_not_run_is_noticed_at_its_start()
+    /// <param name="wasRefused">A refusal has deleted the saved permissions together with the answers.</param>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_right_that_was_taken_away_while_the_agent_did_not_run_is_noticed_at_its_start(bool wasRefused)
     {
         await using var client = _server.Client("alice", "alice");
         var store = new AnswerStore(Options("alice"), new(NullLogger.Instance));
         using var earlier = new RightsWatch(client, store, TimeProvider.System);
         await earlier.LookAsync(Patience);
+        if (wasRefused)
+        {
+            store.Forbid("ConfigView", new ViewId { Application = "other" });
+        }
+
         store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
         await _root.Users.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"), Patience);
 

@@ -87,6 +87,52 @@ public sealed class AgentMemoryTests : IDisposable
         }
     }
 
+    /// <summary>The servers send a release only once, and the agent may need it months later.</summary>
+    [Fact]
+    public void An_answer_that_the_disk_refuses_is_served_from_memory_and_written_later()
+    {
+        var (store, view) = (Store(), new ViewId());
+        store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 1 });
+        var obstacle = Directory.CreateDirectory(
+            Directory.GetFiles(Path.Combine(_folder.FullName, "answers")).Single() + ".new"
+        );
+
+        store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 2 });
+        store.Retry();
+        Assert.Equal(2, store.Recall("ConfigView", view, EffectiveConfiguration.Parser)?.Release);
+        Assert.Equal(1, Store().Recall("ConfigView", view, EffectiveConfiguration.Parser)?.Release);
+
+        obstacle.Delete();
+        store.Retry();
+        Assert.Equal(2, Store().Recall("ConfigView", view, EffectiveConfiguration.Parser)?.Release);
+    }
+
+    [Fact]
+    public void Answers_that_could_not_be_deleted_are_not_served_and_are_deleted_later()
+    {
+        var (store, secret, allowed) = (Store(), new ViewId { Application = "secret" }, new ViewId());
+        store.Remember("ConfigView", secret, new EffectiveConfiguration());
+        var folder = Path.Combine(_folder.FullName, "answers");
+        Directory.Move(folder, folder + ".away");
+        File.WriteAllBytes(folder, []);
+
+        store.ForgetAll();
+        store.Retry();
+        File.Delete(folder);
+        Directory.Move(folder + ".away", folder);
+        store.Remember("ConfigView", allowed, new EffectiveConfiguration());
+
+        Assert.Equal((false, true), Known(store));
+        store.Retry();
+        Assert.Equal((false, true), Known(Store()));
+
+        (bool, bool) Known(AnswerStore one) =>
+            (
+                one.Recall("ConfigView", secret, EffectiveConfiguration.Parser) is not null,
+                one.Recall("ConfigView", allowed, EffectiveConfiguration.Parser) is not null
+            );
+    }
+
     /// <summary>An agent that runs for years gets very many different requests, most of them only once.</summary>
     [Fact]
     public void Answers_that_nobody_needs_any_more_make_room_for_new_ones()

@@ -11,6 +11,8 @@ namespace Concord.Tests.Agent;
 /// <summary>Which addresses the checks of an agent may connect to, and for which instances.</summary>
 public sealed class CheckTargetRuleTests : IDisposable
 {
+    private static readonly CheckSpec Port = new(CheckKind.Tcp, "127.0.0.1:80", "", 1000, 5000, 2, 3);
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("concord-agent-");
 
     public void Dispose() => _folder.Delete(recursive: true);
@@ -55,17 +57,50 @@ public sealed class CheckTargetRuleTests : IDisposable
     public void A_registration_through_the_agent_is_remembered_by_its_generation_after_a_restart()
     {
         var seen = Seen();
-        Assert.False(seen.Contains("web", "a", 7));
+        Assert.False(seen.Allows("web", "a", 7, Port));
         seen.Note("Web", "a", 7);
         seen.Note("web", "b", 8);
         seen.Note("web", "b", 9);
 
         seen = Seen();
-        Assert.True(seen.Contains("web", "a", 7) && seen.Contains("web", "b", 9));
-        Assert.False(seen.Contains("web", "a", 8) || seen.Contains("web", "b", 8) || seen.Contains("web", "A", 7));
+        Assert.False(
+            seen.Allows("web", "a", 8, Port) || seen.Allows("web", "b", 8, Port) || seen.Allows("web", "A", 7, Port)
+        );
+        Assert.True(seen.Allows("web", "a", 7, Port) && seen.Allows("web", "b", 9, Port));
 
         File.WriteAllText(Path.Combine(_folder.FullName, "registrations.json"), "[{\"service\":");
-        Assert.False(Seen().Contains("web", "a", 7));
+        Assert.False(Seen().Allows("web", "a", 7, Port));
+    }
+
+    [Fact]
+    public void After_a_restore_an_earlier_registration_is_checked_and_a_reused_generation_gets_no_other_target()
+    {
+        var (seen, other) = (Seen(), Port with { Target = "127.0.0.1:81" });
+        seen.Note("web", "a", 7);
+        Assert.True(seen.Allows("web", "a", 7, Port));
+        seen.Retry();
+
+        seen = Seen();
+        Assert.False(seen.Allows("web", "a", 7, other) || seen.Allows("web", "a", 8, Port));
+        Assert.True(seen.Allows("web", "a", 5, Port));
+
+        // A process of this host may get the same number again.
+        seen.Note("web", "a", 7);
+        Assert.True(seen.Allows("web", "a", 7, other));
+    }
+
+    [Fact]
+    public void A_registration_that_the_disk_refuses_is_written_later()
+    {
+        var obstacle = _folder.CreateSubdirectory("registrations.json.new");
+        var seen = Seen();
+        seen.Note("web", "a", 7);
+        Assert.False(Seen().Allows("web", "a", 7, Port));
+
+        obstacle.Delete();
+        seen.Retry();
+
+        Assert.True(Seen().Allows("web", "a", 7, Port));
     }
 
     [Fact]
@@ -76,12 +111,12 @@ public sealed class CheckTargetRuleTests : IDisposable
             .Select(static number => $$"""{"service":"job","id":"j{{number}}","generation":{{number}}}""");
         File.WriteAllText(Path.Combine(_folder.FullName, "registrations.json"), $"[{string.Join(',', entries)}]");
         var seen = Seen();
-        Assert.True(seen.Contains("job", "j1", 1));
+        Assert.True(seen.Allows("job", "j1", 1, Port));
 
         seen.Note("job", "new", 20_000);
 
-        Assert.True(seen.Contains("job", "j1", 1) && seen.Contains("job", "new", 20_000));
-        Assert.False(seen.Contains("job", "j2", 2));
+        Assert.True(seen.Allows("job", "j1", 1, Port) && seen.Allows("job", "new", 20_000, Port));
+        Assert.False(seen.Allows("job", "j2", 2, Port));
     }
 
     [Theory]
