@@ -158,6 +158,30 @@ public sealed class ConfigHubTests
         Assert.Equal("2", Assert.Single(view.Settings).Value);
     }
 
+    /// <summary>The client still has the settings that come back, but a sender is about to replace them.</summary>
+    [Fact]
+    public async Task An_overlay_that_comes_back_while_its_withdrawal_is_sent_is_sent_at_once()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/prod", "a=1\n");
+        await centre.ReleaseAsync("orders/prod@zone=eu", "a=2\n");
+        var client = new Client(centre);
+        client.Subscribe("orders", "prod", "zone=eu");
+        await client.Connection.WriteAllAsync(centre.Time);
+        await centre.Drafts.PutAsync(ConfigCentre.Path("orders/prod@zone=eu"), null, "ann", default);
+        await centre.PublishAsync("orders/prod");
+        centre.Hub.Refresh(null, centre.Revision);
+        await centre.ReleaseAsync("orders/prod@zone=eu", "a=2\n");
+        centre.BeforeLook = () => centre.Hub.Refresh(null, centre.Revision);
+
+        Assert.True(await client.Connection.WriteAllAsync(centre.Time));
+        await client.Connection.WriteAllAsync(centre.Time);
+
+        Assert.Equal("view a=2", await client.NextAsync());
+        Assert.Equal("delta +a=1", await client.NextAsync());
+        Assert.Equal("delta +a=2", await client.NextAsync());
+    }
+
     /// <summary>A client disconnects while the store is asked for its view.</summary>
     [Fact]
     public async Task Nothing_is_followed_for_a_connection_that_has_ended()

@@ -91,7 +91,12 @@ internal sealed class ViewFamily
             Update(state);
             if (!askedLabels.SetEquals(_askedLabels))
             {
-                return Divide(state).FindAll(static subscription => subscription.IsBehind);
+                // What a subscriber was sent does not tell whether it needs an update: a sender may be about to send
+                // the settings that it had until now.
+                var versions = _entries
+                    .Values.SelectMany(static entry => entry.Subscribers)
+                    .ToDictionary(static one => one, static one => one.Entry.Published.Version);
+                return Divide(state).FindAll(one => one.Entry.Published.Version != versions[one]);
             }
         }
         catch (Exception reason)

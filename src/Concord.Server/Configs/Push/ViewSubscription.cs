@@ -77,8 +77,6 @@ internal sealed class ViewSubscription(
     /// </summary>
     public void End() => _hasEnded = true;
 
-    public bool IsBehind => !_isAnswered || _sentVersion != Entry.Published.Version;
-
     /// <summary>Notes the time since when there is something to send, unless there is an earlier one.</summary>
     public void Changed(long now) => Interlocked.CompareExchange(ref _changed, now, 0);
 
