@@ -506,9 +506,41 @@ public sealed class DocumentEditorTests
         Assert.Equal(Yaml.Replace(before, after, StringComparison.Ordinal), Set(ConfigFormat.Yaml, Yaml, key, value));
 
     [Theory]
+    [InlineData("a:\n  - 1 # one\n  - 2 # two\nb: 1\n", "a:0", "a:\n  - 2 # two\nb: 1\n")]
+    [InlineData("a:\n- 1\n-\n- 3\n- 4", "a:1 a:3", "a:\n- 1\n- 3\n")]
+    [InlineData("a: # list\n- 1\n- 2\nb: 1\n", "a:0 a:1", "a: [] # list\nb: 1\n")]
+    [InlineData("a:\n  - # first -\n    b: 1\n    c: 2\n  - 2\n", "a:0", "a:\n  - 2\n")]
+    [InlineData("a:\n  - b: 1\n    c: 2\n", "a:0:b", "a:\n  - c: 2\n")]
+    [InlineData("a:\n  - c: 1\n    b: 2\n    d: 3\n", "a:0:b a:0:c", "a:\n  - d: 3\n")]
+    [InlineData("a:\n  - b: 1\n    c: 2\n  - 2\n", "a:0:b a:0:c", "a:\n  - {}\n  - 2\n")]
+    [InlineData("a:\n  - 1\n  - b: 1\n    c: 2\n  - 3\n", "a:0 a:1:b a:1:c", "a:\n  - {}\n  - 3\n")]
+    [InlineData("a:\n  - - 1\n    - 2\n  - - 3\n", "a:0:0 a:1:0", "a:\n  - - 2\n  - []\n")]
+    public void Elements_of_a_yaml_list_and_their_keys_are_removed(string before, string keys, string after)
+    {
+        foreach (var newline in (string[])["\n", "\r\n"])
+        {
+            var document = new ConfigDocument(ConfigFormat.Yaml, before.ReplaceLineEndings(newline));
+
+            var edited = DocumentEditor.Edit(document, "x", [], keys.Split(' '));
+
+            Assert.Equal(after.ReplaceLineEndings(newline), edited.Content);
+        }
+    }
+
+    [Theory]
+    [InlineData(ConfigFormat.Yaml, "a: [\n  1,\n  2\n ]\n")]
+    [InlineData(ConfigFormat.Toml, "a = [\n  1,\n  2\n]\n")]
+    internal void The_refusal_to_remove_from_brackets_gives_that_reason(ConfigFormat format, string text) =>
+        Assert.Contains(
+            "in brackets",
+            ConfigErrors.Of(() => Remove(format, text, "a:0"), ConfigErrorCode.CannotEdit, "remove").Message,
+            StringComparison.Ordinal
+        );
+
+    [Theory]
     [InlineData("a: {b: 1, c: 2}\n", "a:b")]
-    [InlineData("a:\n  - b: 1\n    c: 2\n", "a:0:b")]
-    [InlineData("a:\n  - 1\n  - 2\n", "a:0")]
+    [InlineData("a:\n  - &x 1\n  - *x\n", "a:0")]
+    [InlineData("a:\n  - |\n    text\n  - 2\n    # two\n", "a:1")]
     [InlineData("a: &x\n  b: 1\nc: *x\n", "a")]
     [InlineData("? a\n: 1\nb: 2\n", "a")]
     public void An_unsafe_removal_is_refused(string text, string key) =>

@@ -134,6 +134,28 @@ internal static class DocumentEditor
                 .ToHashSet(KeyText.Identity),
             field
         );
+        VerifyMoved(before, settings, set);
+    }
+
+    /// <summary>
+    /// The elements of a list may get other numbers, but no other values. In YAML, a block text can take in the blank
+    /// lines and comments that followed a removed element.
+    /// </summary>
+    private static void VerifyMoved(
+        Dictionary<string, ConfigValue> before,
+        Dictionary<string, ConfigValue> after,
+        IReadOnlyCollection<KeyValuePair<string, string>> set
+    )
+    {
+        var known = before
+            .Values.Select(static value => value.Text)
+            .Concat(set.SelectMany(static pair => (string[])[pair.Value, ReferenceText.Escape(pair.Value)]))
+            .Append("")
+            .ToHashSet();
+        if (after.FirstOrDefault(pair => !known.Contains(pair.Value.Text)).Key is { } key)
+        {
+            throw CannotEdit($"The edit would change '{ConfigNames.Shorten(key)}' too.", "remove");
+        }
     }
 
     /// <summary>A group can be written in several places of a document, and an editor may find only one.</summary>
@@ -264,6 +286,9 @@ internal static class DocumentEditor
                     + "PUT of the draft in REST)."
             )
         );
+
+    internal static ConfigException InBrackets(string key) =>
+        CannotEdit($"'{ConfigNames.Shorten(key)}' cannot be removed from a list or group in brackets.", "remove");
 
     internal static ConfigException NotThere(string key) =>
         new(

@@ -101,10 +101,7 @@ internal static partial class TomlEditor
 
         return wanted.Count == 0 ? TextChange.Apply(text, changes)
             : places.Values.Keys.Any(key => KeyText.IsAtOrBelow(key, wanted.First().Key))
-                ? throw DocumentEditor.CannotEdit(
-                    $"'{ConfigNames.Shorten(wanted.First().Value)}' shares a line with something else.",
-                    "remove"
-                )
+                ? throw DocumentEditor.InBrackets(wanted.First().Value)
             : throw DocumentEditor.NotThere(wanted.First().Value);
 
         static TextChange Cut(SyntaxNodeBase node) => new(node.Span.Start.Offset, node.Span.End.Offset + 1, "");

@@ -6,8 +6,8 @@ using YamlDotNet.Core;
 namespace Concord.Server.Configs.Editing;
 
 /// <summary>
-/// Edits YAML where that is safe: it sets values on one line, adds to block mappings and block lists, and removes keys
-/// that share no line with others. Everything else (block texts, aliases, flow mappings) is refused.
+/// Edits YAML where that is safe: it sets values on one line, adds to block mappings and block lists, and removes their
+/// members. Everything else (block texts, aliases, flow mappings) is refused.
 /// </summary>
 internal static class YamlEditor
 {
@@ -65,7 +65,11 @@ internal static class YamlEditor
         return text;
     }
 
-    /// <summary>Removes the lines of keys, and of the groups that would be empty without them.</summary>
+    /// <summary>
+    /// Removes the lines of keys, and of the groups that would be empty without them. A list and an element of a list
+    /// stay, also if they are empty then.
+    /// </summary>
+    /// <param name="keys">The last elements of a list first.</param>
     public static string Remove(string text, IReadOnlyList<string> keys)
     {
         while (keys.Count > 0)
@@ -82,22 +86,50 @@ internal static class YamlEditor
                 }
 
                 var at = way.Count - 1;
-                while (at > 0 && way[at].Node.Members.Count == 1 && way[at].Node.IsBlockMapping)
+                while (
+                    at > 0
+                    && way[at].Node is { IsBlockMapping: true, Members.Count: 1 }
+                    && way[at - 1].Node.IsBlockMapping
+                )
                 {
                     at--;
                 }
 
                 var (parent, member) = way[at];
+                var (start, last) = PlaceOf(text, parent, member, key);
+                var isInElement = at > 0 && way[at - 1].Node.IsBlockSequence;
+                var followsDash = isInElement && !BeginsLine(text, start);
                 var members = left.GetValueOrDefault(parent, parent.Members.Count);
-                if (members == 1 && parent.Members.Count > 1)
+                if (
+                    ((members == 1 || followsDash) && members < parent.Members.Count)
+                    || (parent.IsBlockSequence && later.Count > 0)
+                )
                 {
-                    // Its group can be removed only after the other keys in it.
+                    // The other members of its group go first. And elements keep their numbers while a key waits.
                     later.Add(key);
                     continue;
                 }
 
-                left[parent] = members - 1;
-                changes.Add(LinesOf(text, parent, member, key));
+                // The next member moves up behind the dash, so the others wait for the next round.
+                left[parent] = followsDash ? 1 : members - 1;
+                var end = TextChange.LineEnd(text, last);
+                if (isInElement && members == 1)
+                {
+                    changes.Add(new(start, last, parent.IsBlockMapping ? "{}" : "[]"));
+                }
+                else if (followsDash)
+                {
+                    changes.Add(new(start, text.Length - text.AsSpan(end).TrimStart().Length, ""));
+                }
+                else
+                {
+                    changes.Add(BeginsLine(text, start) ? new(LineStart(text, start), end, "") : throw SharesLine(key));
+                    if (at > 0 && members == 1)
+                    {
+                        var value = text.IndexOf(':', way[at - 1].Member.KeyEnd) + 1;
+                        changes.Add(new(value, value, " []"));
+                    }
+                }
             }
 
             text = TextChange.Apply(text, changes);
@@ -107,21 +139,34 @@ internal static class YamlEditor
         return text;
     }
 
-    private static TextChange LinesOf(string text, YamlSyntax parent, YamlSyntax.Member member, string key)
+    /// <summary>The place of a member's key or dash, and the place after its last character.</summary>
+    private static (int Start, int Last) PlaceOf(string text, YamlSyntax parent, YamlSyntax.Member member, string key)
     {
-        var start = LineStart(text, (int)member.Start.Index);
-        var last = LastCharacter(text, member);
-        var end = TextChange.LineEnd(text, last);
-        return
-            parent.IsBlockMapping
-            && text.AsSpan(start, (int)member.Start.Index - start).Trim(' ').Length == 0
-            && IsBlank(text.AsSpan(last, end - last))
-            ? new(start, end, "")
-            : throw DocumentEditor.CannotEdit(
-                $"'{ConfigNames.Shorten(key)}' shares a line with something else.",
-                "remove"
-            );
+        if (!parent.IsBlockMapping && !parent.IsBlockSequence)
+        {
+            throw DocumentEditor.InBrackets(key);
+        }
+
+        var (start, last) = ((int)member.Start.Index, LastCharacter(text, member));
+        if (parent.IsBlockSequence)
+        {
+            // Only white space and comments can be between a dash and its value.
+            var before = text.AsSpan(0, start).TrimEnd();
+            while (before.LastIndexOf('\n') + 1 is var line && before[line..].IndexOf('#') is >= 0 and var comment)
+            {
+                before = before[..(line + comment)].TrimEnd();
+            }
+
+            start = before is [.., '-'] ? before.Length - 1 : throw SharesLine(key);
+        }
+
+        return IsBlank(text.AsSpan()[last..TextChange.LineEnd(text, last)]) ? (start, last) : throw SharesLine(key);
     }
+
+    private static bool BeginsLine(string text, int at) => text.AsSpan()[LineStart(text, at)..at].Trim(' ').IsEmpty;
+
+    private static ConfigException SharesLine(string key) =>
+        DocumentEditor.CannotEdit($"'{ConfigNames.Shorten(key)}' shares a line with something else.", "remove");
 
     private static (List<(YamlSyntax Node, YamlSyntax.Member Member)> Way, YamlSyntax Last, string[] Missing) Find(
         YamlSyntax top,

@@ -40,7 +40,11 @@ internal sealed class YamlSyntax
     public List<Member> Members { get; } = [];
 
     /// <param name="Start">The start of its key; in a sequence, of its value.</param>
-    public readonly record struct Member(string Name, Mark Start, YamlSyntax Value);
+    public readonly record struct Member(string Name, Mark Start, YamlSyntax Value)
+    {
+        /// <summary>After the last character of its key. 0 in a sequence.</summary>
+        public int KeyEnd { get; init; }
+    }
 
     /// <summary>The top node, or null for a document without one.</summary>
     public static YamlSyntax? Read(string text, string field)
@@ -123,7 +127,9 @@ internal sealed class YamlSyntax
                         ReadNode(parser, depth + 1, field).Scalar
                         ?? throw DocumentEditor.CannotEdit("A key of the document is not a text.", field)
                     ).Value;
-                    node.Members.Add(new(name, key.Start, ReadNode(parser, depth + 1, field)));
+                    node.Members.Add(
+                        new(name, key.Start, ReadNode(parser, depth + 1, field)) { KeyEnd = (int)key.End.Index }
+                    );
                 }
 
                 node.EndAt(parser, node.IsBlockMapping);
