@@ -533,6 +533,23 @@ public sealed class ReleaseTests
         await ConfigErrors.Of(() => centre.PublishAsync("shared/default"), ConfigErrorCode.UnknownImport, "targets");
     }
 
+    [Theory]
+    [InlineData("shop/prod")]
+    [InlineData("shop/default")]
+    public async Task An_overlay_does_not_allow_the_withdrawal_of_what_is_imported(string importer)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/default@zone=eu", "a=2\n");
+        await centre.PutAsync($"{importer}/imports", ConfigFormat.Text, "shared\n");
+        await centre.ReleaseAsync(importer, "z=1\n");
+        await centre.ReleaseAsync("shared/default", "a=1\n");
+        await centre.Drafts.PutAsync(ConfigCentre.Path("shared/default"), null, "ann", default);
+
+        await ConfigErrors.Of(() => centre.PublishAsync("shared/default"), ConfigErrorCode.UnknownImport, "targets");
+
+        Assert.Equal("a=1 z=1", centre.Settings("shop", "prod"));
+    }
+
     [Fact]
     public async Task A_withdrawn_configuration_is_not_served_as_an_empty_one()
     {

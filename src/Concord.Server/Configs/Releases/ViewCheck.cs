@@ -55,6 +55,7 @@ internal sealed class ViewCheck(
     private ResolvedView CheckImporter(ViewKey key)
     {
         var view = ResolvedView.Of(after, key);
+        CheckImports(view);
         if (view.Problems.Count > 0 && ResolvedView.Of(before, key).Problems.Count == 0)
         {
             RefuseAny(
@@ -171,6 +172,7 @@ internal sealed class ViewCheck(
     private ResolvedView Check(ViewKey key)
     {
         var view = ResolvedView.Of(after, key);
+        CheckImports(view);
         var seen = Seen(view);
         if (!ReferenceEquals(seen, view))
         {
@@ -195,6 +197,27 @@ internal sealed class ViewCheck(
         }
 
         return view;
+    }
+
+    /// <summary>
+    /// An import may consist of overlays alone. But an overlay that is left from a gradual release must not allow a
+    /// withdrawal that takes the imported settings from all other instances.
+    /// </summary>
+    private void CheckImports(ResolvedView view)
+    {
+        foreach (var import in view.Key.Labels.IsEmpty ? view.Layers.FoundImports : [])
+        {
+            if (!Has(view.Layers, import) && Has(ViewLayers.Of(before, view.Key), import))
+            {
+                var message = $"'{import}' is imported, but only overlays of it would stay published.";
+                throw Refuse(view, [new(ConfigNames.ImportsName, -1, 0, ConfigErrorCode.UnknownImport, message)]);
+            }
+        }
+
+        static bool Has(ViewLayers layers, Import import) =>
+            layers.Layers.Any(layer =>
+                layer.Head.Path.Application == import.Application && layer.Head.Path.Name == import.Name
+            );
     }
 
     private ResolvedView Seen(ResolvedView view) =>

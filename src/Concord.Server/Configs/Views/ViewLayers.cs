@@ -31,10 +31,14 @@ internal sealed class ViewLayers
     private readonly HashSet<Scope> _scopes = [];
     private readonly HashSet<(string Name, string Value)> _askedLabels = [];
     private readonly List<Labels> _selectors = [];
+    private readonly List<Import> _imports = [];
 
     private ViewLayers(ViewKey key) => _key = key;
 
     public IReadOnlyList<Layer> Layers => _layers;
+
+    /// <summary>The imports that exist, at least as overlays.</summary>
+    public IReadOnlyList<Import> FoundImports => _imports;
 
     /// <summary>Imports that do not exist.</summary>
     public IReadOnlyList<ViewProblem> Problems => _problems;
@@ -85,7 +89,11 @@ internal sealed class ViewLayers
 
         foreach (var import in ReadImports(state, head))
         {
-            if (!Add(state, import.Application, import.Name, LayerKind.ImportedDefault))
+            if (Add(state, import.Application, import.Name, LayerKind.ImportedDefault))
+            {
+                _imports.Add(import);
+            }
+            else
             {
                 _problems.Add(
                     new(
