@@ -257,6 +257,70 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         Assert.Contains("among the keys that the user may read", error.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>The hidden environment is above the draft, so it would cover a key of the same name.</summary>
+    [Theory]
+    [InlineData(DocumentFormat.Xml, "<c><a>${KEY}</a></c>")]
+    [InlineData(DocumentFormat.Properties, "KEY=1\na=${KEY}")]
+    public async Task A_draft_does_not_tell_which_keys_are_hidden(DocumentFormat format, string text)
+    {
+        await PublishAsync(Root, "shop/prod", "password=hunter2");
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/default/");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/default/");
+
+        Assert.Equal(await AnswerAsync("missing"), await AnswerAsync("password"));
+
+        async Task<string> AnswerAsync(string key)
+        {
+            var draft = await PutAsync(
+                Alice,
+                "shop/default",
+                text.Replace("KEY", key, StringComparison.Ordinal),
+                format
+            );
+            await Alice.Configs.DiscardDraftAsync(draft.Path);
+            return $"{draft.Document!.KeepsReferences} {string.Join(' ', draft.Notes ?? [])}".Replace(
+                key,
+                "KEY",
+                StringComparison.Ordinal
+            );
+        }
+    }
+
+    /// <summary>The refusal shows that the name exists. It is the limit that docs/security.md states.</summary>
+    [Fact]
+    public async Task A_reference_to_a_key_that_a_hidden_one_covers_is_refused()
+    {
+        await PublishAsync(Root, "shop/prod", "password=hunter2");
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/default/");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/default/");
+        await PublishAsync(Alice, "shop/default", "missing=1\na=${missing}");
+
+        var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
+            PublishAsync(Alice, "shop/default", "password=1\na=${password}")
+        );
+
+        Assert.Equal("unresolved_reference", error.Code);
+    }
+
+    [Theory]
+    [InlineData("secret")]
+    [InlineData("missing")]
+    public async Task An_edit_of_a_release_does_not_tell_which_keys_it_has(string key)
+    {
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "billing/");
+        await PutAsync(Alice, "billing/prod", "a=1");
+
+        var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
+            Alice.Configs.EditDraftAsync(
+                Path("billing/prod"),
+                new DraftEdit { Remove = [key] },
+                new DraftCondition { Author = "test", IfMatch = "3" }
+            )
+        );
+
+        Assert.Equal("conflict", error.Code);
+    }
+
     /// <summary>The key of web2 covers the hidden one, but not for services that read only web.</summary>
     [Theory]
     [InlineData("wrong")]

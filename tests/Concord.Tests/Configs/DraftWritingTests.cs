@@ -147,6 +147,7 @@ public sealed class DraftWritingTests
 
     [Theory]
     [InlineData("<c><a>5</a><b>2</b><d>1</d></c>", "<c><a>5</a><b>1</b><d>1</d></c>", "a=5 b=1 d=1")]
+    [InlineData("<c><d>1</d><a>2</a><b>2</b></c>", "<c><d>1</d><a>1</a><b>1</b></c>", "a=1 b=1 d=1")]
     [InlineData("<c><a>2</a><b>2</b><d>5</d></c>", "<c><a>1</a><b>1</b><d>5</d></c>", "a=1 b=1 d=5")]
     public async Task A_draft_that_cannot_take_in_a_rollback_is_refused_and_stays(
         string drafted,
@@ -414,7 +415,168 @@ public sealed class DraftWritingTests
             centre.Drafts.EditAsync(Orders, [KeyValuePair.Create(key, value)], [], null, "bob", default);
     }
 
-    /// <summary>The same for a key that is removed again by a writer who says what was read.</summary>
+    /// <summary>The draft collides with the rollback, so it stays on its older release.</summary>
+    [Theory]
+    [InlineData("a", "a=2 b=1 c=1 z=9")]
+    [InlineData("b", "a=3 b=2 c=1 z=9")]
+    public async Task A_key_that_is_set_again_in_a_colliding_draft_is_published(string key, string expected)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\nc=1\n");
+        await ReleaseAsync(centre, "ann", "a=2\nb=2\nc=2\n");
+        await PutAsync(centre, "bob", "a=3\nb=2\nc=2\nz=9\n");
+        await centre.Releases.RollbackAsync(1, [], new("ann", ""), default);
+        if (key == "b")
+        {
+            var error = await ConfigErrors.Of(
+                () => SetKeyAsync(centre, "bob", key, "2"),
+                ConfigErrorCode.Conflict,
+                "set"
+            );
+            Assert.Equal([new KeyCollision("a", "2", "1", "3")], error.Collisions);
+        }
+
+        var draft = await SetKeyAsync(centre, "bob", key, "2", key == "b" ? "overwrite" : null);
+        await centre.PublishAsync("orders/prod");
+
+        Assert.Equal(expected, centre.Settings("orders", "prod"));
+        Assert.Contains(draft.Notes, static note => note.Contains("replaces what release 3", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_key_that_is_set_to_the_value_that_was_read_collides_with_a_newer_value(bool hasOwnDraft)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\n");
+        await ReleaseAsync(centre, "ann", "a=2\n");
+        if (hasOwnDraft)
+        {
+            await SetKeyAsync(centre, "bob", "b", "1");
+        }
+
+        var error = await ConfigErrors.Of(
+            () => SetKeyAsync(centre, "bob", "a", "1", "1"),
+            ConfigErrorCode.Conflict,
+            "if_match"
+        );
+
+        Assert.Equal([new KeyCollision("a", "1", "2", "1")], error.Collisions);
+    }
+
+    /// <summary>No key shows the order of named elements, but the first matching rule of a logger wins.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_new_order_of_xml_elements_is_not_lost_in_a_merge(bool isOrderPublished)
+    {
+        const string Text = "<c><level>1</level><rule name='a' to='x'/><rule name='b' to='y'/></c>";
+        const string Ordered = "<c><level>1</level><rule name='b' to='y'/><rule name='a' to='x'/></c>";
+        var changed = Text.Replace('1', '2');
+        await using var centre = new ConfigCentre();
+        foreach (var text in (string[])[Text, isOrderPublished ? Ordered : changed])
+        {
+            await centre.PutAsync("orders/prod", ConfigFormat.Xml, text);
+            await centre.PublishAsync("orders/prod");
+        }
+
+        var error = await ConfigErrors.Of(
+            () =>
+                centre.Drafts.PutAsync(
+                    Orders,
+                    new(ConfigFormat.Xml, isOrderPublished ? changed : Ordered),
+                    "bob",
+                    default,
+                    "1-0"
+                ),
+            ConfigErrorCode.Conflict,
+            "if_match"
+        );
+
+        Assert.Contains("cannot be merged", error.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>The copy has the change of the draft, or the draft is older than a rollback.</summary>
+    [Theory]
+    [InlineData("cy", false)]
+    [InlineData("cy", true)]
+    [InlineData("ann", true)]
+    public async Task An_older_copy_that_continues_a_draft_says_what_it_undoes(string drafter, bool isRolledBack)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\nc=1\nd=1\n");
+        await ReleaseAsync(centre, "bob", "a=1\nb=2\nc=1\nd=1\n");
+        if (isRolledBack)
+        {
+            await ReleaseAsync(centre, "bob", "a=1\nb=2\nc=2\nd=1\n");
+        }
+
+        await SetKeyAsync(centre, drafter, "d", "2");
+        if (isRolledBack)
+        {
+            await centre.Releases.RollbackAsync(2, [], new("bob", ""), default);
+        }
+
+        var draft = await PutAsync(centre, "ann", "a=5\nb=1\nc=1\nd=2\n");
+
+        Assert.Contains(draft.Notes, static note => note.Contains("have published: b.", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task An_unchanged_older_copy_does_not_undo_a_new_order()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
+        await ReleaseAsync(centre, "ann", "b=1\na=1\n");
+
+        Assert.Equal("b=1\na=1\n", (await PutAsync(centre, "bob", "a=1\nb=1\n", "1-0")).Record.Content);
+    }
+
+    [Fact]
+    public async Task A_draft_of_comments_is_not_replaced_without_a_word()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\n");
+        await PutAsync(centre, "bob", "# why\na=1\n");
+
+        var draft = await PutAsync(centre, "ann", "a=2\n");
+
+        Assert.Equal("# why\na=2\n", draft.Record.Content);
+        Assert.Equal(["bob"], draft.Record.Others);
+        Assert.Contains(
+            "'# why'",
+            Assert.Single((await PutAsync(centre, "ann", "a=2\n")).Notes),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_note_names_a_comment_that_a_merge_drops()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\n");
+        await PutAsync(centre, "bob", "# why\na=1\n");
+
+        var draft = await PutAsync(centre, "ann", "# mine\na=2\n");
+
+        Assert.Contains(draft.Notes, static note => note.Contains("'# why'", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task An_element_that_moves_in_its_list_stays_the_work_of_its_author()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/prod", ConfigFormat.Json, """{"l": ["a", "b"]}""");
+        await centre.PublishAsync("orders/prod");
+        await SetKeyAsync(centre, "bob", "l:2", "c");
+
+        var draft = await centre.Drafts.EditAsync(Orders, [], ["l:0"], null, "ann", default);
+
+        Assert.Equal(["bob"], draft.Record.Others);
+    }
+
+    /// <summary>A writer who says what was read removes a key that a rollback has restored.</summary>
     [Fact]
     public async Task A_key_that_is_removed_again_after_a_rollback_stays_away()
     {
@@ -574,6 +736,60 @@ public sealed class DraftWritingTests
         Assert.Contains(draft.Notes, static note => note.Contains("'servers:0:host'", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("shared/default", "orders/prod")]
+    [InlineData("shared/production", "orders/prod")]
+    [InlineData("shared/default", "orders/default")]
+    [InlineData("orders/prod@zone=eu", "orders/prod@host=a,zone=eu")]
+    public async Task A_note_warns_when_a_key_replaces_a_list_of_any_lower_layer(string lower, string upper)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/default", "s=1\n");
+        await centre.PutAsync("orders/default/imports", ConfigFormat.Text, "shared\n");
+        await centre.PublishAsync("orders/default");
+        await centre.ReleaseAsync(lower, "servers[0]=a\nservers[1]=b\n");
+
+        var draft = await centre.Drafts.EditAsync(
+            ConfigCentre.Path(upper),
+            [KeyValuePair.Create("servers:0", "c")],
+            [],
+            null,
+            "ann",
+            default
+        );
+
+        var named = $"whole list of {ConfigCentre.Path(lower)}.";
+        Assert.Contains(draft.Notes, note => note.Contains(named, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_note_warns_when_a_key_with_dots_misses_the_name_with_a_dot()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/prod", ConfigFormat.Yaml, "level:\n  org.hibernate: info\n");
+        await centre.PublishAsync("orders/prod");
+
+        Assert.Empty((await SetKeyAsync(centre, "ann", "level:org.hibernate", "warn")).Notes);
+        Assert.Contains(
+            "does not change 'level:org.hibernate'",
+            Assert.Single((await SetKeyAsync(centre, "ann", "level.org.hibernate", "debug")).Notes),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_note_names_the_key_that_the_defaults_need_from_a_new_environment()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/test", "db=1\n");
+        await centre.ReleaseAsync("orders/default", "url=${db}\n");
+
+        Assert.Contains((await PutAsync(centre, "ann", "a=1\n")).Notes, NamesKey);
+        Assert.DoesNotContain((await PutAsync(centre, "ann", "db=2\n")).Notes, NamesKey);
+
+        static bool NamesKey(string note) => note.Contains("no key 'db'", StringComparison.Ordinal);
+    }
+
     /// <summary>.NET and Java take it for a part of the value, and so does the server.</summary>
     [Theory]
     [InlineData(ConfigFormat.Ini, "[db]\nport=5432 # main\n", true)]
@@ -653,6 +869,14 @@ public sealed class DraftWritingTests
 
     private static Task<StoredDraft> PutAsync(ConfigCentre centre, string author, string text, string? match = null) =>
         centre.Drafts.PutAsync(Orders, new(ConfigFormat.Properties, text), author, default, match);
+
+    private static Task<StoredDraft> SetKeyAsync(
+        ConfigCentre centre,
+        string author,
+        string key,
+        string value,
+        string? match = null
+    ) => centre.Drafts.EditAsync(Orders, [KeyValuePair.Create(key, value)], [], null, author, default, match);
 
     private static Task<string> MarkAsync(ConfigCentre centre)
     {

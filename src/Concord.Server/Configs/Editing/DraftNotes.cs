@@ -32,7 +32,13 @@ internal static class DraftNotes
             return notes;
         }
 
+        if (DraftReferences.MissingInNewEnvironment(state, path, document) is { } missing)
+        {
+            notes.Add(missing);
+        }
+
         var tree = document.Parse(path.Name);
+        notes.AddRange(DottedKeys.Notes(tree, keys));
         if (IsConfigMap(tree))
         {
             notes.Add(

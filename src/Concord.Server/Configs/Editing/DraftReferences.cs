@@ -74,6 +74,35 @@ internal static partial class DraftReferences
     }
 
     /// <summary>
+    /// Defaults may refer to keys that each environment defines. A publish accepts a new environment without them,
+    /// because its services had the same problem before. So the writer is told now.
+    /// </summary>
+    public static string? MissingInNewEnvironment(ConfigState state, ConfigPath path, ConfigDocument document)
+    {
+        if (
+            path.Environment == ConfigNames.DefaultEnvironment
+            || state.Heads(path.Application, path.Environment).Any(static head => !head.Removed)
+            || !state.Heads(path.Application, ConfigNames.DefaultEnvironment).Any(IsReferring)
+        )
+        {
+            return null;
+        }
+
+        var view = Views(state, path, document).Single();
+        var problem = view.Problems.FirstOrDefault(one =>
+            one is { Code: ConfigErrorCode.UnresolvedReference, Layer: >= 0 }
+            && view.Layers.Layers[one.Layer].Head.Path.Environment == ConfigNames.DefaultEnvironment
+        );
+        return problem is null
+            ? null
+            : $"The defaults need a key that this environment does not have: {problem.Message} "
+                + "Define it here. Otherwise services get the text of the reference.";
+
+        bool IsReferring(PublishedHead head) =>
+            state.Rights.MayRead(head.Path) && state.Document(head) is { } defaults && HasReferences(defaults);
+    }
+
+    /// <summary>
     /// Finds a reference to a key of another configuration. A publish accepts it, because services can read both. But
     /// most services read only 'application' and would get the text of the reference. The note is not repeated if the
     /// published document has the same reference.
@@ -81,7 +110,7 @@ internal static partial class DraftReferences
     private static ViewProblem? NeedsAnother(ConfigState state, ConfigPath path, ConfigDocument document)
     {
         var known =
-            state.Head(path) is { Removed: false } head && state.Document(head) is { } published
+            state.Rights.MayRead(path) && state.Head(path) is { } head && state.Document(head) is { } published
                 ? Unresolved(path, Views(state, path, published, isAlone: true))
                 : [];
         return Unresolved(path, Views(state, path, document, isAlone: true))
@@ -137,12 +166,14 @@ internal static partial class DraftReferences
         bool isAlone = false
     )
     {
-        var after = state.With(
-            state
-                .Drafts(path.Application)
-                .Select(static draft => new PlannedChange(draft.Path, draft.Record.Document))
-                .Append(new(path, document))
-        );
+        var planned = state
+            .Drafts(path.Application)
+            .Where(draft => state.Rights.MayReadDraft(draft.Path))
+            .Select(static draft => new PlannedChange(draft.Path, draft.Record.Document))
+            .Append(new(path, document))
+            .ToList();
+        var drafted = planned.Select(static change => change.Path).ToHashSet();
+        var after = state.With(planned);
         var environments =
             path.Environment == ConfigNames.DefaultEnvironment
                 ? after.Environments(path.Application)
@@ -155,8 +186,11 @@ internal static partial class DraftReferences
 
         // The notes must not tell anything about configurations that the writer may not read.
         return environments.Select(environment =>
-            ResolvedView.Of(after, Stack(environment).With(path.Selector), one =>
-                one.Equals(path) || (state.Rights.MayRead(one) && state.Rights.MayReadDraft(one))
+            ResolvedView.Of(
+                after,
+                Stack(environment).With(path.Selector),
+                one => drafted.Contains(one) || state.Rights.MayRead(one),
+                withoutHidden: true
             )
         );
 

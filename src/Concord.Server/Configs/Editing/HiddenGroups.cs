@@ -49,9 +49,8 @@ internal static class HiddenGroups
     /// The lower layers: the same configuration in the defaults and, for an overlay, in its own environment.
     /// </summary>
     private static IEnumerable<PublishedHead> Below(ConfigState state, ConfigPath path) =>
-        ((string[])[ConfigNames.DefaultEnvironment, path.Environment])
-            .Distinct()
-            .Select(environment => new ConfigPath(path.Application, environment, path.Name, Labels.Empty))
+        LowerLayers
+            .Of(state, path)
             .Where(lower => !lower.Equals(path) && state.Rights.MayRead(lower))
             .Select(state.Head)
             .OfType<PublishedHead>()

@@ -70,6 +70,16 @@ internal static partial class DocumentMerge
         }
 
         var (theirChanges, yourChanges) = (Changes(old, their), Changes(old, your));
+        if (theirChanges.Count == 0 && yours == before)
+        {
+            return new(theirs, [], []);
+        }
+
+        if (ChangesOnlyXmlText(before, theirs, theirChanges) || ChangesOnlyXmlText(before, yours, yourChanges))
+        {
+            return new(null, [], [new("", Whole(before), Whole(theirs), Whole(yours))]);
+        }
+
         var different = theirChanges
             .Union(yourChanges, KeyText.Identity)
             .Where(key => !ComparedSettings.Agree(key, old, their, your))
@@ -111,6 +121,17 @@ internal static partial class DocumentMerge
             .Order(KeyText.ByteOrder)
             .ToList();
 
+    /// <summary>The comments that a document has, and the one that it was made from does not have.</summary>
+    public static IEnumerable<string> NewComments(ConfigDocument? before, ConfigDocument? after) =>
+        Comments(after).Except(Comments(before), StringComparer.Ordinal);
+
+    /// <summary>
+    /// True for a change of XML that no key shows. It cannot be set in another text, and it may matter to the program
+    /// that reads the file, as the order of logging rules does.
+    /// </summary>
+    private static bool ChangesOnlyXmlText(ConfigDocument? before, ConfigDocument after, List<string> changes) =>
+        before is not null && after != before && after.Format == ConfigFormat.Xml && changes.Count == 0;
+
     /// <summary>
     /// The keys that the second writer leaves to the first one. If the choices within one list differ, each choice
     /// applies only to its own key.
@@ -137,7 +158,7 @@ internal static partial class DocumentMerge
     private static string? Whole(ConfigDocument? document) => document is null ? null : $"({document.Format.Word()})";
 
     /// <summary>The list that the key is in; otherwise the key itself.</summary>
-    private static string UnitOf(string key)
+    public static string UnitOf(string key)
     {
         var at = 0;
         foreach (var part in key.Split(KeyText.Separator))

@@ -78,8 +78,9 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     /// <summary>
     /// Sets and removes single keys. <paramref name="edit"/> makes the new document from the present one.
     /// </summary>
-    public DraftRecord Edit(Func<ConfigDocument?, ConfigDocument> edit, IEnumerable<string> keys, string? match)
+    public DraftRecord Edit(Func<ConfigDocument?, ConfigDocument> edit, IEnumerable<string> typed, string? match)
     {
+        var keys = typed.Select(static key => key.Trim()).ToList();
         DraftWarnings.Announce(state, path, _notes);
         DraftWarnings.CheckKeys(keys, _notes);
         if (match == Nothing && Present is not null)
@@ -99,14 +100,83 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         }
         else
         {
+            // The errors of the edit tell which keys the document has.
+            RequireSight(MatchField);
             var start = Read(match!);
             var replacesOwn = IsOwnDraft && IsRelease(match!);
-            written = Merge(start, edit(start), MatchField, replacesOwn);
+            var edited = edit(start);
+            written = Merge(start, edited, MatchField, replacesOwn);
+            RequireSet(keys, edited, written, replacesOwn);
             written = replacesOwn ? edit(StartOfEdit(match)) : written;
         }
 
+        written = KeepEdit(written, keys, isForced: match is Anything or Overwrite);
         return Record(written, Contributors(written));
     }
+
+    /// <summary>
+    /// A key that is set to the value that was read is no change for a merge, so the other person's value would win.
+    /// But the writer has asked for this value.
+    /// </summary>
+    private void RequireSet(List<string> keys, ConfigDocument edited, ConfigDocument? merged, bool isPublished)
+    {
+        var (here, there) = (KeyDiff.Settings(path, edited), KeyDiff.Settings(path, merged));
+        var lost = Named(keys, here)
+            .Select(key => new KeyCollision(key, here[key].Text, there.GetValueOrDefault(key).Text, here[key].Text))
+            .Where(static one => one.Theirs != one.Yours)
+            .ToList();
+        if (lost.Count > 0)
+        {
+            throw Collision(lost, _read ?? 0, MatchField, isPublished);
+        }
+    }
+
+    /// <summary>
+    /// A draft that collides with a newer release stays on its older one. If the edit gives a key the value of that
+    /// older release, a publish would see no change there and keep the newer value. So the draft moves to the newer
+    /// release now, with the value of the edit.
+    /// </summary>
+    private ConfigDocument? KeepEdit(ConfigDocument? written, List<string> keys, bool isForced)
+    {
+        if (!_isFromDraft || written is null || !state.Rights.MayRead(path) || Published is not { } published)
+        {
+            return written;
+        }
+
+        var before = DraftBase;
+        var here = KeyDiff.Settings(path, written);
+        var chosen = DocumentMerge
+            .Changes(KeyDiff.Settings(path, _draft!.Record.Document), here)
+            .Union(Named(keys, here), KeyText.Identity)
+            .Intersect(DocumentMerge.Changes(KeyDiff.Settings(path, published), here), KeyText.Identity)
+            .Except(DocumentMerge.Changes(KeyDiff.Settings(path, before), here), KeyText.Identity)
+            .ToList();
+        if (chosen.Count == 0)
+        {
+            return written;
+        }
+
+        var merged = DocumentMerge.Merge(path, before, published, written, new(chosen, []));
+        if (isForced && merged.Collisions.Count > 0)
+        {
+            chosen.AddRange(merged.Collisions.Select(static one => one.Key));
+            merged = DocumentMerge.Merge(path, before, published, written, new(chosen, []));
+        }
+
+        if (merged.Collisions.Count > 0)
+        {
+            throw Collision(merged.Collisions, _draft.Record.BaseRelease, "set", isPublished: true);
+        }
+
+        _isFromDraft = false;
+        NoteOverwritten(chosen);
+        NoteKept(merged.Kept);
+        return merged.Document;
+    }
+
+    /// <summary>The settings that were meant by keys as people type them.</summary>
+    private static IEnumerable<string> Named(List<string> keys, Dictionary<string, Written> settings) =>
+        keys.Select(key => settings.ContainsKey(key) ? key : KeyText.Normalise(key)).Where(settings.ContainsKey);
 
     /// <summary>
     /// The document to set keys in. A draft that was begun on an older release first gets what was published since.
@@ -223,25 +293,52 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         var isDraftOld = _draft is not null && _draft.Record.BaseRelease != (_head?.Release ?? 0);
         if (_draft is null || IsOwnDraft)
         {
-            return isDraftOld ? Rebase(document, "document") : KeepReleases(document);
+            return isDraftOld ? NoteUndone(Rebase(document, "document")) : KeepReleases(document);
         }
 
         RequireSight("document");
         var before = DraftBase;
-        return KnowsDraft(before, document)
-            ? Rebase(document, "document")
-            : Merge(before, isDraftOld ? document : KeepReleases(document), "document");
+        if (KnowsDraft(before, document))
+        {
+            NoteLostComments(before, _draft.Record.Document, document);
+            return NoteUndone(Rebase(document, "document"));
+        }
+
+        return isDraftOld
+            ? NoteUndone(Merge(before, document, "document"))
+            : Merge(before, KeepReleases(document), "document");
     }
+
+    /// <summary>
+    /// Warns if a document that continues the draft undoes a release of others. It is not merged with that release,
+    /// because the draft may take back a part of it on purpose.
+    /// </summary>
+    private ConfigDocument? NoteUndone(ConfigDocument? written)
+    {
+        if (state.Rights.MayReadDraft(path) && FindBase(written) is { } found)
+        {
+            var (drafted, here) = (KeyDiff.Settings(path, _draft!.Record.Document), KeyDiff.Settings(path, written));
+            if (found.Undone.Intersect(DocumentMerge.Changes(drafted, here), KeyText.Identity).ToList() is [_, ..] keys)
+            {
+                _notes.Add(
+                    $"This undoes what others have published: {Keys(keys)}. "
+                        + $"If your file lacks that, get the present one with 'concord config export {path}'."
+                );
+            }
+        }
+
+        return written;
+    }
+
+    private AssumedBase.Found? FindBase(ConfigDocument? document) =>
+        document is not null && _head is { Removed: false } && state.Rights.MayRead(path)
+            ? AssumedBase.Of(state, _head, document, author)
+            : null;
 
     /// <summary>Adds what others have published since the release that the document seems to be made from.</summary>
     private ConfigDocument? KeepReleases(ConfigDocument? document)
     {
-        if (
-            document is null
-            || _head is not { Removed: false }
-            || !state.Rights.MayRead(path)
-            || AssumedBase.Of(state, _head, document, author) is not { } found
-        )
+        if (FindBase(document) is not { } found)
         {
             return document;
         }
@@ -302,7 +399,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             var chosen = published is null
                 ? [""]
                 : merged
-                    .Collisions.Where(static one => one.Key.Length == 0 || one.Yours != one.Before)
+                    .Collisions.Where(one => one.Key.Length == 0 ? !UndoesKeys() : one.Yours != one.Before)
                     .Select(static one => one.Key)
                     .ToList();
             merged = DocumentMerge.Merge(path, before, published, document, new(chosen, []));
@@ -312,17 +409,20 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
                 throw Collision(merged.Collisions, _draft.Record.BaseRelease, field, isPublished: true);
             }
 
-            _notes.Add(
-                $"This replaces what release {_head?.Release}{state.ByWhom(_head?.Release ?? 0)} "
-                    + $"has published{(chosen.Contains("") ? "" : $": {Keys(chosen)}")}."
-            );
+            NoteOverwritten(chosen);
         }
 
         NoteKept(merged.Kept);
         return merged.Document;
+
+        // A new order of XML elements is no decision against the values of the release.
+        bool UndoesKeys() => document.Format == ConfigFormat.Xml && KeyDiff.Of(path, before, published).Any();
     }
 
-    /// <summary>True if the document has every change of the draft: then it was made from the draft.</summary>
+    /// <summary>
+    /// True if the document has every change of the draft: then it was made from the draft. If the draft changes only
+    /// comments or order, its keys do not tell that.
+    /// </summary>
     private bool KnowsDraft(ConfigDocument? before, ConfigDocument? document)
     {
         if (document is null || _draft!.Record.Document is not { } drafted)
@@ -332,7 +432,9 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
         var settings = new ComparedSettings(path, before, drafted, document);
         var (old, there, here) = (settings.Of(before), settings.Of(drafted), settings.Of(document));
-        return DocumentMerge.Changes(old, there).TrueForAll(key => ComparedSettings.Agree(key, old, there, here));
+        var changes = DocumentMerge.Changes(old, there);
+        return (changes.Count > 0 || drafted == before)
+            && changes.TrueForAll(key => ComparedSettings.Agree(key, old, there, here));
     }
 
     /// <param name="replacesOwn">The present draft is the writer's own and is replaced. The text is compared only with
@@ -367,9 +469,28 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             );
         }
 
+        NoteLostComments(before, there, merged.Document);
         NoteKept(merged.Kept);
         return merged.Document;
     }
+
+    private void NoteLostComments(ConfigDocument? before, ConfigDocument? theirs, ConfigDocument? written)
+    {
+        var lost = DocumentMerge.NewComments(before, theirs).Intersect(DocumentMerge.NewComments(written, theirs));
+        if (lost.FirstOrDefault() is { } comment)
+        {
+            _notes.Add(
+                $"Comments by others are not in the new draft, such as '{ConfigNames.Shorten(comment)}'. "
+                    + "Add them again if they are needed."
+            );
+        }
+    }
+
+    private void NoteOverwritten(List<string> keys) =>
+        _notes.Add(
+            $"This replaces what release {_head?.Release}{state.ByWhom(_head?.Release ?? 0)} "
+                + $"has published{(keys.Contains("") ? "" : $": {Keys(keys)}")}."
+        );
 
     private void NoteKept(IReadOnlyList<string> kept)
     {
@@ -430,7 +551,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
         if (mark.DraftRevision != 0)
         {
-            var drafted = state.DraftAt(path, mark.DraftRevision);
+            var drafted = state.Rights.MayReadDraft(path) ? state.DraftAt(path, mark.DraftRevision) : null;
             return drafted is null ? throw Collision([], mark.Release, MatchField) : drafted.Document;
         }
 
@@ -467,9 +588,22 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
         var settings = new ComparedSettings(path, Published, drafted, written);
         var (old, there, here) = (settings.Of(Published), settings.Of(drafted), settings.Of(written));
-        return DocumentMerge.Changes(old, there).Exists(key => ComparedSettings.Agree(key, old, there, here))
-            ? People.Others([_draft.Record.Author, .. _draft.Record.Others ?? []], author)
-            : [];
+        var listed = here.Where(static pair => DocumentMerge.UnitOf(pair.Key) != pair.Key)
+            .Select(static pair => (DocumentMerge.UnitOf(pair.Key), pair.Value.Text))
+            .ToHashSet();
+        var stays =
+            DocumentMerge
+                .Changes(old, there)
+                .Exists(key => ComparedSettings.Agree(key, old, there, here) || HasMoved(key))
+            || DocumentMerge
+                .NewComments(Published, drafted)
+                .Intersect(DocumentMerge.NewComments(Published, written))
+                .Any();
+        return stays ? People.Others([_draft.Record.Author, .. _draft.Record.Others ?? []], author) : [];
+
+        // Elements of a list get other numbers when one before them is added or removed.
+        bool HasMoved(string key) =>
+            there.TryGetValue(key, out var value) && listed.Contains((DocumentMerge.UnitOf(key), value.Text));
     }
 
     private DraftRecord Record(ConfigDocument? document, IReadOnlyList<string> others) =>

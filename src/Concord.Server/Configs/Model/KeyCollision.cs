@@ -1,14 +1,14 @@
 namespace Concord.Server.Configs.Model;
 
 /// <summary>A key that two people changed to different values. Null means that the key is not there.</summary>
-/// <param name="Key">Empty for the whole configuration: one of them withdrew it, or its keys cannot be
-/// compared.</param>
+/// <param name="Key">Empty for the whole configuration: one of them withdrew it, or the texts cannot be
+/// merged.</param>
 internal sealed record KeyCollision(string Key, string? Before, string? Theirs, string? Yours)
 {
     public override string ToString() =>
-        Key.Length == 0
-            ? $"it is {Theirs ?? "withdrawn"} there and {Yours ?? "withdrawn"} in yours"
-            : $"'{Key}' is {Shown(Theirs)} there and {Shown(Yours)} in yours";
+        Key.Length > 0 ? $"'{Key}' is {Shown(Theirs)} there and {Shown(Yours)} in yours"
+        : Theirs is not null && Yours is not null ? "the two texts cannot be merged"
+        : $"it is {Theirs ?? "withdrawn"} there and {Yours ?? "withdrawn"} in yours";
 
     private static string Shown(string? value) => value is null ? "not set" : $"'{ConfigNames.Shorten(value)}'";
 }

@@ -84,11 +84,14 @@ internal sealed class ResolvedView
     /// <param name="maySee">Says whether other configurations may refer to this one; null if all may. It shows a view
     /// as a publisher may see it, and is not used for services.</param>
     /// <param name="isForeign">Says whether this configuration may refer to all others anyway.</param>
+    /// <param name="withoutHidden">True leaves out the keys of configurations that may not be seen. Then nothing in the
+    /// result depends on them.</param>
     public static ResolvedView Of(
         ConfigState state,
         ViewKey key,
         Func<ConfigPath, bool>? maySee = null,
-        Func<ConfigPath, bool>? isForeign = null
+        Func<ConfigPath, bool>? isForeign = null,
+        bool withoutHidden = false
     )
     {
         state = state.After(key.Release);
@@ -111,7 +114,10 @@ internal sealed class ResolvedView
         var tree = new ConfigNode("");
         for (var i = 0; i < layers.Layers.Count; i++)
         {
-            Apply(state, layers.Layers[i].Head, tree, i, problems);
+            if (!withoutHidden || maySee?.Invoke(layers.Layers[i].Head.Path) != false)
+            {
+                Apply(state, layers.Layers[i].Head, tree, i, problems);
+            }
         }
 
         var flat = FlatSettings.Of(tree);
