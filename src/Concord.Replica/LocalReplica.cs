@@ -20,7 +20,7 @@ namespace Concord.Replica;
 /// reports them. The node commits and applies the command. The turn publishes the view and gives the answers to the
 /// completion pump, whose threads continue the callers. Reads use none of this.
 /// </remarks>
-public sealed class LocalReplica : IStore, IAsyncDisposable
+public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDisposable
 {
     /// <summary>
     /// The size of the encoding buffer that each thread keeps. Larger commands get a buffer of their own.
@@ -73,6 +73,10 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     /// <summary>Completes with the reason when the replica cannot continue. The process should end then.</summary>
     public Task<Exception> Failure => _shared.Failure.Task;
 
+    public bool HasFailed => Failure.IsCompleted;
+
+    public bool HasDiverged => Failure is { IsCompletedSuccessfully: true, Result: StateDivergedException };
+
     /// <summary>The clock for ticks and deadlines.</summary>
     public TimeProvider Time => _options.Time;
 
@@ -85,8 +89,9 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     /// <summary>The traffic with each of the other members.</summary>
     internal IReadOnlyList<PeerTraffic> Peers => _engine.Network?.Traffic ?? [];
 
-    /// <summary>The gossip addresses that the other members have announced.</summary>
-    internal IReadOnlyList<string> GossipAddresses => _engine.Network?.GossipAddresses ?? [];
+    public IReadOnlyList<string> GossipAddresses => _engine.Network?.GossipAddresses ?? [];
+
+    bool ICluster.IsConnected(ulong member) => IsConnected(new(member));
 
     internal bool IsConnected(MemberId member) => _engine.Network?.IsConnected(member) ?? false;
 
@@ -185,15 +190,13 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
     /// </summary>
     public bool IsDiskFull => _engine.IsDiskShort;
 
-    /// <summary>
-    /// True if an operator has raised the alarm NOSPACE. Writes that make the data grow are refused as if there were no
-    /// room.
-    /// </summary>
-    internal bool RefusesGrowth
+    public bool RefusesGrowth
     {
         get => _refusesGrowth;
         set => _refusesGrowth = value;
     }
+
+    public IEnumerable<ulong> MembersWithoutSpace => Conditions.Keys;
 
     /// <summary>All members without room for writes that make the data grow, including this one.</summary>
     internal IReadOnlyDictionary<ulong, MemberCondition> Conditions
@@ -280,7 +283,7 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
 
     /// <inheritdoc cref="ProposeAsync(Command, CancellationToken)"/>
     /// <param name="isBrief">See <see cref="ReplicaRequest.IsBrief"/>.</param>
-    internal ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation)
+    public ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(command);
         if (_engine.IsDiskShort && CommandGrowth.Grows(command))
@@ -309,11 +312,7 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
             ? ValueTask.FromException<CommandResult>(StoreFailures.NoSpace(_options.QuotaBytes))
         : ProposeAnywayAsync(command, cancellation);
 
-    /// <summary>
-    /// Like <see cref="ProposeAsync(Command, CancellationToken)"/>, but succeeds also while growing writes are refused.
-    /// It is for tiny writes, such as the record of the alarm that refuses them.
-    /// </summary>
-    internal ValueTask<CommandResult> ProposeAnywayAsync(Command command, CancellationToken cancellation) =>
+    public ValueTask<CommandResult> ProposeAnywayAsync(Command command, CancellationToken cancellation) =>
         Propose(command, isBrief: false, cancellation);
 
     private ValueTask<CommandResult> Propose(Command command, bool isBrief, CancellationToken cancellation)
@@ -405,10 +404,7 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
         CancellationToken cancellation
     ) => ChangeMembershipAsync(changes, info, new Dictionary<MemberId, MemberInfo>(), cancellation);
 
-    /// <summary>
-    /// Sets what this member answers when others call <see cref="AskOthersAsync"/>. The function must not throw.
-    /// </summary>
-    internal void Tell(Func<ReadOnlyMemory<byte>> what)
+    public void Tell(Func<ReadOnlyMemory<byte>> what)
     {
         if (_engine.Network is { } network)
         {
@@ -416,11 +412,7 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Asks the other members for information that is not in the log. Returns the answers by member name; null for
-    /// members that have not answered when the call is cancelled.
-    /// </summary>
-    internal async Task<IReadOnlyList<(string Member, ReadOnlyMemory<byte>? Told)>> AskOthersAsync(
+    public async Task<IReadOnlyList<(string Member, ReadOnlyMemory<byte>? Told)>> AskOthersAsync(
         CancellationToken cancellation
     )
     {
@@ -526,10 +518,6 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
         }
     }
 
-    /// <summary>Transfers leadership to another voter and waits until it leads. Only the leader can do this.</summary>
-    /// <param name="target">0 for the best successor.</param>
-    /// <exception cref="StoreException">The transfer is not possible, or the target did not take over in time. Then
-    /// this member still leads, or a third one does.</exception>
     public async Task HandOverAsync(ulong target, CancellationToken cancellation)
     {
         var result = await _engine.HandOverAsync(new(target)).WaitAsync(cancellation).ConfigureAwait(false);
@@ -557,10 +545,7 @@ public sealed class LocalReplica : IStore, IAsyncDisposable
         };
     }
 
-    /// <summary>
-    /// Returns the whole state at one entry, not older than this call, while writes continue. Dispose it soon.
-    /// </summary>
-    internal async Task<StateExport> ExportAsync(CancellationToken cancellation)
+    public async Task<IStateExport> ExportAsync(CancellationToken cancellation)
     {
         var export = _engine.ExportAsync();
         try

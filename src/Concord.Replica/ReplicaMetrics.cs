@@ -9,12 +9,6 @@ namespace Concord.Replica;
 /// </summary>
 internal sealed class ReplicaMetrics
 {
-    /// <summary>Index into <see cref="Reads"/>: range reads, including those within read-only transactions.</summary>
-    public const int Ranges = 0;
-
-    /// <summary>Index into <see cref="Reads"/>: read-only transactions.</summary>
-    public const int ReadTransactions = 1;
-
     /// <summary>
     /// For replicas in tests whose metrics nobody reads. They can share it, because instruments of the same name in one
     /// meter are one.
@@ -95,11 +89,6 @@ internal sealed class ReplicaMetrics
 
     /// <summary>Leases that were renewed. Written by the replica's turns.</summary>
     public SingleWriterCount LeasesRenewed { get; } = new();
-
-    /// <summary>
-    /// Reads, counted by the threads of their callers. Indexes: <see cref="Ranges"/>, <see cref="ReadTransactions"/>.
-    /// </summary>
-    public StripedCounters Reads { get; } = new(2);
 
     /// <summary>Bytes written to the log. Written by the log writer's thread.</summary>
     public SingleWriterCount LogBytes { get; } = new();

@@ -21,6 +21,9 @@ public interface IStore
 
     StoreStatus Status { get; }
 
+    /// <summary>The leader that this server knows; 0 if there is none. It costs less than the whole status.</summary>
+    ulong LeaderId { get; }
+
     /// <summary>True if no other server shares the store.</summary>
     bool IsAlone { get; }
 
@@ -43,12 +46,28 @@ public interface IStore
     /// out.</exception>
     ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation);
 
+    /// <inheritdoc cref="ProposeAsync(Command, CancellationToken)"/>
+    /// <param name="isBrief">The caller only writes a short answer afterwards, so any thread may continue it.</param>
+    ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation);
+
     /// <summary>
-    /// Like <see cref="ProposeAsync"/>, but succeeds also a little beyond the quota. It is for small changes of
-    /// existing data, without which the store would give wrong information.
+    /// Like <see cref="ProposeAsync(Command, CancellationToken)"/>, but succeeds also a little beyond the quota. It is
+    /// for small changes of existing data, without which the store would give wrong information.
     /// </summary>
     ValueTask<CommandResult> ProposeOverQuotaAsync(Command command, CancellationToken cancellation);
 
+    /// <summary>
+    /// Like <see cref="ProposeAsync(Command, CancellationToken)"/>, but succeeds also while growing writes are refused.
+    /// It is for tiny writes, such as the record of the alarm that refuses them.
+    /// </summary>
+    ValueTask<CommandResult> ProposeAnywayAsync(Command command, CancellationToken cancellation);
+
     /// <summary>Renews a lease. Returns the granted time to live in seconds, or 0 if there is no such lease.</summary>
     ValueTask<long> KeepAliveAsync(LeaseId lease, CancellationToken cancellation);
+
+    /// <summary>
+    /// Returns the whole seconds that a lease has left, or null if there is no such lease, and a view that agrees with
+    /// it.
+    /// </summary>
+    ValueTask<(long? SecondsLeft, KeySpaceView View)> TimeToLiveAsync(LeaseId lease, CancellationToken cancellation);
 }

@@ -3,7 +3,7 @@ namespace Concord.Store;
 /// <summary>The status of the server that answers.</summary>
 /// <param name="MemberId">Unique among the servers that share the store.</param>
 /// <param name="LeaderId">The leader, which does the work that only one server may do. 0 if there is none.</param>
-public sealed record StoreStatus(
+public readonly record struct StoreStatus(
     ulong ClusterId,
     ulong MemberId,
     string MemberName,

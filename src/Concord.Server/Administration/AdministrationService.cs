@@ -1,5 +1,4 @@
 using Concord.Protocol.V1;
-using Concord.Replica;
 using Concord.Server.Http.InProcess;
 using Concord.Store;
 using Grpc.Core;
@@ -7,12 +6,17 @@ using Grpc.Core;
 namespace Concord.Server.Administration;
 
 /// <summary>The Cluster service of concord.v1.</summary>
-internal sealed class AdministrationService(LocalReplica replica, MemberEditor editor) : Protocol.V1.Cluster.ClusterBase
+internal sealed class AdministrationService(
+    IStore store,
+    IStoreMaintenance maintenance,
+    ICluster cluster,
+    MemberEditor editor
+) : Protocol.V1.Cluster.ClusterBase
 {
     public override async Task<ListMembersResponse> ListMembers(ListMembersRequest request, ServerCallContext context)
     {
         var members = await TryAsync(() => ListAsync(context), "See 'concord cluster status'.").ConfigureAwait(false);
-        var status = replica.Status;
+        var status = store.Status;
         var answer = new ListMembersResponse { ClusterId = status.ClusterId, LeaderId = status.LeaderId };
         answer.Members.AddRange(members.Select(Show));
         return answer;
@@ -29,9 +33,9 @@ internal sealed class AdministrationService(LocalReplica replica, MemberEditor e
                 "List the members before you repeat the change."
             )
             .ConfigureAwait(false);
-        var answer = new ReconfigureResponse { LeaderId = replica.Status.LeaderId };
+        var answer = new ReconfigureResponse { LeaderId = store.Status.LeaderId };
         answer.Added.AddRange(added);
-        answer.Members.AddRange(replica.Members.Where(member => !request.Remove.Contains(member.Id)).Select(Show));
+        answer.Members.AddRange(cluster.Members.Where(member => !request.Remove.Contains(member.Id)).Select(Show));
         return answer;
     }
 
@@ -45,27 +49,29 @@ internal sealed class AdministrationService(LocalReplica replica, MemberEditor e
         {
             // So the backup has everything that was acknowledged before the call.
             await TryAsync(
-                    () => replica.ReadAsync(context.CancellationToken).AsTask(),
+                    () => store.ReadAsync(context.CancellationToken).AsTask(),
                     "'concord snapshot save FILE --local' saves this member's data, without a majority."
                 )
                 .ConfigureAwait(false);
         }
 
-        await SnapshotStream.SendAsync(replica, responseStream, context.CancellationToken).ConfigureAwait(false);
+        await SnapshotStream
+            .SendAsync(store, maintenance, responseStream, context.CancellationToken)
+            .ConfigureAwait(false);
     }
 
-    private async Task<IReadOnlyList<Concord.Replica.ClusterMember>> ListAsync(ServerCallContext context)
+    private async Task<IReadOnlyList<Concord.Store.ClusterMember>> ListAsync(ServerCallContext context)
     {
         if (!ForwardedClient.IsForPage(context.GetHttpContext()))
         {
             return await editor.ListAsync(context.CancellationToken).ConfigureAwait(false);
         }
 
-        await replica.ReadForPageAsync(context.CancellationToken).ConfigureAwait(false);
-        return replica.Members;
+        await store.ReadForPageAsync(context.CancellationToken).ConfigureAwait(false);
+        return cluster.Members;
     }
 
-    private Protocol.V1.ClusterMember Show(Concord.Replica.ClusterMember member)
+    private Protocol.V1.ClusterMember Show(Concord.Store.ClusterMember member)
     {
         var shown = new Protocol.V1.ClusterMember
         {
@@ -74,7 +80,7 @@ internal sealed class AdministrationService(LocalReplica replica, MemberEditor e
             IsLearner = member.IsLearner,
             BecomesVoter = member is { IsLearner: true, BecomesVoter: true },
             Replaces = member.Replaces,
-            IsReachable = member.Id == replica.Status.MemberId || replica.IsConnected(new(member.Id)),
+            IsReachable = member.Id == store.Status.MemberId || cluster.IsConnected(member.Id),
         };
         shown.PeerUrls.AddRange(member.PeerUrls);
         shown.ClientUrls.AddRange(member.ClientUrls);

@@ -1,5 +1,5 @@
-using Concord.Replica;
 using Concord.Server.Configs.Push;
+using Concord.Store;
 
 namespace Concord.Server.Administration;
 
@@ -12,9 +12,13 @@ internal static class AdministrationSlice
         services.AddSingleton<AdministrationService>();
         services.AddSingleton<EngineKeeper>();
         services.AddHostedService(static provider => provider.GetRequiredService<EngineKeeper>());
-        services.AddSingleton(static provider => Lag(provider.GetRequiredService<LocalReplica>()));
+        services.AddSingleton(static provider => Lag(provider.GetRequiredService<IStore>()));
         services.AddSingleton(static provider =>
-            Others(provider.GetRequiredService<LocalReplica>(), provider.GetRequiredService<MemberLag>())
+            Others(
+                provider.GetRequiredService<IStore>(),
+                provider.GetRequiredService<ICluster>(),
+                provider.GetRequiredService<MemberLag>()
+            )
         );
         return services;
     }
@@ -25,19 +29,19 @@ internal static class AdministrationSlice
         return app;
     }
 
-    private static MemberLag Lag(LocalReplica replica) => new(() => replica.Status.AppliedIndex);
+    private static MemberLag Lag(IStore store) => new(() => store.Status.AppliedIndex);
 
-    private static OtherServers Others(LocalReplica replica, MemberLag lag) =>
+    private static OtherServers Others(IStore store, ICluster cluster, MemberLag lag) =>
         new(
-            cancellation => lag.MeasureAsync(() => replica.AskOthersAsync(cancellation)),
-            answer => replica.Tell(() => lag.AddIndex(answer())),
+            cancellation => lag.MeasureAsync(() => cluster.AskOthersAsync(cancellation)),
+            answer => cluster.Tell(() => lag.AddIndex(answer())),
             () =>
             {
                 var seen = default(HashCode);
-                seen.Add(replica.LeaderId);
-                foreach (var member in replica.Members)
+                seen.Add(store.LeaderId);
+                foreach (var member in cluster.Members)
                 {
-                    seen.Add((member.Id, replica.IsConnected(new(member.Id))));
+                    seen.Add((member.Id, cluster.IsConnected(member.Id)));
                 }
 
                 return seen.ToHashCode();

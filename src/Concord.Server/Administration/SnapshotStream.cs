@@ -1,8 +1,6 @@
 using System.Buffers;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
-using Concord.Raft;
-using Concord.Replica;
 using Concord.Storage;
 using Concord.Store;
 using Google.Protobuf;
@@ -24,15 +22,16 @@ internal static class SnapshotStream
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(30);
 
     public static async Task SendAsync(
-        LocalReplica replica,
+        IStore store,
+        IStoreMaintenance maintenance,
         IServerStreamWriter<SaveSnapshotResponse> output,
         CancellationToken cancellation
     )
     {
         using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limited.CancelAfter(TimeLimit);
-        using var export = await replica.ExportAsync(limited.Token).ConfigureAwait(false);
-        if (export.Metadata.Membership.Voters.Count == 0)
+        using var export = await maintenance.ExportAsync(limited.Token).ConfigureAwait(false);
+        if (export.IsEmpty)
         {
             throw AdministrationErrors.NothingToSave();
         }
@@ -40,7 +39,7 @@ internal static class SnapshotStream
         try
         {
             await output
-                .WriteAsync(new() { Header = HeaderOf(replica.Status, export) }, limited.Token)
+                .WriteAsync(new() { Header = HeaderOf(store.Status, export) }, limited.Token)
                 .ConfigureAwait(false);
             var source = new KeySpaceSnapshotWriter(export.View);
             var piece = new ArrayBufferWriter<byte>(PieceBytes);
@@ -80,17 +79,17 @@ internal static class SnapshotStream
         }
     }
 
-    private static SnapshotHeader HeaderOf(StoreStatus status, StateExport export) =>
+    private static SnapshotHeader HeaderOf(StoreStatus status, IStateExport export) =>
         new()
         {
             ClusterId = status.ClusterId,
             MemberId = status.MemberId,
             MemberName = status.MemberName,
-            Index = export.Metadata.Index.Value,
-            Term = export.Metadata.Term.Value,
+            Index = export.Index,
+            Term = export.Term,
             Revision = export.View.Revision,
             CompactedRevision = export.View.CompactedRevision,
             SizeHint = export.View.SizeBytes,
-            Membership = ByteString.CopyFrom(MembershipCodec.Encode(export.Metadata.Membership)),
+            Membership = ByteString.CopyFrom(export.EncodeMembership()),
         };
 }

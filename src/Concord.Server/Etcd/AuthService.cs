@@ -76,11 +76,7 @@ internal sealed class AuthService(
             }
 
             state = await keys.RenewAsync(state, context.CancellationToken).ConfigureAwait(false);
-            return new()
-            {
-                Header = store.Header(store.Replica.View.Revision),
-                Token = tokens.Issue(state, request.Name),
-            };
+            return new() { Header = store.Header(store.View.Revision), Token = tokens.Issue(state, request.Name) };
         }
         catch (TooManySignInsException)
         {
@@ -276,7 +272,7 @@ internal sealed class AuthService(
     /// </summary>
     private async Task KeepOverRestartAsync()
     {
-        if (store.Replica.IsAlone || !store.Replica.View.Auth.IsEnabled)
+        if (store.Raw.IsAlone || !store.View.Auth.IsEnabled)
         {
             return;
         }
@@ -284,7 +280,7 @@ internal sealed class AuthService(
         try
         {
             var nothing = new WriteCommand(new TransactionOperation([], [], [])) { Caller = Caller.Server };
-            await store.Replica.ProposeAnywayAsync(nothing, CancellationToken.None).ConfigureAwait(false);
+            await store.Raw.ProposeAnywayAsync(nothing, CancellationToken.None).ConfigureAwait(false);
         }
         catch (StoreException)
         {
@@ -301,7 +297,7 @@ internal sealed class AuthService(
 
     private ValueTask<KeySpaceView> ReadNewestAsync(ServerCallContext context) =>
         ForwardedClient.IsForPage(context.GetHttpContext())
-            ? store.Replica.ReadForPageAsync(context.CancellationToken)
+            ? store.Raw.ReadForPageAsync(context.CancellationToken)
             : store.ReadAsync(serializable: false, context.CancellationToken);
 
     private async ValueTask<(KeySpaceView View, Caller? Caller, AccessRights Rights)> ReadAsCallerAsync(

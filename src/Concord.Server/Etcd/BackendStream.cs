@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Concord.EtcdBackend;
 using Concord.Protocol.Etcd;
-using Concord.Replica;
 using Concord.Server.Errors;
 using Concord.Server.Http;
 using Concord.Store;
@@ -26,7 +25,8 @@ internal static class BackendStream
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(30);
 
     public static async Task SendAsync(
-        LocalReplica replica,
+        IStoreMaintenance store,
+        ICluster cluster,
         IServerStreamWriter<SnapshotResponse> output,
         CancellationToken cancellation
     )
@@ -35,13 +35,13 @@ internal static class BackendStream
         limited.CancelAfter(TimeLimit);
         try
         {
-            using var export = await replica.ExportAsync(limited.Token).ConfigureAwait(false);
-            if (export.Metadata.Membership.Voters.Count == 0)
+            using var export = await store.ExportAsync(limited.Token).ConfigureAwait(false);
+            if (export.IsEmpty)
             {
                 throw EtcdErrors.NothingToSave();
             }
 
-            var database = new BackendWriter(StateOf(replica, export), limited.Token);
+            var database = new BackendWriter(StateOf(cluster, export), limited.Token);
             await SendAsync(database, output, limited.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
@@ -91,9 +91,9 @@ internal static class BackendStream
             Version = ServerVersion.Answer.EtcdCluster,
         };
 
-    private static BackendState StateOf(LocalReplica replica, StateExport export)
+    private static BackendState StateOf(ICluster cluster, IStateExport export)
     {
-        var members = replica.Members.Select(member => new BackendMember(
+        var members = cluster.Members.Select(member => new BackendMember(
             member.Id,
             member.Name,
             member.PeerUrls,
@@ -102,8 +102,8 @@ internal static class BackendStream
         ));
         return new(
             export.View,
-            (ulong)export.Metadata.Index.Value,
-            (ulong)export.Metadata.Term.Value,
+            (ulong)export.Index,
+            (ulong)export.Term,
             [.. members],
             BackendRights.Of(export.View.Auth)
         );

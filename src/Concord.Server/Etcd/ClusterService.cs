@@ -11,7 +11,8 @@ namespace Concord.Server.Etcd;
 /// etcd, a new voter gets its vote automatically when it has caught up. So a new member never raises the majority
 /// before it can be part of it.
 /// </summary>
-internal sealed class ClusterService(EtcdStore store, MemberEditor editor) : Protocol.Etcd.Cluster.ClusterBase
+internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEditor editor)
+    : Protocol.Etcd.Cluster.ClusterBase
 {
     public override async Task<MemberListResponse> MemberList(MemberListRequest request, ServerCallContext context)
     {
@@ -90,7 +91,7 @@ internal sealed class ClusterService(EtcdStore store, MemberEditor editor) : Pro
     }
 
     private IEnumerable<Member> List() =>
-        store.Replica.Members.Select(member =>
+        cluster.Members.Select(member =>
         {
             var listed = new Member
             {

@@ -76,13 +76,13 @@ internal static class CoordinationCall
             while (true)
             {
                 ending.Token.ThrowIfCancellationRequested();
-                var change = store.Replica.AuthChange;
-                RequirePlace(store.Replica.View, caller, queue, key);
+                var change = store.Raw.AuthChange;
+                RequirePlace(store.View, caller, queue, key);
                 if (await Task.WhenAny(turn, change).ConfigureAwait(false) == turn)
                 {
                     // The state with the turn may also contain a change of permissions. That may be the reason why the
                     // key is gone.
-                    RequirePlace(store.Replica.View, caller, queue, key);
+                    RequirePlace(store.View, caller, queue, key);
                     return await turn.ConfigureAwait(false);
                 }
             }

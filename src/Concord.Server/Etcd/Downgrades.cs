@@ -23,7 +23,7 @@ internal sealed class Downgrades(EtcdStore store)
     private static string ClusterVersion => $"{Present.Major}.{Present.Minor}";
 
     public DowngradeInfo Info =>
-        store.Replica.View.Get(Key) is { } announced
+        store.View.Get(Key) is { } announced
             ? new() { Enabled = true, TargetVersion = Encoding.UTF8.GetString(announced.ValueSpan) }
             : new();
 
@@ -53,7 +53,7 @@ internal sealed class Downgrades(EtcdStore store)
                 throw EtcdErrors.UnknownMethod();
         }
 
-        return new DowngradeResponse { Header = store.Header(store.Replica.View.Revision), Version = ClusterVersion };
+        return new DowngradeResponse { Header = store.Header(store.View.Revision), Version = ClusterVersion };
     }
 
     private async Task<string> ValidateAsync(string version, CancellationToken cancellation)

@@ -119,7 +119,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
     )
     {
         var view = await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
-        using var stream = store.Replica.Watches.OpenStream();
+        using var stream = store.Raw.Watches.OpenStream();
         stream.Create(new WatchOptions(queue.Range, view.Revision + 1));
         var sent = 0L;
         while (true)
@@ -134,8 +134,8 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
             var notice = stream.ReadAsync(cancellation).AsTask();
             while (true)
             {
-                var change = store.Replica.AuthChange;
-                EtcdStore.Require(store.Replica.View.CheckAccess(caller, new RangeOperation(queue.Range)));
+                var change = store.Raw.AuthChange;
+                EtcdStore.Require(store.View.CheckAccess(caller, new RangeOperation(queue.Range)));
                 if (await Task.WhenAny(notice, change).ConfigureAwait(false) == notice)
                 {
                     break;
@@ -149,7 +149,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
                     break;
                 case WatchNotice.Canceled:
                     // A compaction has removed history that was not read yet, so this continues with the present state.
-                    view = store.Replica.View;
+                    view = store.View;
                     stream.Create(new WatchOptions(queue.Range, view.Revision + 1));
                     break;
             }

@@ -7,7 +7,7 @@ namespace Concord.Server.Etcd;
 /// <summary>The v3 API of etcd on the client port.</summary>
 internal static class EtcdEndpoints
 {
-    /// <summary>It needs gRPC, the options of the server and its replica.</summary>
+    /// <summary>It needs gRPC, the options of the server, the store and the administration.</summary>
     public static IServiceCollection AddEtcdApi(this IServiceCollection services)
     {
         services.AddSingleton<EtcdLimits>();

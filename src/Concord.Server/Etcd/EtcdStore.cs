@@ -1,27 +1,43 @@
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
-using Concord.Replica;
 using Concord.Server.Auth;
 using Concord.Server.Errors;
+using Concord.Server.Http;
 using Concord.Store;
 using Grpc.Core;
 
 namespace Concord.Server.Etcd;
 
-/// <summary>The replica for the services of etcd's API, with etcd's headers and errors.</summary>
-internal sealed class EtcdStore(LocalReplica replica, EtcdLimits limits)
+/// <summary>The store for the services of etcd's API, with etcd's headers and errors.</summary>
+internal sealed class EtcdStore(IStore store, EtcdLimits limits)
 {
     private const string RequireLeaderHeader = "hasleader";
 
-    public LocalReplica Replica { get; } = replica;
+    /// <summary>The indexes into <see cref="_reads"/>.</summary>
+    private const int Ranges = 0,
+        Transactions = 1;
+
+    private readonly StripedCounters _reads = new(2);
+
+    /// <summary>The store itself. Its errors are not converted to those of etcd.</summary>
+    public IStore Raw => store;
+
+    /// <inheritdoc cref="IStore.View"/>
+    public KeySpaceView View => store.View;
 
     public EtcdLimits Limits { get; } = limits;
+
+    /// <summary>The ranges that were read from views, including those of read-only transactions.</summary>
+    public long RangesRead => _reads[Ranges];
+
+    /// <summary>The read-only transactions that were answered from views.</summary>
+    public long TransactionsRead => _reads[Transactions];
 
     /// <param name="revision">0 if the call does not concern the key space.</param>
     public ResponseHeader Header(long revision)
     {
-        var status = Replica.Status;
+        var status = store.Status;
         return new ResponseHeader
         {
             ClusterId = status.ClusterId,
@@ -37,7 +53,7 @@ internal sealed class EtcdStore(LocalReplica replica, EtcdLimits limits)
     private void CheckLeader(HttpContext http)
     {
         // Reading the headers costs more than reading the leader, and there is almost always a leader.
-        if (Replica.LeaderId == 0 && RequiresLeader(http))
+        if (store.LeaderId == 0 && RequiresLeader(http))
         {
             throw EtcdErrors.NoLeader();
         }
@@ -56,15 +72,25 @@ internal sealed class EtcdStore(LocalReplica replica, EtcdLimits limits)
         }
 
         CheckLeader(http);
-        return Replica.View.Auth.IsEnabled ? http.Caller() : null;
+        return store.View.Auth.IsEnabled ? http.Caller() : null;
     }
 
     /// <exception cref="RpcException">The store refused the range.</exception>
     public RangeResult Range(KeySpaceView view, RangeOperation operation)
     {
-        Replica.Metrics.Reads.Add(ReplicaMetrics.Ranges);
+        _reads.Add(Ranges);
         var error = view.Range(operation, out var result);
         return error == StoreError.None ? result! : throw EtcdErrors.From(error);
+    }
+
+    /// <summary>Runs a transaction that only reads.</summary>
+    /// <exception cref="RpcException">The store refused it.</exception>
+    public CommandResult Read(KeySpaceView view, TransactionOperation transaction)
+    {
+        var result = view.Read(transaction);
+        _reads.Add(Transactions);
+        _reads.Add(Ranges, (result.Result as TransactionResult)?.Results.Count ?? 0);
+        return result.IsOk ? result : throw EtcdErrors.From(result.Error);
     }
 
     /// <summary>Throws if the caller lacks a permission in the state that answers the call.</summary>
@@ -82,7 +108,7 @@ internal sealed class EtcdStore(LocalReplica replica, EtcdLimits limits)
     /// </summary>
     public async ValueTask RequireAsync(Func<KeySpaceView, StoreError> access, CancellationToken cancellation)
     {
-        if (access(Replica.View) != StoreError.None)
+        if (access(store.View) != StoreError.None)
         {
             Require(access(await ReadAsync(serializable: false, cancellation).ConfigureAwait(false)));
         }
@@ -97,12 +123,12 @@ internal sealed class EtcdStore(LocalReplica replica, EtcdLimits limits)
     {
         if (serializable)
         {
-            return Replica.View;
+            return store.View;
         }
 
         try
         {
-            return await Replica.ReadAsync(cancellation).ConfigureAwait(false);
+            return await store.ReadAsync(cancellation).ConfigureAwait(false);
         }
         catch (StoreException exception)
         {
@@ -122,7 +148,7 @@ internal sealed class EtcdStore(LocalReplica replica, EtcdLimits limits)
     /// <param name="isBrief">The caller only writes a short answer afterwards, so any thread may continue it.</param>
     public async ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation)
     {
-        if (Replica.View.CheckAccess(command) != StoreError.None)
+        if (store.View.CheckAccess(command) != StoreError.None)
         {
             var view = await ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
             Require(view.CheckAccess(command));
@@ -131,7 +157,7 @@ internal sealed class EtcdStore(LocalReplica replica, EtcdLimits limits)
         CommandResult result;
         try
         {
-            result = await Replica.ProposeAsync(command, isBrief, cancellation).ConfigureAwait(false);
+            result = await store.ProposeAsync(command, isBrief, cancellation).ConfigureAwait(false);
         }
         catch (StoreException exception)
         {

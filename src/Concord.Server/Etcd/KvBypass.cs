@@ -1,7 +1,7 @@
 using Concord.Protocol.Etcd;
-using Concord.Replica;
 using Concord.Server.Http.Grpc;
 using Concord.Server.Http.Http2;
+using Concord.Store;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
@@ -13,7 +13,7 @@ namespace Concord.Server.Etcd;
 /// with short answers, because it writes an answer in one piece, and other calls of the connection wait meanwhile.
 /// </summary>
 /// <param name="atOnceMax">The most calls in progress. They do not count towards the memory of their address.</param>
-internal sealed class KvBypass(KvCalls calls, LocalReplica store, int atOnceMax, int receiveBytesMax, ILogger logger)
+internal sealed class KvBypass(KvCalls calls, IStore store, int atOnceMax, int receiveBytesMax, ILogger logger)
 {
     /// <summary>The settings of a large service are within both limits.</summary>
     private const int KeysMax = 256;

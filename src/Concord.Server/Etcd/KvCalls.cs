@@ -1,7 +1,6 @@
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
-using Concord.Replica;
 using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Concord.Server.Http.Grpc;
@@ -81,20 +80,11 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
             EtcdStore.Require(view.CheckAccess(caller, transaction));
             StoredSecrets.RequireNoComparison(view, caller, transaction);
             RequireRoom(view, transaction, http);
-            result = view.Read(transaction);
-            store.Replica.Metrics.Reads.Add(ReplicaMetrics.ReadTransactions);
-            store.Replica.Metrics.Reads.Add(
-                ReplicaMetrics.Ranges,
-                (result.Result as TransactionResult)?.Results.Count ?? 0
-            );
-            if (!result.IsOk)
-            {
-                throw EtcdErrors.From(result.Error);
-            }
+            result = store.Read(view, transaction);
         }
         else
         {
-            StoredSecrets.RequireNoComparison(store.Replica.View, caller, transaction);
+            StoredSecrets.RequireNoComparison(store.View, caller, transaction);
             if (!TransactionCost.IsSmall(transaction, store.Limits))
             {
                 await RequireRoomAsync(caller, transaction, http, cancellation).ConfigureAwait(false);
@@ -107,7 +97,7 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
 
         return TransactionAnswer.From(
             transaction,
-            StoredSecrets.Hide(store.Replica.View.Auth, caller, (TransactionResult)result.Result!),
+            StoredSecrets.Hide(store.View.Auth, caller, (TransactionResult)result.Result!),
             result.Revision,
             store.Header(result.Revision)
         );
@@ -125,7 +115,7 @@ internal sealed class KvCalls(EtcdStore store, CallGate? gate = null)
     )
     {
         await store.RequireAsync(view => view.CheckAccess(caller, transaction), cancellation).ConfigureAwait(false);
-        RequireRoom(store.Replica.View, transaction, http);
+        RequireRoom(store.View, transaction, http);
     }
 
     /// <summary>

@@ -24,7 +24,7 @@ namespace Concord.Server.Etcd;
 /// </list>
 /// </summary>
 /// <remarks>
-/// These calls have no cancellation token. A write is applied whether its client still listens or not, and the replica
+/// These calls have no cancellation token. A write is applied whether its client still listens or not, and the store
 /// answers every call in limited time.
 /// </remarks>
 internal sealed class KvFastPath
@@ -47,14 +47,14 @@ internal sealed class KvFastPath
 
     public KvFastPath(
         KvCalls calls,
-        EtcdStore store,
+        IStore store,
         IOptions<GrpcServiceOptions> grpc,
         CallGate gate,
         ILogger<KvFastPath> logger
     )
     {
-        (_store, _grpc, _gate, _logger, _ended) = (store.Replica, grpc, gate, logger, Ended);
-        _bypass = new(calls, store.Replica, AtOnceMax, grpc.Value.MaxReceiveMessageSize ?? int.MaxValue, logger);
+        (_store, _grpc, _gate, _logger, _ended) = (store, grpc, gate, logger, Ended);
+        _bypass = new(calls, store, AtOnceMax, grpc.Value.MaxReceiveMessageSize ?? int.MaxValue, logger);
         Methods = new Dictionary<string, ILeanCall>
         {
             [nameof(KvService.Range)] = Bind<RangeRequest, RangeAnswer, RangeAnswerWriter>(

@@ -30,7 +30,7 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
     {
         var head = Head(Range) with { CountOnly = true };
         await store.RequireAsync(view => view.CheckAccess(caller, head), cancellation).ConfigureAwait(false);
-        TransactionCost.Measure(store.Replica.View, new([], [head], []), store.Limits);
+        TransactionCost.Measure(store.View, new([], [head], []), store.Limits);
     }
 
     /// <summary>Reads the head of the queue.</summary>
@@ -105,7 +105,7 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
 
     private WatchStream OpenWatch(ReadOnlyMemory<byte>[] keys, long fromRevision)
     {
-        var stream = store.Replica.Watches.OpenStream();
+        var stream = store.Raw.Watches.OpenStream();
         foreach (var key in keys)
         {
             stream.Create(new WatchOptions(KeyRange.Single(key), fromRevision, NoPut: true));

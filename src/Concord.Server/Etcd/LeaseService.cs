@@ -54,7 +54,7 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
         do
         {
             lease = id == 0 ? RandomId(caller) : new(id);
-        } while (id == 0 && store.Replica.View.LeaseTtl(lease) is not null);
+        } while (id == 0 && store.View.LeaseTtl(lease) is not null);
 
         var seconds = Math.Max(ttlSeconds, store.Limits.LeaseTtlSecondsMin);
         var result = await store
@@ -99,8 +99,8 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
             {
                 var id = requestStream.Current.ID;
                 await RequireAsync(caller, new(id), Access.Write, ending.Token).ConfigureAwait(false);
-                var header = store.Header(store.Replica.View.Revision);
-                var seconds = await store.Replica.KeepAliveAsync(new LeaseId(id), ending.Token).ConfigureAwait(false);
+                var header = store.Header(store.View.Revision);
+                var seconds = await store.Raw.KeepAliveAsync(new LeaseId(id), ending.Token).ConfigureAwait(false);
                 await responseStream
                     .WriteAsync(
                         new LeaseKeepAliveResponse
@@ -129,7 +129,7 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
         KeySpaceView view;
         try
         {
-            (left, view) = await store.Replica.TimeToLiveAsync(lease, context.CancellationToken).ConfigureAwait(false);
+            (left, view) = await store.Raw.TimeToLiveAsync(lease, context.CancellationToken).ConfigureAwait(false);
         }
         catch (StoreException exception)
         {
@@ -167,7 +167,7 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
     public override Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         store.CheckLeader(context);
-        var view = store.Replica.View;
+        var view = store.View;
         var answer = new LeaseLeasesResponse { Header = store.Header(view.Revision) };
         answer.Leases.AddRange(view.Leases().Select(lease => new LeaseStatus { ID = lease.Value }));
         return Task.FromResult(answer);

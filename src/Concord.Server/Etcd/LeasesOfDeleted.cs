@@ -15,7 +15,7 @@ internal static class LeasesOfDeleted
 
     public static Task EndAsync(EtcdStore store, string user)
     {
-        var view = store.Replica.View;
+        var view = store.View;
         if (!view.Auth.IsEnabled || view.Auth.Users.Keys.Any(other => LeaseOwner.IsTwin(user, other)))
         {
             // While access control is off, everybody can use every lease. A lease that may belong to somebody else ends

@@ -15,6 +15,8 @@ namespace Concord.Server.Etcd;
 /// <summary>The Maintenance service of etcd.</summary>
 internal sealed class MaintenanceService(
     EtcdStore store,
+    IStoreMaintenance maintenance,
+    ICluster cluster,
     Downgrades downgrades,
     ManualAlarms alarms,
     ServerOptions options
@@ -38,10 +40,10 @@ internal sealed class MaintenanceService(
 
     public override Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
     {
-        var status = store.Replica.Status;
+        var status = store.Raw.Status;
         var answer = new StatusResponse
         {
-            Header = store.Header(store.Replica.View.Revision),
+            Header = store.Header(store.View.Revision),
             Version = ServerVersion.EtcdApi,
             StorageVersion = ServerVersion.Answer.EtcdCluster,
             DbSize = SizeOf(status),
@@ -63,7 +65,7 @@ internal sealed class MaintenanceService(
         context.ResponseTrailers.Add(ConcordHeaders.Version, ServerVersion.Product);
         answer.Errors.AddRange(
             AlarmList
-                .Of(store.Replica)
+                .Of(store.View, maintenance)
                 .Select(static alarm => $"memberID:{alarm.MemberID} alarm:{AlarmList.NameOf(alarm.Alarm)} ")
         );
         return Task.FromResult(answer);
@@ -80,7 +82,7 @@ internal sealed class MaintenanceService(
         if (request.Action != AlarmRequest.Types.AlarmAction.Get)
         {
             caller = store.Enter(context);
-            EtcdStore.Require(store.Replica.View.Auth.Identify(caller, out var rights));
+            EtcdStore.Require(store.View.Auth.Identify(caller, out var rights));
             EtcdStore.Require(rights!.IsRoot ? StoreError.None : StoreError.PermissionDenied);
         }
         else
@@ -95,7 +97,7 @@ internal sealed class MaintenanceService(
             case AlarmRequest.Types.AlarmAction.Get:
                 answer.Alarms.AddRange(
                     AlarmList
-                        .Of(store.Replica)
+                        .Of(store.View, maintenance)
                         .Where(one => request.Alarm == AlarmType.None || request.Alarm == one.Alarm)
                 );
                 break;
@@ -125,7 +127,7 @@ internal sealed class MaintenanceService(
                 );
         }
 
-        answer.Header = store.Header(store.Replica.View.Revision);
+        answer.Header = store.Header(store.View.Revision);
         return answer;
     }
 
@@ -135,7 +137,7 @@ internal sealed class MaintenanceService(
     /// </summary>
     private async Task CatchUpAsync(CancellationToken cancellation)
     {
-        if (!store.Replica.Status.HasLeader)
+        if (!store.Raw.Status.HasLeader)
         {
             // Without a leader, it cannot catch up.
             return;
@@ -145,7 +147,7 @@ internal sealed class MaintenanceService(
         patience.CancelAfter(CatchUpMax);
         try
         {
-            await store.Replica.ReadAsync(patience.Token).ConfigureAwait(false);
+            await store.Raw.ReadAsync(patience.Token).ConfigureAwait(false);
         }
         catch (Exception error)
             when (error is StoreException or OperationCanceledException && !cancellation.IsCancellationRequested)
@@ -162,7 +164,7 @@ internal sealed class MaintenanceService(
 
     public override Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
     {
-        var view = store.Replica.View;
+        var view = store.View;
         return Task.FromResult(
             new HashResponse { Header = store.Header(view.Revision), Hash = Hash(view, view.Revision) }
         );
@@ -172,7 +174,7 @@ internal sealed class MaintenanceService(
     {
         for (var attempt = 1; ; attempt++)
         {
-            var view = store.Replica.View;
+            var view = store.View;
             var revision = request.Revision <= 0 ? view.Revision : request.Revision;
             var error = RevisionHash.Of(view, revision, out var hash);
             if (error == StoreError.None)
@@ -201,7 +203,7 @@ internal sealed class MaintenanceService(
         SnapshotRequest request,
         IServerStreamWriter<SnapshotResponse> responseStream,
         ServerCallContext context
-    ) => BackendStream.SendAsync(store.Replica, responseStream, context.CancellationToken);
+    ) => BackendStream.SendAsync(maintenance, cluster, responseStream, context.CancellationToken);
 
     public override Task<DowngradeResponse> Downgrade(DowngradeRequest request, ServerCallContext context)
     {
@@ -211,7 +213,7 @@ internal sealed class MaintenanceService(
 
     public override async Task<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, ServerCallContext context)
     {
-        var status = store.Replica.Status;
+        var status = store.Raw.Status;
         if (status.LeaderId != status.MemberId)
         {
             throw EtcdErrors.NotLeader();
@@ -221,7 +223,7 @@ internal sealed class MaintenanceService(
         {
             try
             {
-                await store.Replica.HandOverAsync(request.TargetID, context.CancellationToken).ConfigureAwait(false);
+                await cluster.HandOverAsync(request.TargetID, context.CancellationToken).ConfigureAwait(false);
             }
             catch (StoreException exception)
             {

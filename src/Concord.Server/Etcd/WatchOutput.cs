@@ -156,7 +156,7 @@ internal sealed class WatchOutput(PipeWriter body)
 
     /// <summary>
     /// The previous versions of the changed keys. They are looked up once for both the size and the bytes of a message,
-    /// because the replica may drop compacted versions at any time.
+    /// because the store may drop compacted versions at any time.
     /// </summary>
     private static KeyVersion?[] PreviousOf(WatchNotice.Events events) =>
         [

@@ -34,7 +34,7 @@ internal sealed class WatchSession(
 
     private static readonly byte[] FirstKey = [0];
 
-    private readonly WatchStream _stream = store.Replica.Watches.OpenStream();
+    private readonly WatchStream _stream = store.Raw.Watches.OpenStream();
 
     /// <summary>
     /// The watches whose events may no longer be written, with the reason. They stay here until the cancellation was
@@ -131,7 +131,7 @@ internal sealed class WatchSession(
         // The watches of a client also count for its address, so that one client cannot use all of them.
         var rangeBytes = Math.Max(_stream.Count == 0 ? 0 : _rangeBytes, start.Length + request.RangeEnd.Length);
         if (
-            store.Replica.Watches.Count >= store.Limits.WatchesMax
+            store.Raw.Watches.Count >= store.Limits.WatchesMax
             || share?.TryHoldWatches(_stream.Count + 1, rangeBytes) == false
         )
         {
@@ -160,14 +160,14 @@ internal sealed class WatchSession(
         _grants[watchId] = grant;
 
         // The permissions may have changed before the watch was in the list.
-        IsAllowed(watchId, grant, store.Replica.View);
+        IsAllowed(watchId, grant, store.View);
     }
 
     /// <summary>Why the client may not watch a range, or null.</summary>
     private async ValueTask<RpcException?> RefusalAsync(KeyRange range, CancellationToken cancellation)
     {
         var read = new RangeOperation(range);
-        if (store.Replica.View.CheckAccess(_caller, read) == StoreError.None)
+        if (store.View.CheckAccess(_caller, read) == StoreError.None)
         {
             return null;
         }
@@ -211,8 +211,8 @@ internal sealed class WatchSession(
     {
         while (true)
         {
-            var change = store.Replica.AuthChange;
-            var view = store.Replica.View;
+            var change = store.Raw.AuthChange;
+            var view = store.View;
             foreach (var (watchId, grant) in _grants)
             {
                 IsAllowed(watchId, grant, view);
@@ -339,7 +339,7 @@ internal sealed class WatchSession(
     private void AddEvents(WatchNotice.Events events, ResponseHeader header)
     {
         var grant = (WatchGrant)events.State!;
-        var view = store.Replica.View;
+        var view = store.View;
         if (IsAllowed(events.WatchId, grant, view))
         {
             _output.Add(header, StoredSecrets.Hide(view.Auth, grant.Caller, events), grant.PreviousPairs);
@@ -354,7 +354,7 @@ internal sealed class WatchSession(
     )
     {
         var grant = (WatchGrant)events.State!;
-        var view = store.Replica.View;
+        var view = store.View;
         if (!IsAllowed(events.WatchId, grant, view))
         {
             return true;

@@ -1,5 +1,4 @@
 using Concord.Protocol.Etcd;
-using Concord.Replica;
 using Concord.Server.Errors;
 using Concord.Server.Etcd.Alarms;
 using Concord.Store;
@@ -11,7 +10,7 @@ namespace Concord.Server.Health;
 /// The checks for <c>/health</c>, <c>/livez</c>, <c>/readyz</c> and the gRPC health service. Each returns null if the
 /// result is good, or the problem.
 /// </summary>
-internal sealed class ReplicaHealthCheck(LocalReplica replica) : IHealthCheck
+internal sealed class ReplicaHealthCheck(IStore store, IStoreMaintenance maintenance) : IHealthCheck
 {
     /// <summary>The name of the alarm in etcd.</summary>
     public const string NoSpace = "NOSPACE";
@@ -31,11 +30,11 @@ internal sealed class ReplicaHealthCheck(LocalReplica replica) : IHealthCheck
     ) => Task.FromResult(Reason() is { } reason ? HealthCheckResult.Unhealthy(reason) : HealthCheckResult.Healthy());
 
     /// <summary>The replica has stopped, so this member cannot answer anything.</summary>
-    public string? Stopped() => replica.Failure.IsCompleted ? EtcdErrors.Stopped().Status.Detail : null;
+    public string? Stopped() => maintenance.HasFailed ? EtcdErrors.Stopped().Status.Detail : null;
 
-    public bool HasLeader => replica.Status.LeaderId != 0;
+    public bool HasLeader => store.Status.LeaderId != 0;
 
-    public bool IsLearner => replica.Status.IsLearner;
+    public bool IsLearner => store.Status.IsLearner;
 
     /// <summary>
     /// A member refuses writes because its disk is full or its quota is reached. As in etcd, all members report this.
@@ -45,9 +44,7 @@ internal sealed class ReplicaHealthCheck(LocalReplica replica) : IHealthCheck
     /// <summary>
     /// The data of this member differs from the others and it has stopped, or somebody has raised the alarm.
     /// </summary>
-    public bool IsCorrupt =>
-        replica.Failure is { IsCompletedSuccessfully: true, Result: StateDivergedException }
-        || HasAlarm(AlarmType.Corrupt);
+    public bool IsCorrupt => maintenance.HasDiverged || HasAlarm(AlarmType.Corrupt);
 
     /// <summary>Reads the data of this member.</summary>
     public string? ReadLocally() => Stopped();
@@ -59,7 +56,7 @@ internal sealed class ReplicaHealthCheck(LocalReplica replica) : IHealthCheck
         patience.CancelAfter(ReadTimeout);
         try
         {
-            await replica.ReadAsync(patience.Token);
+            await store.ReadAsync(patience.Token);
             return null;
         }
         catch (StoreException error)
@@ -72,12 +69,12 @@ internal sealed class ReplicaHealthCheck(LocalReplica replica) : IHealthCheck
         }
     }
 
-    private bool HasAlarm(AlarmType kind) => AlarmList.Of(replica).Any(alarm => alarm.Alarm == kind);
+    private bool HasAlarm(AlarmType kind) => AlarmList.Of(store.View, maintenance).Any(alarm => alarm.Alarm == kind);
 
     private string? Reason() =>
-        replica.Failure.IsCompleted ? "the replica has stopped"
+        maintenance.HasFailed ? "the replica has stopped"
         : !HasLeader ? "there is no leader"
-        : replica.IsDiskFull ? "the disk is full: writes that make the data grow are refused"
-        : replica.IsOverQuota ? "the key space has reached its quota: writes that grow it are refused"
+        : maintenance.IsDiskFull ? "the disk is full: writes that make the data grow are refused"
+        : maintenance.IsOverQuota ? "the key space has reached its quota: writes that grow it are refused"
         : null;
 }

@@ -139,6 +139,10 @@ internal sealed class ConcordServer : IAsyncDisposable
             Slices.Add(builder.Services, options, gossip, telemetry);
             builder.Services.AddSingleton(_ => loading.GetAwaiter().GetResult());
             builder.Services.AddSingleton<IStore>(static provider => provider.GetRequiredService<LocalReplica>());
+            builder.Services.AddSingleton<IStoreMaintenance>(static provider =>
+                provider.GetRequiredService<LocalReplica>()
+            );
+            builder.Services.AddSingleton<ICluster>(static provider => provider.GetRequiredService<LocalReplica>());
             var app = builder.Build();
             Slices.Map(app);
             replica = await loading;

@@ -1,4 +1,3 @@
-using Concord.Replica;
 using Concord.Server.Hosting.Logging;
 using Concord.Server.Settings;
 using Concord.Store;
@@ -21,28 +20,19 @@ internal static class ExposureCheck
 
     /// <summary>Checks the data, before the addresses for clients are opened.</summary>
     /// <inheritdoc cref="RequireProtectedAddresses"/>
-    public static async Task RequireUsersAsync(
-        ServerOptions options,
-        LocalReplica replica,
-        CancellationToken cancellation
-    )
+    public static async Task RequireUsersAsync(ServerOptions options, IStore store, CancellationToken cancellation)
     {
         if (
             options.RequireProtection
             && Exposure.OfMissingUsers(options).Any()
-            && !await IsAccessCheckedAsync(replica, cancellation)
+            && !await IsAccessCheckedAsync(store, cancellation)
         )
         {
             Require(options, Exposure.OfMissingUsers(options));
         }
     }
 
-    public static async Task WarnAsync(
-        ServerOptions options,
-        LocalReplica replica,
-        HostLog log,
-        CancellationToken cancellation
-    )
+    public static async Task WarnAsync(ServerOptions options, IStore store, HostLog log, CancellationToken cancellation)
     {
         foreach (var problem in Exposure.OfAddresses(options))
         {
@@ -51,7 +41,7 @@ internal static class ExposureCheck
 
         if (
             Exposure.OfMissingUsers(options).ToList() is { Count: > 0 } open
-            && !await IsAccessCheckedAsync(replica, cancellation)
+            && !await IsAccessCheckedAsync(store, cancellation)
             && !cancellation.IsCancellationRequested
         )
         {
@@ -70,9 +60,9 @@ internal static class ExposureCheck
         }
     }
 
-    private static async Task<bool> IsAccessCheckedAsync(LocalReplica replica, CancellationToken cancellation)
+    private static async Task<bool> IsAccessCheckedAsync(IStore store, CancellationToken cancellation)
     {
-        if (replica.View.Auth.IsEnabled)
+        if (store.View.Auth.IsEnabled)
         {
             return true;
         }
@@ -81,12 +71,12 @@ internal static class ExposureCheck
         patience.CancelAfter(CatchUpMax);
         try
         {
-            return (await replica.ReadAsync(patience.Token)).Auth.IsEnabled;
+            return (await store.ReadAsync(patience.Token)).Auth.IsEnabled;
         }
         catch (Exception error) when (error is StoreException or OperationCanceledException)
         {
             // Without a majority, no member knows more.
-            return replica.View.Auth.IsEnabled;
+            return store.View.Auth.IsEnabled;
         }
     }
 }

@@ -1,10 +1,10 @@
-using Concord.Replica;
 using Concord.Server.Registry.Expiry;
+using Concord.Store;
 
 namespace Concord.Server.Members;
 
 /// <summary>
-/// Adds gossip to the host. It needs gRPC, the options and the replica, and comes before the registry, which uses it.
+/// Adds gossip to the host. It needs gRPC, the options and the store, and comes before the registry, which uses it.
 /// </summary>
 internal static class GossipSlice
 {
@@ -14,8 +14,8 @@ internal static class GossipSlice
         services.AddSingleton<GossipService>();
         services.AddSingleton(static provider =>
         {
-            var replica = provider.GetRequiredService<LocalReplica>();
-            return new OtherGossip(() => replica.GossipAddresses.Count > 0);
+            var cluster = provider.GetRequiredService<ICluster>();
+            return new OtherGossip(() => cluster.GossipAddresses.Count > 0);
         });
         if (binding is not null)
         {

@@ -5,10 +5,10 @@ using Concord.Gossip;
 using Concord.Members;
 using Concord.Members.Keys;
 using Concord.Members.Wire;
-using Concord.Replica;
 using Concord.Server.Http;
 using Concord.Server.Registry.Expiry;
 using Concord.Server.Settings;
+using Concord.Store;
 
 namespace Concord.Server.Members;
 
@@ -19,7 +19,8 @@ namespace Concord.Server.Members;
 internal sealed class ServerGossip(
     GossipBinding binding,
     ServerOptions options,
-    LocalReplica replica,
+    IStore store,
+    ICluster cluster,
     TimeProvider time,
     ILogger<ServerGossip> logger
 ) : IHostedService, IAsyncDisposable
@@ -40,7 +41,7 @@ internal sealed class ServerGossip(
     /// <summary>Null until it is started.</summary>
     public GossipMember? Member => _member;
 
-    public ulong ClusterId => replica.Status.ClusterId;
+    public ulong ClusterId => store.Status.ClusterId;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -90,7 +91,7 @@ internal sealed class ServerGossip(
         lock (_lock)
         {
             // This comes before the list of members is read, so that a change in between is seen next time.
-            var seen = (member.Version, replica.IsAlone);
+            var seen = (member.Version, store.IsAlone);
             if (seen == _seen)
             {
                 return _hosts;
@@ -209,7 +210,7 @@ internal sealed class ServerGossip(
     private MemberMetadata Metadata(IReadOnlyList<string> clientUrls) =>
         new(MemberMetadata.Server)
         {
-            Id = replica.Status.MemberId.ToString("x", CultureInfo.InvariantCulture),
+            Id = store.Status.MemberId.ToString("x", CultureInfo.InvariantCulture),
             Urls = clientUrls.Count > 0 ? clientUrls : null,
             Zone = options.Zone.Length > 0 ? options.Zone : null,
             Version = ServerVersion.Product,
@@ -218,7 +219,7 @@ internal sealed class ServerGossip(
     private async Task<IReadOnlyList<GossipAddress>> SeedsAsync(CancellationToken cancellation)
     {
         var found = new HashSet<GossipAddress>();
-        foreach (var text in replica.GossipAddresses)
+        foreach (var text in cluster.GossipAddresses)
         {
             if (
                 IPEndPoint.TryParse(text, out var endPoint)

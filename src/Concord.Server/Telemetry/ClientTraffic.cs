@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using Concord.Replica;
+using Concord.Server.Http;
 using Concord.Server.Http.InProcess;
 using Microsoft.AspNetCore.Connections;
 

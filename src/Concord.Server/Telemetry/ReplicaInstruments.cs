@@ -14,11 +14,12 @@ namespace Concord.Server.Telemetry;
 /// </summary>
 internal static class ReplicaInstruments
 {
-    public static void Add(Meter meter, LocalReplica replica, ServerOptions options)
+    public static void Add(Meter meter, IServiceProvider services)
     {
-        AddAgreement(meter, replica, options);
+        var replica = services.GetRequiredService<LocalReplica>();
+        AddAgreement(meter, replica, services.GetRequiredService<ServerOptions>());
         AddIdentity(meter, replica);
-        AddKeySpace(meter, replica);
+        AddKeySpace(meter, replica, services.GetRequiredService<EtcdStore>());
         AddWatches(meter, replica);
         AddPeers(meter, replica);
     }
@@ -87,7 +88,7 @@ internal static class ReplicaInstruments
             "concord_alarms",
             () =>
                 AlarmList
-                    .Of(replica)
+                    .Of(replica.View, replica)
                     .Select(static alarm => new Measurement<long>(
                         1,
                         new("member", alarm.MemberID.ToString("x", System.Globalization.CultureInfo.InvariantCulture)),
@@ -131,7 +132,7 @@ internal static class ReplicaInstruments
         Fact(meter, "concord_version", "The version of this program.", "version", ServerVersion.Product);
     }
 
-    private static void AddKeySpace(Meter meter, LocalReplica replica)
+    private static void AddKeySpace(Meter meter, LocalReplica replica, EtcdStore etcd)
     {
         var metrics = replica.Metrics;
         Counter(meter, "etcd_mvcc_put_total", "Puts applied on this member, those of transactions too.", () =>
@@ -141,10 +142,10 @@ internal static class ReplicaInstruments
             replica.Applied.Deletes
         );
         Counter(meter, "etcd_mvcc_txn_total", "Transactions on this member.", () =>
-            replica.Applied.Transactions + metrics.Reads[ReplicaMetrics.ReadTransactions]
+            replica.Applied.Transactions + etcd.TransactionsRead
         );
         Counter(meter, "etcd_mvcc_range_total", "Ranges read on this member, those of transactions too.", () =>
-            replica.Applied.Ranges + metrics.Reads[ReplicaMetrics.Ranges]
+            replica.Applied.Ranges + etcd.RangesRead
         );
         Gauge(meter, "etcd_mvcc_db_total_size_in_bytes", "Size of the key space with its history.", () =>
             MaintenanceService.SizeOf(replica.Status)

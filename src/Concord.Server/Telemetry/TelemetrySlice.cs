@@ -1,4 +1,3 @@
-using Concord.Replica;
 using Concord.Server.Administration;
 using Concord.Server.Calls;
 using Concord.Server.Configs;
@@ -40,7 +39,7 @@ internal static class TelemetrySlice
         var services = app.Services;
         var telemetry = services.GetRequiredService<ServerTelemetry>();
         var options = services.GetRequiredService<ServerOptions>();
-        ReplicaInstruments.Add(telemetry.Meter, services.GetRequiredService<LocalReplica>(), options);
+        ReplicaInstruments.Add(telemetry.Meter, services);
         EngineInstruments.Add(telemetry.Meter, services.GetRequiredService<EngineKeeper>());
         ConfigInstruments.Add(
             telemetry.Meter,

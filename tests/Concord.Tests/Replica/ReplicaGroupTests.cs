@@ -216,7 +216,7 @@ public sealed class ReplicaGroupTests
     {
         await using var group = await ReplicaGroup.StartAsync(1);
         using var other = new PeerEnd(9);
-        var others = new[] { new Concord.Replica.ClusterMember(9, "n9", [other.Url], [], false, false, 0) };
+        var others = new[] { new Concord.Store.ClusterMember(9, "n9", [other.Url], [], false, false, 0) };
         var known = group[0].Status.AppliedIndex;
 
         Publish(known);

@@ -57,36 +57,43 @@ public sealed partial class ServerFloorsTests
             );
     }
 
-    /// <summary>All other folders use <c>IStore</c>, so that another store can order the changes.</summary>
+    /// <summary>These types start the replica, change its voters or report its metrics.</summary>
     [Fact]
-    public void Only_the_listed_folders_use_the_replica_directly()
+    public void Only_the_types_that_operate_the_replica_use_it()
     {
         using var server = ModuleDefinition.ReadModule(Path.Combine(AppContext.BaseDirectory, "concord-server.dll"));
-        var folders =
+        var users =
             from type in server.GetTypes()
             let name = Outermost(type)
             where IsInFolder(name) && Uses(type).SelectMany(Parts).Any(static part => part.Name == "LocalReplica")
-            select FolderOf(name);
+            select name[Root.Length..];
 
         Assert.Equal(
-            ["Administration", "Etcd", "Health", "Hosting", "Members", "Telemetry"],
-            folders.Distinct().Order(StringComparer.Ordinal)
+            [
+                "Administration.EngineJoining",
+                "Administration.EngineKeeper",
+                "Administration.MemberEditor",
+                "Hosting.ConcordServer",
+                "Telemetry.ReplicaInstruments",
+            ],
+            users.Distinct().Order(StringComparer.Ordinal)
         );
     }
 
+    /// <summary>They use the interfaces of <c>Concord.Store</c>, so another store can order the changes.</summary>
     [Fact]
-    public void The_configurations_and_the_registry_need_only_the_store()
+    public void The_other_folders_use_nothing_of_the_replica_or_of_Raft()
     {
         using var server = ModuleDefinition.ReadModule(Path.Combine(AppContext.BaseDirectory, "concord-server.dll"));
         var replicated =
             from type in server.GetTypes()
             let name = Outermost(type)
-            where IsInFolder(name) && FolderOf(name) is "Configs" or "Registry"
-            from used in Uses(type).SelectMany(Parts).Select(Outermost).Distinct()
-            where used.StartsWith("Concord.Replica.", StringComparison.Ordinal)
-            select $"{name} uses {used}";
+            where IsInFolder(name) && FolderOf(name) is not ("Administration" or "Hosting" or "Telemetry")
+            from used in Uses(type).SelectMany(Parts)
+            where used.Scope.Name is "Concord.Replica" or "Concord.Node" or "Concord.Raft"
+            select $"{name} uses {used.FullName}";
 
-        Assert.Empty(replicated);
+        Assert.Equal("", string.Join("\n", replicated.Distinct()));
     }
 
     /// <summary>So another implementation than Raft can provide its commands.</summary>
@@ -111,6 +118,9 @@ public sealed partial class ServerFloorsTests
 
         Assert.Contains(("Hosting", "Settings"), folders);
         Assert.Contains(("Etcd", "Errors"), folders);
+        Assert.Contains(server.GetTypes().SelectMany(Uses).SelectMany(Parts), static used =>
+            used.Scope.Name == "Concord.Replica"
+        );
     }
 
     private static string FolderOf(string type) => type[Root.Length..].Split('.')[0];

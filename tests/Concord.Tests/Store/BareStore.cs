@@ -55,6 +55,8 @@ internal class BareStore : IStore, IDisposable
 
     public virtual StoreStatus Status => new(1, 7, "here", Leads ? 7u : 8u, 1, 1, 1, 0, IsLearner: false);
 
+    public ulong LeaderId => Status.LeaderId;
+
     public virtual ValueTask<KeySpaceView> ReadAsync(CancellationToken cancellation)
     {
         if (IsWithoutLeader)
@@ -69,11 +71,23 @@ internal class BareStore : IStore, IDisposable
     public virtual ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation) =>
         new(Apply(command));
 
+    public ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation) =>
+        ProposeAsync(command, cancellation);
+
+    public ValueTask<CommandResult> ProposeAnywayAsync(Command command, CancellationToken cancellation) =>
+        new(Apply(command));
+
     public virtual ValueTask<CommandResult> ProposeOverQuotaAsync(Command command, CancellationToken cancellation) =>
         ProposeAsync(command, cancellation);
 
     public virtual ValueTask<long> KeepAliveAsync(LeaseId lease, CancellationToken cancellation) =>
         new(_keys.View.LeaseTtl(lease) ?? 0);
+
+    /// <summary>Leases do not count down here.</summary>
+    public ValueTask<(long? SecondsLeft, KeySpaceView View)> TimeToLiveAsync(
+        LeaseId lease,
+        CancellationToken cancellation
+    ) => new((_keys.View.LeaseTtl(lease), _keys.View));
 
     public CommandResult Apply(Command command)
     {

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
-using Concord.Replica;
+using Concord.Store;
 
 namespace Concord.Server.Etcd.Alarms;
 
@@ -17,17 +17,17 @@ internal static class AlarmList
 
     private const string Prefix = "/concord/etcd/alarms/";
 
-    public static IReadOnlyList<AlarmMember> Of(LocalReplica replica) =>
+    public static IReadOnlyList<AlarmMember> Of(KeySpaceView view, IStoreMaintenance store) =>
         [
-            .. Facts(replica)
-                .Union(RaisedIn(replica.View))
+            .. Facts(store)
+                .Union(RaisedIn(view))
                 .OrderBy(static alarm => alarm.MemberID)
                 .ThenBy(static alarm => alarm.Alarm),
         ];
 
     /// <summary>The alarms for present problems. Disarming them has no effect.</summary>
-    public static IEnumerable<AlarmMember> Facts(LocalReplica replica) =>
-        replica.Conditions.Keys.Select(static member => new AlarmMember
+    private static IEnumerable<AlarmMember> Facts(IStoreMaintenance store) =>
+        store.MembersWithoutSpace.Select(static member => new AlarmMember
         {
             MemberID = member,
             Alarm = AlarmType.Nospace,

@@ -1,7 +1,6 @@
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
-using Concord.Replica;
 using Concord.Server.Errors;
 using Concord.Store;
 
@@ -11,7 +10,7 @@ namespace Concord.Server.Etcd.Alarms;
 /// Raises and disarms alarms for an operator. It also makes this member obey them: with NOSPACE it refuses writes that
 /// make the data grow.
 /// </summary>
-internal sealed class ManualAlarms(LocalReplica replica) : BackgroundService
+internal sealed class ManualAlarms(IStore store, IStoreMaintenance maintenance) : BackgroundService
 {
     /// <summary>Returns the alarm. If it is already on, nothing changes.</summary>
     public async Task<AlarmMember> RaiseAsync(Caller? caller, AlarmMember alarm, CancellationToken cancellation)
@@ -47,7 +46,7 @@ internal sealed class ManualAlarms(LocalReplica replica) : BackgroundService
     /// <summary>Follows the alarms until a compaction has removed history that was not read yet.</summary>
     private async Task FollowAsync(CancellationToken cancellation)
     {
-        using var stream = replica.Watches.OpenStream();
+        using var stream = store.Watches.OpenStream();
         stream.Create(new(AlarmList.Raised));
         while (await stream.ReadAsync(cancellation).ConfigureAwait(false) is not WatchNotice.Canceled)
         {
@@ -60,7 +59,7 @@ internal sealed class ManualAlarms(LocalReplica replica) : BackgroundService
         CommandResult result;
         try
         {
-            result = await replica
+            result = await store
                 .ProposeAnywayAsync(new WriteCommand(operation) { Caller = caller }, cancellation)
                 .ConfigureAwait(false);
         }
@@ -75,5 +74,7 @@ internal sealed class ManualAlarms(LocalReplica replica) : BackgroundService
     }
 
     private void Act() =>
-        replica.RefusesGrowth = AlarmList.RaisedIn(replica.View).Any(static alarm => alarm.Alarm == AlarmType.Nospace);
+        maintenance.RefusesGrowth = AlarmList
+            .RaisedIn(store.View)
+            .Any(static alarm => alarm.Alarm == AlarmType.Nospace);
 }

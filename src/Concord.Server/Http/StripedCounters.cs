@@ -1,4 +1,4 @@
-namespace Concord.Replica;
+namespace Concord.Server.Http;
 
 /// <summary>
 /// Counters that many threads increase. Each processor has its own row of them, so that two processors do not compete
