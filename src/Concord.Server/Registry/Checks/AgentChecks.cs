@@ -1,0 +1,483 @@
+using Concord.Checks;
+using Concord.Mvcc;
+using Concord.Protocol.V1;
+using Concord.Server.Registry.Expiry;
+using Concord.Server.Registry.Model;
+using Concord.Server.Registry.Planning;
+using Concord.Server.Registry.Push;
+using Concord.Server.Registry.Records;
+using Concord.Server.Registry.Rpc;
+using Concord.Store;
+using Grpc.Core;
+
+namespace Concord.Server.Registry.Checks;
+
+/// <summary>
+/// Sends one agent its list of checks: the whole list first, then changes. It waits on its own and holds up nobody.
+/// </summary>
+/// <param name="node">The agent.</param>
+/// <param name="store">The store with the permissions of the agent.</param>
+/// <param name="agents">Is notified while the agent has something to check.</param>
+internal sealed class AgentChecks(
+    string node,
+    CheckBoard board,
+    RegistryStore store,
+    TimeProvider time,
+    AgentPresence? agents = null
+)
+{
+    /// <summary>Instances in one message: some hundred kilobytes.</summary>
+    private const int PageInstances = 500;
+
+    private readonly Dictionary<(string Service, string Id), long> _told = [];
+    private int _hidden;
+
+    /// <exception cref="RegistryException">The caller is not accepted, or no longer.</exception>
+    public async Task RunAsync(IServerStreamWriter<WatchChecksResponse> output, CancellationToken cancellation)
+    {
+        await board.Ready.WaitAsync(cancellation);
+        await store.ReadToServeAsync(cancellation);
+        using var following = board.Follow(node);
+        using var presence = agents?.Begin(node, store.User);
+        for (var isFirst = true; ; isFirst = false)
+        {
+            var rights = store.AuthChange();
+            var (instances, changed) = following.Look();
+            var news = News(instances);
+            if (isFirst || news.Set.Count + news.Removed.Count > 0 || news.Hidden != _hidden)
+            {
+                news.Full = isFirst;
+                _hidden = news.Hidden;
+                await WriteAsync(news, output, cancellation);
+                await Task.Delay(RegistryFollower.Window, time, cancellation);
+            }
+
+            // Also if the agent may check none of them: the servers have to know that these are left to them.
+            presence?.Looks(instances.Count > 0);
+
+            try
+            {
+                await Task.WhenAny(changed, rights).WaitAsync(RegistryHub.HeartbeatInterval, time, cancellation);
+            }
+            catch (TimeoutException)
+            {
+                // A sign of life.
+                await output.WriteAsync(new() { Hidden = _hidden }, cancellation);
+            }
+        }
+    }
+
+    private WatchChecksResponse News(IReadOnlyList<(string Service, string Id)> instances)
+    {
+        var state = store.State();
+        var news = new WatchChecksResponse();
+        var gone = _told.Keys.ToHashSet();
+        foreach (var (service, id) in instances)
+        {
+            if (
+                state.Instance(service, id) is not { Record: { Persistent: true, Check.Spec: not null } record } one
+                || record.Node != node
+            )
+            {
+                // It has just changed; the board will report it in a moment.
+                continue;
+            }
+
+            if (!state.Rights.MayRegister(service, id))
+            {
+                // Only agents that may see the service learn the number of hidden instances.
+                news.Hidden += state.Rights.MaySee(service) ? 1 : 0;
+                continue;
+            }
+
+            gone.Remove((service, id));
+            if (_told.GetValueOrDefault((service, id)) != one.Revision)
+            {
+                _told[(service, id)] = one.Revision;
+                news.Set.Add(RegistryMessages.Assigned(one));
+            }
+        }
+
+        foreach (var (service, id) in gone)
+        {
+            _told.Remove((service, id));
+            news.Removed.Add(new WatchChecksResponse.Types.Removed { Service = service, Id = id });
+        }
+
+        return news;
+    }
+
+    private static async Task WriteAsync(
+        WatchChecksResponse news,
+        IServerStreamWriter<WatchChecksResponse> output,
+        CancellationToken cancellation
+    )
+    {
+        var pages = news.Set.Chunk(PageInstances).ToList();
+        for (var page = 0; page < Math.Max(1, pages.Count); page++)
+        {
+            var message = new WatchChecksResponse
+            {
+                Full = news.Full && page == 0,
+                More = page < pages.Count - 1,
+                Hidden = news.Hidden,
+            };
+            if (pages.Count > 0)
+            {
+                message.Set.Add(pages[page]);
+            }
+
+            if (page == 0)
+            {
+                message.Removed.Add(news.Removed);
+            }
+
+            await output.WriteAsync(message, cancellation);
+        }
+    }
+}
+
+/// <summary>The check of one registration.</summary>
+/// <param name="Node">The agent through which it was registered; null: none.</param>
+internal sealed record BoardEntry(long Generation, CheckSpec Check, string? Node);
+
+/// <summary>
+/// The instances with checks, grouped by the agent through which they were registered. <see cref="CheckRunner"/> writes
+/// it, and the streams of agents read it. So the cost of an agent depends on its own instances, not on all.
+/// Thread-safe.
+/// </summary>
+internal sealed class CheckBoard
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(string Service, string Id), BoardEntry> _all = [];
+    private readonly Dictionary<string, Host> _hosts = [];
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when all instances of the start are entered.</summary>
+    public Task Ready => _ready.Task;
+
+    public int Count
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _all.Count;
+            }
+        }
+    }
+
+    /// <summary>Replaces all entries.</summary>
+    public void Set(IEnumerable<RegistryInstance> instances)
+    {
+        lock (_lock)
+        {
+            var gone = _all.Keys.ToHashSet();
+            foreach (var one in instances)
+            {
+                Note(one.Service, one.Id, one);
+                gone.Remove((one.Service, one.Id));
+            }
+
+            foreach (var (service, id) in gone)
+            {
+                Note(service, id, null);
+            }
+        }
+
+        _ready.TrySetResult();
+    }
+
+    /// <summary>An instance has changed or was removed. True if its check has changed.</summary>
+    public bool Note(string service, string id, RegistryInstance? one)
+    {
+        lock (_lock)
+        {
+            var before = _all.GetValueOrDefault((service, id));
+            var now = one?.Record is { Persistent: true, Check.Spec: { } check } record
+                ? new BoardEntry(record.Generation, check, record.Node)
+                : null;
+            if (now is null)
+            {
+                _all.Remove((service, id));
+            }
+            else
+            {
+                _all[(service, id)] = now;
+            }
+
+            if (before?.Node is { } old && old != now?.Node && _hosts.TryGetValue(old, out var left))
+            {
+                left.Instances.Remove((service, id));
+                Tell(old, left);
+            }
+
+            if (now?.Node is { } node)
+            {
+                var host = HostOf(node);
+                host.Instances.Add((service, id));
+                Tell(node, host);
+            }
+
+            return before != now;
+        }
+    }
+
+    public IReadOnlyList<KeyValuePair<(string Service, string Id), BoardEntry>> Entries()
+    {
+        lock (_lock)
+        {
+            return [.. _all];
+        }
+    }
+
+    /// <summary>Follows the instances of one host until the result is disposed.</summary>
+    public Following Follow(string node)
+    {
+        lock (_lock)
+        {
+            HostOf(node).Followers++;
+            return new(this, node);
+        }
+    }
+
+    private Host HostOf(string node)
+    {
+        if (!_hosts.TryGetValue(node, out var host))
+        {
+            _hosts.Add(node, host = new());
+        }
+
+        return host;
+    }
+
+    private void Tell(string node, Host host)
+    {
+        host.Changed.TrySetResult();
+        host.Changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Tidy(node, host);
+    }
+
+    private void Tidy(string node, Host host)
+    {
+        if (host is { Followers: 0, Instances.Count: 0 })
+        {
+            _hosts.Remove(node);
+        }
+    }
+
+    private sealed class Host
+    {
+        public HashSet<(string Service, string Id)> Instances { get; } = [];
+
+        public int Followers { get; set; }
+
+        public TaskCompletionSource Changed { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    internal sealed class Following(CheckBoard board, string node) : IDisposable
+    {
+        private bool _isOver;
+
+        /// <summary>The host's instances, and a task that completes when one of them or the list changes.</summary>
+        public (IReadOnlyList<(string Service, string Id)> Instances, Task Changed) Look()
+        {
+            lock (board._lock)
+            {
+                var host = board.HostOf(node);
+                return ([.. host.Instances], host.Changed.Task);
+            }
+        }
+
+        public void Dispose()
+        {
+            lock (board._lock)
+            {
+                if (!_isOver)
+                {
+                    _isOver = true;
+                    var host = board.HostOf(node);
+                    host.Followers--;
+                    board.Tidy(node, host);
+                }
+            }
+        }
+    }
+}
+
+/// <summary>
+/// Tells all servers which agents run their checks, because this server sends them the list. Gossip says the same, but
+/// does not reach all servers at all times: some may not gossip yet, or have another key than the agent. They would run
+/// the checks too, perhaps from where the instance cannot be reached, and their results would alternate with the
+/// agent's. There is one key for each agent and user whose host has something to check, all on one lease.
+/// </summary>
+internal sealed class AgentPresence(
+    RegistryStore store,
+    TimeProvider time,
+    ILogger<AgentPresence> logger,
+    HostWatch? hosts = null
+) : BackgroundService
+{
+    /// <summary>How long the entries of a dead server stay, at most. Its agents find another server sooner.</summary>
+    private const int TtlSeconds = 10;
+
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(TtlSeconds / 3.0);
+
+    private readonly RegistryLog _log = new(logger);
+    private readonly Lock _lock = new();
+    private readonly Dictionary<Agent, int> _looking = [];
+    private readonly SemaphoreSlim _news = new(0, 1);
+    private readonly HashSet<Agent> _written = [];
+    private LeaseId _lease;
+
+    /// <param name="User">Empty for nobody in particular.</param>
+    internal readonly record struct Agent(string Node, string User)
+    {
+        public ReadOnlyMemory<byte> Key => RegistryKeys.Agent(Node, User);
+    }
+
+    public override void Dispose()
+    {
+        _news.Dispose();
+        base.Dispose();
+    }
+
+    /// <summary>
+    /// Notes the stream of an agent. The agent counts as checking from the moment that this is reported until the
+    /// result is disposed.
+    /// </summary>
+    public Stream Begin(string node, string user) => new(this, new(node, user));
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            try
+            {
+                await WriteAsync(stoppingToken);
+                using var tick = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+                await Task.WhenAny(_news.WaitAsync(tick.Token), Task.Delay(RenewalInterval, time, tick.Token));
+                await tick.CancelAsync();
+            }
+            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+            {
+                break;
+            }
+            catch (StoreException e) when (e.Failure == StoreFailure.Stopped)
+            {
+                break;
+            }
+            catch (Exception e)
+            {
+                if (e is not StoreException)
+                {
+                    _log.ChecksFailed(e);
+                }
+
+                // It is unknown which keys were written, so the next round writes all of them again.
+                _written.Clear();
+                await Task.Delay(TimeSpan.FromSeconds(1), time, stoppingToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>Updates the keys to match the streams.</summary>
+    private async Task WriteAsync(CancellationToken cancellation)
+    {
+        // After a power failure, a host's stream stays open for a long time.
+        var dead = hosts?.Look().Dead;
+        HashSet<Agent> looking;
+        lock (_lock)
+        {
+            looking = [.. _looking.Keys.Where(agent => dead?.Contains(agent.Node) != true)];
+        }
+
+        if (looking.Count == 0)
+        {
+            if (!_lease.IsNone)
+            {
+                // This deletes the keys, except those that another server has written since.
+                await store.RevokeAsync(_lease, cancellation);
+                _lease = LeaseId.None;
+                _written.Clear();
+            }
+
+            return;
+        }
+
+        if (_lease.IsNone || await store.KeepAlive(_lease, cancellation) == 0)
+        {
+            _written.Clear();
+            _lease = await store.GrantAsync(TtlSeconds, cancellation, isForKnown: true);
+        }
+
+        // An agent that moved to another server and back may have lost its key with the other server's stream.
+        var view = store.View();
+        foreach (var agent in looking)
+        {
+            var key = agent.Key;
+            if (_written.Contains(agent) && view.Get(key.Span) is not null)
+            {
+                continue;
+            }
+
+            var plan = RegistryPlan.Of([], [new PutOperation(key, default) { Lease = _lease }], []);
+            await store.TryWriteAsync(plan with { IsAboutKnown = true }, cancellation);
+            _written.Add(agent);
+        }
+
+        foreach (var agent in _written.Where(agent => !looking.Contains(agent)).ToList())
+        {
+            // The key belongs to another server if the agent moved there.
+            var key = agent.Key;
+            if (store.View().Get(key.Span) is { } present && present.Lease == _lease)
+            {
+                var plan = RegistryPlan.Of(
+                    [RegistryPlan.At(key, present.ModRevision)],
+                    [new DeleteOperation(KeyRange.Single(key))],
+                    []
+                );
+                await store.TryWriteAsync(plan, cancellation);
+            }
+
+            _written.Remove(agent);
+        }
+    }
+
+    private void Count(Agent agent, int change)
+    {
+        lock (_lock)
+        {
+            var count = _looking.GetValueOrDefault(agent) + change;
+            _looking[agent] = count;
+            if (count == 0)
+            {
+                _looking.Remove(agent);
+            }
+
+            if (_news.CurrentCount == 0)
+            {
+                _news.Release();
+            }
+        }
+    }
+
+    /// <summary>The stream of one agent. Not to be used concurrently.</summary>
+    internal sealed class Stream(AgentPresence agents, Agent agent) : IDisposable
+    {
+        private bool _looks;
+
+        /// <param name="looks">There are instances to check on the host.</param>
+        public void Looks(bool looks)
+        {
+            if (looks != _looks)
+            {
+                _looks = looks;
+                agents.Count(agent, looks ? 1 : -1);
+            }
+        }
+
+        public void Dispose() => Looks(false);
+    }
+}
