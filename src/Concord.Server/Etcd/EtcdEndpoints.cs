@@ -22,7 +22,6 @@ internal static class EtcdEndpoints
 
         // One instance of each, so that a call creates no service object and no scope.
         services.AddSingleton<KvService>();
-        services.AddSingleton<KvCalls>();
         services.AddSingleton<KvFastPath>();
         services.AddSingleton<WatchService>();
         services.AddSingleton<LeaseService>();

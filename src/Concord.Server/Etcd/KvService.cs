@@ -1,21 +1,103 @@
 using Concord.Mvcc;
+using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
 using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Concord.Server.Etcd.Json;
+using Concord.Server.Http.Grpc;
 using Concord.Server.Http.InProcess;
 using Google.Protobuf;
+using Google.Protobuf.Collections;
 using Grpc.Core;
 
 namespace Concord.Server.Etcd;
 
-/// <summary>The gRPC side of etcd's KV service. <see cref="KvCalls"/> does the work.</summary>
-internal sealed class KvService(EtcdStore store, KvCalls calls) : KV.KVBase
+/// <summary>
+/// The KV service of etcd: reads from a view, writes through the log. The gRPC framework calls the overridden methods,
+/// and <see cref="KvFastPath"/> calls the four frequent ones directly. Refusals are <see cref="RpcException"/>.
+/// </summary>
+/// <remarks>A call that bypasses the web server has no request. It has no caller, and it reads little.</remarks>
+internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBase
 {
+    public async ValueTask<RangeAnswer> RangeAsync(
+        RangeRequest request,
+        HttpContext? http,
+        CancellationToken cancellation
+    )
+    {
+        var caller = store.Enter(http);
+        var operation = EtcdRequests.Read(request, store.Limits.Operations);
+        var view = await store.ReadAsync(request.Serializable, cancellation).ConfigureAwait(false);
+        return new(Find(view, caller, operation, http), request.KeysOnly, store.Header(view.Revision));
+    }
+
+    public async ValueTask<PutResponse> PutAsync(PutRequest request, HttpContext? http, CancellationToken cancellation)
+    {
+        var caller = store.Enter(http);
+        var operation = EtcdRequests.Read(request, store.Limits.Operations);
+        var result = await store
+            .ProposeAsync(new WriteCommand(operation) { Caller = caller }, isBrief: http is null, cancellation)
+            .ConfigureAwait(false);
+        return EtcdAnswers.ToAnswer((PutResult)result.Result!, store.Header(result.Revision));
+    }
+
+    public async ValueTask<DeleteRangeResponse> DeleteRangeAsync(
+        DeleteRangeRequest request,
+        HttpContext? http,
+        CancellationToken cancellation
+    )
+    {
+        var caller = store.Enter(http);
+        var operation = EtcdRequests.Read(request, store.Limits.Operations);
+        if (operation is { ReturnPrevious: true, Range.IsSingle: false })
+        {
+            await RequireRoomAsync(caller, new([], [operation], []), http, cancellation).ConfigureAwait(false);
+        }
+
+        var result = await store
+            .ProposeAsync(new WriteCommand(operation) { Caller = caller }, isBrief: http is null, cancellation)
+            .ConfigureAwait(false);
+        return EtcdAnswers.ToAnswer((DeleteResult)result.Result!, store.Header(result.Revision));
+    }
+
+    public async ValueTask<TxnResponse> TxnAsync(TxnRequest request, HttpContext? http, CancellationToken cancellation)
+    {
+        var caller = store.Enter(http);
+        var transaction = EtcdRequests.Read(request, store.Limits.Operations);
+        CommandResult result;
+        if (OnlyReads(request))
+        {
+            var view = await store.ReadAsync(IsSerializable(request), cancellation).ConfigureAwait(false);
+            EtcdStore.Require(view.CheckAccess(caller, transaction));
+            StoredSecrets.RequireNoComparison(view, caller, transaction);
+            RequireRoom(view, transaction, http);
+            result = store.Read(view, transaction);
+        }
+        else
+        {
+            StoredSecrets.RequireNoComparison(store.View, caller, transaction);
+            if (!TransactionCost.IsSmall(transaction, store.Limits))
+            {
+                await RequireRoomAsync(caller, transaction, http, cancellation).ConfigureAwait(false);
+            }
+
+            result = await store
+                .ProposeAsync(new WriteCommand(transaction) { Caller = caller }, isBrief: http is null, cancellation)
+                .ConfigureAwait(false);
+        }
+
+        return TransactionAnswer.From(
+            transaction,
+            StoredSecrets.Hide(store.View.Auth, caller, (TransactionResult)result.Result!),
+            result.Revision,
+            store.Header(result.Revision)
+        );
+    }
+
     public override async Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
     {
         var http = context.GetHttpContext();
-        var answer = await calls.RangeAsync(request, http, context.CancellationToken).ConfigureAwait(false);
+        var answer = await RangeAsync(request, http, context.CancellationToken).ConfigureAwait(false);
 
         // The framework writes the answer in one piece, so it is counted before it is made.
         var bytes = RangeAnswerWriter.Size(answer) + ((long)TransactionCost.PairBytes * answer.Result.Items.Count);
@@ -41,7 +123,7 @@ internal sealed class KvService(EtcdStore store, KvCalls calls) : KV.KVBase
         }
 
         var view = await store.ReadAsync(request.Serializable, context.CancellationToken).ConfigureAwait(false);
-        var found = calls.Find(view, caller, operation, context.GetHttpContext());
+        var found = Find(view, caller, operation, context.GetHttpContext());
         var header = store.Header(view.Revision);
         if (isOwn)
         {
@@ -77,18 +159,15 @@ internal sealed class KvService(EtcdStore store, KvCalls calls) : KV.KVBase
     }
 
     public override async Task<PutResponse> Put(PutRequest request, ServerCallContext context) =>
-        await calls.PutAsync(request, context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
+        await PutAsync(request, context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
 
     public override async Task<DeleteRangeResponse> DeleteRange(
         DeleteRangeRequest request,
         ServerCallContext context
-    ) =>
-        await calls
-            .DeleteRangeAsync(request, context.GetHttpContext(), context.CancellationToken)
-            .ConfigureAwait(false);
+    ) => await DeleteRangeAsync(request, context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
 
     public override async Task<TxnResponse> Txn(TxnRequest request, ServerCallContext context) =>
-        await calls.TxnAsync(request, context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
+        await TxnAsync(request, context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// A compaction takes effect at once and has nothing to do on the disk. So a request for a physical compaction has
@@ -101,5 +180,220 @@ internal sealed class KvService(EtcdStore store, KvCalls calls) : KV.KVBase
             .ProposeAsync(new CompactCommand(request.Revision) { Caller = caller }, context.CancellationToken)
             .ConfigureAwait(false);
         return new CompactionResponse { Header = store.Header(result.Revision) };
+    }
+
+    /// <summary>Reads a range as the caller may, and counts its list, which stays while the client reads.</summary>
+    private RangeResult Find(KeySpaceView view, Caller? caller, RangeOperation operation, HttpContext? http)
+    {
+        EtcdStore.Require(view.CheckAccess(caller, operation));
+        StoredSecrets.RequireNoComparison(view, caller, operation);
+        var found = StoredSecrets.Hide(view.Auth, caller, store.Range(view, operation));
+
+        // A list that was sorted and then cut to a limit still has room for the whole range.
+        var bytes = (long)IntPtr.Size * (found.Items is List<KeyVersion> list ? list.Capacity : found.Items.Count);
+        return bytes > LeanCall.SmallBytes && http is not null && gate?.TryHoldList(http, bytes) == false
+            ? throw EtcdErrors.TooManyRequests()
+            : found;
+    }
+
+    /// <summary>
+    /// As <see cref="RequireRoom"/>, for a caller whose rights were not checked. A caller who may not read the keys
+    /// must not learn how many there are.
+    /// </summary>
+    private async ValueTask RequireRoomAsync(
+        Caller? caller,
+        TransactionOperation transaction,
+        HttpContext? http,
+        CancellationToken cancellation
+    )
+    {
+        await store.RequireAsync(view => view.CheckAccess(caller, transaction), cancellation).ConfigureAwait(false);
+        RequireRoom(store.View, transaction, http);
+    }
+
+    /// <summary>
+    /// Refuses a transaction that reads too much. Its answer is made in one piece, so memory is held for all of it.
+    /// </summary>
+    private void RequireRoom(KeySpaceView view, TransactionOperation transaction, HttpContext? http)
+    {
+        if (TransactionCost.IsSmall(transaction, store.Limits))
+        {
+            return;
+        }
+
+        var bytes = TransactionCost.Measure(view, transaction, store.Limits);
+        if (bytes > LeanCall.SmallBytes && http is not null && gate?.TryHoldAnswer(http, bytes) == false)
+        {
+            throw EtcdErrors.TooManyRequests();
+        }
+    }
+
+    /// <summary>Nested transactions count as writes.</summary>
+    private static bool OnlyReads(TxnRequest request) => request.Success.All(IsRange) && request.Failure.All(IsRange);
+
+    private static bool IsRange(RequestOp op) => op.RequestCase == RequestOp.RequestOneofCase.RequestRange;
+
+    /// <summary>
+    /// True when every range is serializable; so a transaction that only compares is answered locally too, which etcd's
+    /// clients know.
+    /// </summary>
+    private static bool IsSerializable(TxnRequest request) =>
+        request.Success.All(op => op.RequestRange.Serializable)
+        && request.Failure.All(op => op.RequestRange.Serializable);
+}
+
+/// <summary>
+/// Converts requests to operations of the store, and refuses what etcd refuses before it writes to the log. Keys and
+/// values are not copied.
+/// </summary>
+file static class EtcdRequests
+{
+    public static RangeOperation Read(RangeRequest request, OperationLimits limits) => Check(Convert(request), limits);
+
+    public static PutOperation Read(PutRequest request, OperationLimits limits) => Check(Convert(request), limits);
+
+    public static DeleteOperation Read(DeleteRangeRequest request, OperationLimits limits) =>
+        Check(Convert(request), limits);
+
+    public static TransactionOperation Read(TxnRequest request, OperationLimits limits) =>
+        Check(Convert(request), limits);
+
+    private static T Check<T>(T operation, OperationLimits limits)
+        where T : Operation
+    {
+        var error = OperationRules.Check(operation, limits);
+        return error == OperationError.None ? operation : throw EtcdErrors.From(error);
+    }
+
+    private static RangeOperation Convert(RangeRequest request) =>
+        new(new KeyRange(request.Key.Memory, request.RangeEnd.Memory))
+        {
+            Revision = request.Revision,
+            Limit = request.Limit,
+            SortOrder = (SortOrder)Narrow((int)request.SortOrder),
+            SortTarget = (SortTarget)Narrow((int)request.SortTarget),
+            KeysOnly = request.KeysOnly,
+            CountOnly = request.CountOnly,
+            MinModRevision = request.MinModRevision,
+            MaxModRevision = request.MaxModRevision,
+            MinCreateRevision = request.MinCreateRevision,
+            MaxCreateRevision = request.MaxCreateRevision,
+        };
+
+    private static PutOperation Convert(PutRequest request) =>
+        new(request.Key.Memory, request.Value.Memory)
+        {
+            Lease = new LeaseId(request.Lease),
+            ReturnPrevious = request.PrevKv,
+            IgnoreValue = request.IgnoreValue,
+            IgnoreLease = request.IgnoreLease,
+        };
+
+    private static DeleteOperation Convert(DeleteRangeRequest request) =>
+        new(new KeyRange(request.Key.Memory, request.RangeEnd.Memory)) { ReturnPrevious = request.PrevKv };
+
+    private static TransactionOperation Convert(TxnRequest request)
+    {
+        var comparisons = new Comparison[request.Compare.Count];
+        for (var i = 0; i < comparisons.Length; i++)
+        {
+            comparisons[i] = Convert(request.Compare[i]);
+        }
+
+        return new TransactionOperation(comparisons, ConvertBranch(request.Success), ConvertBranch(request.Failure));
+    }
+
+    private static Operation[] ConvertBranch(RepeatedField<RequestOp> branch)
+    {
+        var operations = new Operation[branch.Count];
+        for (var i = 0; i < operations.Length; i++)
+        {
+            var op = branch[i];
+            operations[i] = op.RequestCase switch
+            {
+                RequestOp.RequestOneofCase.RequestRange => Convert(op.RequestRange),
+                RequestOp.RequestOneofCase.RequestPut => Convert(op.RequestPut),
+                RequestOp.RequestOneofCase.RequestDeleteRange => Convert(op.RequestDeleteRange),
+                RequestOp.RequestOneofCase.RequestTxn => Convert(op.RequestTxn),
+                // The check of the operation refuses missing values.
+                _ => null!,
+            };
+        }
+
+        return operations;
+    }
+
+    private static Comparison Convert(Compare compare)
+    {
+        var target = (ComparisonTarget)Narrow((int)compare.Target);
+        return new Comparison(
+            new KeyRange(compare.Key.Memory, compare.RangeEnd.Memory),
+            target,
+            (ComparisonResult)Narrow((int)compare.Result)
+        )
+        {
+            // If the value belongs to another target than the named one, it counts as missing, so it is zero or empty.
+            Number = target switch
+            {
+                ComparisonTarget.Version => compare.Version,
+                ComparisonTarget.CreateRevision => compare.CreateRevision,
+                ComparisonTarget.ModRevision => compare.ModRevision,
+                ComparisonTarget.Lease => compare.Lease,
+                _ => 0,
+            },
+            Value = compare.Value.Memory,
+        };
+    }
+
+    /// <summary>An unknown number in the request stays unknown in the single byte of the store.</summary>
+    private static byte Narrow(int value) => value is >= 0 and < byte.MaxValue ? (byte)value : byte.MaxValue;
+}
+
+/// <summary>
+/// Converts results of the store to answers. Keys and values are not copied, because stored versions never change.
+/// </summary>
+internal static class EtcdAnswers
+{
+    public static KeyValue ToPair(KeyVersion version, bool keysOnly = false) =>
+        new()
+        {
+            Key = UnsafeByteOperations.UnsafeWrap(version.Key),
+            CreateRevision = version.CreateRevision,
+            ModRevision = version.ModRevision,
+            Version = version.Version,
+            Value = keysOnly ? ByteString.Empty : UnsafeByteOperations.UnsafeWrap(version.Value),
+            Lease = version.Lease.Value,
+        };
+
+    public static RangeResponse ToAnswer(RangeResult result, bool keysOnly, ResponseHeader header)
+    {
+        var answer = new RangeResponse
+        {
+            Header = header,
+            More = result.More,
+            Count = result.Count,
+        };
+        var items = result.Items;
+        answer.Kvs.Capacity = items.Count;
+        for (var i = 0; i < items.Count; i++)
+        {
+            answer.Kvs.Add(ToPair(items[i], keysOnly));
+        }
+
+        return answer;
+    }
+
+    public static PutResponse ToAnswer(PutResult result, ResponseHeader header) =>
+        new() { Header = header, PrevKv = result.Previous is { } previous ? ToPair(previous) : null };
+
+    public static DeleteRangeResponse ToAnswer(DeleteResult result, ResponseHeader header)
+    {
+        var answer = new DeleteRangeResponse { Header = header, Deleted = result.Deleted };
+        foreach (var previous in result.Previous)
+        {
+            answer.PrevKvs.Add(ToPair(previous));
+        }
+
+        return answer;
     }
 }

@@ -103,7 +103,7 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
         var request = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
 
         var error = await Assert.ThrowsAsync<RpcException>(() =>
-            new KvCalls(store)
+            new KvService(store)
                 .TxnAsync(request, new DefaultHttpContext(), TestContext.Current.CancellationToken)
                 .AsTask()
         );
@@ -111,7 +111,7 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
         Assert.Contains("more than 100000 bytes", error.Status.Detail, StringComparison.Ordinal);
 
         range.KeysOnly = true;
-        var answer = await new KvCalls(store).TxnAsync(
+        var answer = await new KvService(store).TxnAsync(
             request,
             new DefaultHttpContext(),
             TestContext.Current.CancellationToken
@@ -134,7 +134,7 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
         };
 
         var error = await Assert.ThrowsAsync<RpcException>(() =>
-            new KvCalls(store)
+            new KvService(store)
                 .DeleteRangeAsync(request, new DefaultHttpContext(), TestContext.Current.CancellationToken)
                 .AsTask()
         );
@@ -246,7 +246,7 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
 
         var applied = replica.Status.AppliedIndex;
         var error = await Assert.ThrowsAsync<RpcException>(() =>
-            new KvCalls(store)
+            new KvService(store)
                 .TxnAsync(request, new DefaultHttpContext(), TestContext.Current.CancellationToken)
                 .AsTask()
         );
