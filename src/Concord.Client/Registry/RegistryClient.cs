@@ -273,14 +273,30 @@ public sealed class RegistryClient
     )
     {
         ArgumentNullException.ThrowIfNull(filter);
-        var watcher = new InstanceWatcher(_invoker, filter);
-        await using (watcher.ConfigureAwait(false))
+        var follower = new InstancesFollower(_invoker, RegistryMapping.ToMessage(filter), []);
+        await using (follower.ConfigureAwait(false))
         {
+            ServiceView? view = null;
             while (true)
             {
-                if (await watcher.NextAsync(cancellationToken).ConfigureAwait(false) is { } next)
+                var (message, interrupted) = await follower.NextAsync(cancellationToken).ConfigureAwait(false);
+                if (interrupted is not null)
                 {
-                    yield return next;
+                    yield return interrupted;
+                }
+                else if (message?.Full is { } full)
+                {
+                    view = RegistryMapping.ToRecord(full);
+                    yield return new ServiceWatchEvent.Full(view);
+                }
+                else if (message?.Delta is { } delta && view is not null)
+                {
+                    var change = RegistryMapping.Apply(view, delta);
+                    view = change.View;
+                    if (change.Set.Count + change.Removed.Count + change.Services.Count > 0)
+                    {
+                        yield return change;
+                    }
                 }
             }
         }

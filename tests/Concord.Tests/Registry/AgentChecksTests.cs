@@ -9,7 +9,6 @@ using Concord.Server.Registry.Checks;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Push;
 using Concord.Server.Registry.Records;
-using Concord.Server.Registry.Rpc;
 using Concord.Tests.Client;
 using Concord.Tests.Store;
 using Grpc.Core;
