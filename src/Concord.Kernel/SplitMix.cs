@@ -16,10 +16,5 @@ public struct SplitMix(ulong seed)
     /// <summary>
     /// Each bit of the result depends on each bit of the value. Weak hashes need this as their last step.
     /// </summary>
-    public static ulong Mix(ulong value)
-    {
-        value = (value ^ (value >> 30)) * 0xBF58476D1CE4E5B9;
-        value = (value ^ (value >> 27)) * 0x94D049BB133111EB;
-        return value ^ (value >> 31);
-    }
+    public static ulong Mix(ulong value) => BitMixer.Mix(value);
 }

@@ -67,7 +67,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan patience, int? a
                         deadline: deadline,
                         cancellationToken: cancellation
                     );
-                    _headers = headers = new() { { "token", token.Token } };
+                    _headers = headers = new() { { EtcdHeaders.Token, token.Token } };
                 }
 
                 return await call(new(_channels[member]), new(headers, deadline, cancellation)).ConfigureAwait(false);

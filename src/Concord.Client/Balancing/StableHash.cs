@@ -1,3 +1,5 @@
+using Concord.Kernel;
+
 namespace Concord.Client.Balancing;
 
 /// <summary>
@@ -23,12 +25,7 @@ public static class StableHash
     }
 
     /// <summary>Mixes a value: every bit of the result depends on every bit of the value.</summary>
-    internal static ulong Mix(ulong value)
-    {
-        value = (value ^ (value >> 30)) * 0xBF58476D1CE4E5B9;
-        value = (value ^ (value >> 27)) * 0x94D049BB133111EB;
-        return value ^ (value >> 31);
-    }
+    internal static ulong Mix(ulong value) => BitMixer.Mix(value);
 
     /// <summary>
     /// Converts a hash to an index below <paramref name="count"/>. It uses the upper bits and needs no division.

@@ -25,7 +25,7 @@ internal sealed class FailoverInvoker(
     /// A header of etcd. It asks a member to end the stream if the member loses its leader. Without it, the stream
     /// would be silent although its connection works.
     /// </summary>
-    public static readonly Metadata RequireLeader = new() { { "hasleader", "true" } };
+    public static readonly Metadata RequireLeader = new() { { Protocol.Etcd.EtcdHeaders.RequireLeader, "true" } };
 
     /// <summary>
     /// If a registration moves to another server, its instance is critical for a moment. So this stream leaves a server

@@ -24,7 +24,7 @@ internal sealed class CallerAuthenticator(
     /// <summary>
     /// As etcd's clients send it; it may also come as <c>authorization</c>, with or without "Bearer".
     /// </summary>
-    private const string TokenHeader = "token";
+    private const string TokenHeader = Protocol.Etcd.EtcdHeaders.Token;
 
     /// <summary>
     /// No valid token or pair of name and password is longer. Longer ones are refused without a check.

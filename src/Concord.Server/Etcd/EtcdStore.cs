@@ -12,8 +12,6 @@ namespace Concord.Server.Etcd;
 /// <summary>The store for the services of etcd's API, with etcd's headers and errors.</summary>
 internal sealed class EtcdStore(IStore store, EtcdLimits limits)
 {
-    private const string RequireLeaderHeader = "hasleader";
-
     /// <summary>The indexes into <see cref="_reads"/>.</summary>
     private const int Ranges = 0,
         Transactions = 1;
@@ -117,7 +115,7 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits)
     public static bool RequiresLeader(ServerCallContext context) => RequiresLeader(context.GetHttpContext());
 
     private static bool RequiresLeader(HttpContext http) =>
-        http.Request.Headers.TryGetValue(RequireLeaderHeader, out var value) && value == "true";
+        http.Request.Headers.TryGetValue(EtcdHeaders.RequireLeader, out var value) && value == "true";
 
     public async ValueTask<KeySpaceView> ReadAsync(bool serializable, CancellationToken cancellation)
     {

@@ -205,7 +205,7 @@ internal sealed class RemoteRegion : IRegionStore
                         deadline: now + Patience,
                         cancellationToken: cancellation
                     );
-                    _headers = new() { { "token", token.Token } };
+                    _headers = new() { { EtcdHeaders.Token, token.Token } };
                 }
 
                 return await call(new(channel), new(_headers, now + patience, cancellation));

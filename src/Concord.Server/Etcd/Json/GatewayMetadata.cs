@@ -22,7 +22,7 @@ internal static class GatewayMetadata
         {
             Add(
                 metadata,
-                "token",
+                Protocol.Etcd.EtcdHeaders.Token,
                 token.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? token[Bearer.Length..] : token,
                 "Authorization"
             );
