@@ -4,6 +4,36 @@ namespace Concord.Cli.Completion;
 
 internal sealed class CompletionCommand : CliCommand
 {
+    /// <summary>
+    /// The scripts ask the command itself: <c>concord "[suggest:N]" LINE</c> prints what can be typed at position N of
+    /// LINE.
+    /// </summary>
+    private const string Bash = """
+        _concord_complete() {
+          local IFS=$'\n'
+          COMPREPLY=($(compgen -W "$(concord "[suggest:$COMP_POINT]" "$COMP_LINE" 2>/dev/null)" -- "${COMP_WORDS[COMP_CWORD]}"))
+        }
+        complete -o default -F _concord_complete concord
+        """;
+
+    private const string Zsh = """
+        _concord_complete() {
+          local -a found
+          found=("${(@f)$(concord "[suggest:$CURSOR]" "$BUFFER" 2>/dev/null)}")
+          compadd -a found
+        }
+        compdef _concord_complete concord
+        """;
+
+    private const string PowerShell = """
+        Register-ArgumentCompleter -Native -CommandName concord -ScriptBlock {
+          param($word, $line, $position)
+          concord "[suggest:$position]" "$line" 2>$null | ForEach-Object {
+            [System.Management.Automation.CompletionResult]::new($_, $_, 'ParameterValue', $_)
+          }
+        }
+        """;
+
     private static readonly string[] Shells = ["bash", "zsh", "pwsh"];
 
     private readonly Argument<string> _shell = new("bash|zsh|pwsh")
@@ -45,34 +75,4 @@ internal sealed class CompletionCommand : CliCommand
         call.Host.Out.Write('\n');
         return Task.FromResult(ExitCode.Ok);
     }
-
-    /// <summary>
-    /// The scripts ask the command itself: <c>concord "[suggest:N]" LINE</c> prints what can be typed at position N of
-    /// LINE.
-    /// </summary>
-    private const string Bash = """
-        _concord_complete() {
-          local IFS=$'\n'
-          COMPREPLY=($(compgen -W "$(concord "[suggest:$COMP_POINT]" "$COMP_LINE" 2>/dev/null)" -- "${COMP_WORDS[COMP_CWORD]}"))
-        }
-        complete -o default -F _concord_complete concord
-        """;
-
-    private const string Zsh = """
-        _concord_complete() {
-          local -a found
-          found=("${(@f)$(concord "[suggest:$CURSOR]" "$BUFFER" 2>/dev/null)}")
-          compadd -a found
-        }
-        compdef _concord_complete concord
-        """;
-
-    private const string PowerShell = """
-        Register-ArgumentCompleter -Native -CommandName concord -ScriptBlock {
-          param($word, $line, $position)
-          concord "[suggest:$position]" "$line" 2>$null | ForEach-Object {
-            [System.Management.Automation.CompletionResult]::new($_, $_, 'ParameterValue', $_)
-          }
-        }
-        """;
 }

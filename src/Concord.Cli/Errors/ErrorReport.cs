@@ -9,6 +9,17 @@ namespace Concord.Cli.Errors;
 /// <summary>A failure as standard error shows it: what went wrong, where, and what to do. As text or as JSON.</summary>
 internal sealed record ErrorReport
 {
+    public const string NoServer =
+        "Is the server running? "
+        + "Start one with 'concord-server --dev', or name others with --endpoints or CONCORD_ENDPOINTS.";
+
+    public const string WrongPort =
+        "Name the address that the server has for clients (--listen-client-urls, "
+        + "usually port 2379) with --endpoints or CONCORD_ENDPOINTS; port 2380 is for members.";
+
+    /// <summary>EPIPE: the program that reads our output (such as head or less) has ended.</summary>
+    private const int BrokenPipe = 32;
+
     public required ExitCode ExitCode { get; init; }
 
     public required string Code { get; init; }
@@ -97,14 +108,6 @@ internal sealed record ErrorReport
             _ => null,
         };
 
-    public const string NoServer =
-        "Is the server running? "
-        + "Start one with 'concord-server --dev', or name others with --endpoints or CONCORD_ENDPOINTS.";
-
-    public const string WrongPort =
-        "Name the address that the server has for clients (--listen-client-urls, "
-        + "usually port 2379) with --endpoints or CONCORD_ENDPOINTS; port 2380 is for members.";
-
     private static bool IsHandshake(Exception? exception) =>
         exception is not null
         && (exception is AuthenticationException or ObjectDisposedException || IsHandshake(exception.InnerException));
@@ -179,9 +182,6 @@ internal sealed record ErrorReport
             screen.Line(Ink.Dim("  remedy: "), Visible.Of(Remedy));
         }
     }
-
-    /// <summary>EPIPE: the program that reads our output (such as head or less) has ended.</summary>
-    private const int BrokenPipe = 32;
 
     private static string CodeOf(ExitCode exitCode) =>
         exitCode switch

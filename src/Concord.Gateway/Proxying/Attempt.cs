@@ -7,16 +7,6 @@ namespace Concord.Gateway.Proxying;
 internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retries)
 {
     /// <summary>
-    /// Statuses after which another instance may succeed. After a 500 the request may have had an effect, and the
-    /// result would probably be the same elsewhere.
-    /// </summary>
-    private static bool IsElsewhereBetter(int status) =>
-        status
-            is StatusCodes.Status502BadGateway
-                or StatusCodes.Status503ServiceUnavailable
-                or StatusCodes.Status504GatewayTimeout;
-
-    /// <summary>
     /// Guards the end of the wait. An answer that has begun continues, whatever happens to the instance.
     /// </summary>
     private readonly Lock _gate = new();
@@ -166,6 +156,16 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
                         or HttpRequestError.SecureConnectionError
                 }
                 or OperationCanceledException { InnerException: TimeoutException };
+
+    /// <summary>
+    /// Statuses after which another instance may succeed. After a 500 the request may have had an effect, and the
+    /// result would probably be the same elsewhere.
+    /// </summary>
+    private static bool IsElsewhereBetter(int status) =>
+        status
+            is StatusCodes.Status502BadGateway
+                or StatusCodes.Status503ServiceUnavailable
+                or StatusCodes.Status504GatewayTimeout;
 
     private static CallOutcome OutcomeOf(int status) => status >= 500 ? CallOutcome.Failure : CallOutcome.Success;
 

@@ -9,6 +9,8 @@ namespace Concord.Server.Telemetry;
 /// </summary>
 internal sealed class PrometheusText : IDisposable
 {
+    public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
+
     private readonly CollectorRegistry _registry = Metrics.NewCustomRegistry();
     private readonly MeterListener _listener = new();
     private readonly List<PrometheusFamily> _families = [];
@@ -41,8 +43,6 @@ internal sealed class PrometheusText : IDisposable
         );
         _listener.Start();
     }
-
-    public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
     /// <summary>The text has ten to a hundred kilobytes.</summary>
     public async Task<MemoryStream> ReadAsync(CancellationToken cancellation)

@@ -10,6 +10,8 @@ namespace Concord.Server.Configs.Documents;
 /// <param name="isNew">As in <see cref="ConfigDocument.Parse"/>.</param>
 internal sealed class DocumentTree(bool keepsReferences, bool isNew)
 {
+    internal const string DocumentField = "document.content";
+
     private int _keys;
     private int _nodes;
     private int _characters;
@@ -161,8 +163,6 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
 
     public static ConfigException TooLarge(string message, string remedy, int line = 0, int column = 0) =>
         new(new ConfigError(ConfigErrorCode.TooLarge, message, DocumentField, remedy) { Line = line, Column = column });
-
-    internal const string DocumentField = "document.content";
 
     private void Count(int line, int column)
     {
