@@ -34,6 +34,19 @@ public sealed partial class SourceRulesTests
         Assert.Equal(refused, LongLines([.. allowed, .. refused]));
     }
 
+    [Fact]
+    public void Constants_and_fields_come_before_methods() =>
+        Assert.All(Repository.SourceFiles("src"), file => Assert.Empty(LateFields(File.ReadLines(file))));
+
+    [Fact]
+    public void The_order_of_members_is_checked_for_each_type()
+    {
+        string[] fields = ["    private int _count;", "    public const int Max = 3;"];
+        var method = "    public void Add(int more) => _count += more;";
+
+        Assert.Equal(fields, LateFields(["{", .. fields, method, .. fields, "}", "{", .. fields, "}"]));
+    }
+
     /// <summary>The client cannot refer to the server, so it has a copy of this limit.</summary>
     [Fact]
     public void Client_and_server_have_the_same_limit_of_subscriptions() =>
@@ -101,6 +114,28 @@ public sealed partial class SourceRulesTests
             }
         }
     }
+
+    private static IEnumerable<string> LateFields(IEnumerable<string> lines)
+    {
+        var hasMethods = false;
+        foreach (var line in lines)
+        {
+            if (!Field().IsMatch(line))
+            {
+                hasMethods = line != "{" && (hasMethods || Method().IsMatch(line));
+            }
+            else if (hasMethods)
+            {
+                yield return line;
+            }
+        }
+    }
+
+    [GeneratedRegex(@"^    (public|internal|protected|private) (const |static readonly |[^=]* _\w+( = |[;,]$))")]
+    private static partial Regex Field();
+
+    [GeneratedRegex(@"^    (public|internal|protected|private) (?!.*\b(record|class|struct)\b)[^=]*[\w>]\(")]
+    private static partial Regex Method();
 
     [GeneratedRegex(@"https?://[^\s""{]{60}")]
     private static partial Regex LongUrl();
