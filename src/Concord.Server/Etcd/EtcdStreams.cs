@@ -32,6 +32,8 @@ internal sealed class EtcdStreams(LeaderMonitor leader, IHostApplicationLifetime
         catch (IOException)
         {
             // The client has reset the stream. It cannot get an answer, and there is no server error to log.
+            // The status is for the metrics.
+            context.Status = Status.DefaultCancelled;
         }
         catch (OperationCanceledException)
             when (!context.CancellationToken.IsCancellationRequested && ending.IsCancellationRequested)
