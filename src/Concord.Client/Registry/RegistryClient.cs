@@ -11,7 +11,7 @@ namespace Concord.Client.Registry;
 /// </remarks>
 public sealed class RegistryClient
 {
-    /// <summary>Lists of services are read in pages, because a whole one may be larger than a message.</summary>
+    /// <summary>Lists of services are read in pages, because a whole list may be larger than a message.</summary>
     private const int PageSize = 1_000;
 
     private readonly FailoverInvoker _invoker;
@@ -205,8 +205,8 @@ public sealed class RegistryClient
     }
 
     /// <summary>
-    /// Sets the panic threshold of a service. If fewer percent of its instances are healthy, callers that ask for
-    /// healthy instances get all of them.
+    /// Sets the panic threshold of a service. If less than this percentage of its instances is healthy, callers that
+    /// ask for healthy instances get all of them.
     /// </summary>
     public async Task SetPanicPercentAsync(
         string service,

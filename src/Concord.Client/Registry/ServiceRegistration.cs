@@ -138,7 +138,8 @@ internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.Reg
     private const int HeartbeatsPerTtl = 3;
 
     /// <summary>
-    /// Servers keep a lost instance for a minute. In this time, a store is not replaced more often than this.
+    /// The most generations that are remembered. Servers keep a lost instance for a minute. In that time, a store is
+    /// not replaced more often than this.
     /// </summary>
     private const int GenerationsMax = 8;
 
@@ -154,8 +155,8 @@ internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.Reg
     private bool _isLeaving;
 
     /// <summary>
-    /// All generations that the instance was given, the newest last, and those that were not tried on this stream. If
-    /// an empty store was started by mistake and the former one is back, that one knows the instance by its former
+    /// All generations that the instance was given, the newest last, and those that were not tried on this stream. An
+    /// empty store may be started by mistake. When the former store is back, it knows the instance by an earlier
     /// generation. It must not mistake the instance for another process.
     /// </summary>
     private readonly List<long> _given = [];
@@ -276,8 +277,8 @@ internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.Reg
     }
 
     /// <summary>
-    /// When the stream moves to another server, the instance is critical for a moment. The server answers often enough
-    /// to be judged by its own answers.
+    /// When the stream moves to another server, the instance is critical for a moment. The server answers on this
+    /// stream often enough to show whether it is alive.
     /// </summary>
     protected override bool LeavesWithOthers => false;
 
@@ -319,8 +320,8 @@ internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.Reg
     }
 
     /// <summary>
-    /// Long enough for one late heartbeat, and short enough to register at another server before the time to live is
-    /// over.
+    /// This is long enough for one late heartbeat, and short enough to register at another server before the time to
+    /// live is over.
     /// </summary>
     protected override TimeSpan Patience_NeedsGate() =>
         WasHeard ? _timeToLive * 2 / HeartbeatsPerTtl : Options.CallTimeout;
@@ -453,8 +454,9 @@ internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.Reg
                 break;
             case "stopped":
             case "no_leader" or "connection_lost" when !_isKnown:
-                // This server cannot reach the others, which may work. If it holds the instance already, the stream
-                // stays: on a break, the server would mark the instance as critical as soon as there is a leader again.
+                // This server cannot reach the others, which may work. If the instance is already registered here, the
+                // stream stays open. Otherwise the server would mark the instance as critical as soon as there is a
+                // leader again.
                 throw new ConcordUnavailableException(error.Message);
             case "too_many_requests"
             or "no_leader"
@@ -463,7 +465,7 @@ internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.Reg
             or "leader_changed"
             or "disk_full"
             or "no_space":
-                // The servers cannot accept it at the moment. It is sent again with the next heartbeat.
+                // The servers cannot accept the request at the moment. It is sent again with the next heartbeat.
                 (_saying, _pauses) = (0, true);
                 break;
             default:

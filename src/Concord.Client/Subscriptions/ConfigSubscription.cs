@@ -172,7 +172,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
             if (_subscribedOn != connection || wait <= TimeSpan.Zero)
             {
                 (_subscribedOn, _askAgainAt) = (connection, null);
-                // The answer to the request leads to a new report.
+                // A new report follows the answer to the request.
                 _reportDue = false;
                 due.Add(new V1.WatchConfigRequest { Subscribe = SubscribeRequest_NeedsGate(instance) });
                 return null;

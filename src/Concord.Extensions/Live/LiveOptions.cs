@@ -75,7 +75,8 @@ internal sealed class LiveOptionsMonitor<
 
     public IDisposable OnChange(Action<T, string?> listener)
     {
-        // Making the options once shows which settings they read. From then on they are used to check releases.
+        // Creating the options once shows which settings they read. From then on, each new release is validated with
+        // them.
         foreach (var name in _names.Where(name => !_made.ContainsKey(name)))
         {
             TryMake(name);
@@ -271,7 +272,7 @@ internal sealed class OptionsJudge(IConfiguration configuration, IServiceScopeFa
     public ReadSet? ReadsOf(Type type, string name) =>
         _watched.TryGetValue((type, name), out var watched) ? watched.Reads : null;
 
-    /// <summary>Adds the reasons against the new settings.</summary>
+    /// <summary>Adds the reasons for rejecting the new settings.</summary>
     public void Judge(
         ConfigFollower follower,
         FollowedData candidate,

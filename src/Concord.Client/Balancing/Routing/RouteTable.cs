@@ -41,7 +41,8 @@ internal sealed record RouteTable(
             return chosen;
         }
 
-        // A small share often has one instance. If the call has tried it, another share is better than the same again.
+        // A small share often has one instance. If the call has tried it, another share is better than the same
+        // instance again.
         foreach (var draw in Draws)
         {
             if (
@@ -182,7 +183,7 @@ internal sealed class RouteBuilder(IBalancingPolicy policy, EndpointPoolOptions 
             able = [.. splits.Where(one => one.Share > 0)];
         }
 
-        // A split that gets no share has no callable endpoints, and its panic does not concern the other calls.
+        // A split that gets no share has no callable endpoints, and its panic mode does not affect the other calls.
         var callable = able.SelectMany(one => one.Callable).ToHashSet();
         var total = able.Sum(one => one.Share);
         var bound = 0.0;
