@@ -17,23 +17,30 @@ public sealed class FileDisk : IDisk
     public long FreeBytes => Guard("ask for free space of", Root, () => new DriveInfo(Root).AvailableFreeSpace);
 
     /// <summary>
-    /// Only this user may read the file, also outside a data directory, because a backup holds every value.
+    /// Only this user may read the file, also outside a data directory, because a backup holds every value. The file
+    /// has this mode from its first moment: whoever could open it before a change of the mode would keep that access.
     /// </summary>
-    public IDiskFile Create(string path) => new FileDiskFile(path, Guard("create", Full(path), () =>
-            {
-                SafeFileHandle handle = File.OpenHandle(
-                    Full(path),
-                    FileMode.CreateNew,
-                    FileAccess.ReadWrite,
-                    FileShare.Read | FileShare.Delete
-                );
-                if (!OperatingSystem.IsWindows())
-                {
-                    File.SetUnixFileMode(handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-                }
+    public IDiskFile Create(string path)
+    {
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.ReadWrite,
+            Share = FileShare.Read | FileShare.Delete,
+            BufferSize = 0,
+        };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
 
-                return handle;
-            }));
+        // Only a stream can create a file with a mode. It owns the handle.
+        return Guard("create", Full(path), () =>
+        {
+            var stream = new FileStream(Full(path), options);
+            return new FileDiskFile(path, stream.SafeFileHandle, stream);
+        });
+    }
 
     public IDiskFile Open(string path, bool writable) =>
         new FileDiskFile(
@@ -150,7 +157,7 @@ public sealed class FileDisk : IDisk
         }
     }
 
-    private sealed class FileDiskFile(string path, SafeFileHandle handle) : IDiskFile
+    private sealed class FileDiskFile(string path, SafeFileHandle handle, FileStream? owner = null) : IDiskFile
     {
         public string Path => path;
 
@@ -249,6 +256,10 @@ public sealed class FileDisk : IDisk
             }
         }
 
-        public void Dispose() => handle.Dispose();
+        public void Dispose()
+        {
+            owner?.Dispose();
+            handle.Dispose();
+        }
     }
 }

@@ -63,6 +63,24 @@ public sealed class FileDiskTests : IDisposable
         }
     }
 
+    /// <summary>Another user could open the file before a change of its mode, and read what is written later.</summary>
+    [Fact]
+    public async Task A_new_file_has_its_mode_from_the_first_moment()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems do not report the changes of files in order.");
+        var disk = new FileDisk(_root);
+        var changed = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var watcher = new FileSystemWatcher(_root) { NotifyFilter = NotifyFilters.Attributes };
+        watcher.Changed += (_, change) => changed.TrySetResult(change.Name);
+        watcher.EnableRaisingEvents = true;
+
+        disk.Create("backup").Dispose();
+        disk.Create("later").Dispose();
+        File.SetAttributes(Path.Combine(_root, "later"), FileAttributes.ReadOnly);
+
+        Assert.Equal("later", await changed.Task.WaitAsync(TestContext.Current.CancellationToken));
+    }
+
     [Fact]
     public void A_second_owner_is_refused_with_the_remedy()
     {
