@@ -212,8 +212,10 @@ public static class MessageCodec
                 (EntryKind)reader.Byte(),
                 reader.Bytes(MaxEntryBytes)
             );
-            bool valid = entries[i].Term >= lastTerm && entries[i].Term <= term && entries[i].Kind <= EntryKind.Empty;
-            if (!valid)
+
+            // The kind is not checked. A newer program may have written the entry, and the member must get it to stop
+            // at it with the reason. A refused message would only be sent again and again.
+            if (entries[i].Term < lastTerm || entries[i].Term > term)
             {
                 return null;
             }
