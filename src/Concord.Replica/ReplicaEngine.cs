@@ -45,7 +45,7 @@ internal sealed class ReplicaEngine : IDisposable
     private readonly SnapshotWorker _snapshots;
     private readonly PeerNetwork? _network;
 
-    /// <summary>The real network, or the simulated one. Null in a cluster of one member.</summary>
+    /// <summary>The network as the turns use it. Null in a cluster of one member.</summary>
     private readonly IPeerNetwork? _others;
     private readonly SnapshotSender? _outgoing;
     private readonly SnapshotReceiver? _incoming;
@@ -81,13 +81,20 @@ internal sealed class ReplicaEngine : IDisposable
             && (peers.ListensAlone || node.Membership.Voters is not [var only] || only != node.Id)
         )
         {
+            Action<List<PeerMessage>, long> receive = steps is null
+                ? Shared.Inbox.Receive
+                : (messages, bytes) => Shared.Inbox.Receive(messages.ConvertAll(steps.Received), bytes);
             _incoming = new(
                 storage.Snapshots,
                 () => new(Shared.Facts.AppliedIndex),
-                message => Shared.Inbox.Receive([message], 0),
-                peerEvents
+                message => receive([message], 0),
+                peerEvents,
+                steps?.RunOnPool
             );
-            _network = new(peers, options.Metrics, Report, Shared.Inbox.Receive, _incoming.Receive, peerEvents);
+            var transport = steps?.Transport(_incoming)
+                ?? new SocketTransport(peers, SocketTransport.Feeding(_incoming), peerEvents);
+            _network = new(peers, transport, options.Metrics, Report, receive, peerEvents);
+            _others = steps?.Network(_network) ?? _network;
             _outgoing = new(
                 peers,
                 storage.Snapshots,
@@ -98,14 +105,13 @@ internal sealed class ReplicaEngine : IDisposable
             );
         }
 
-        _others = steps?.Network ?? _network;
         _writer = new(storage, events, options, Send, Shared.Inbox, Shared.Fail);
         _snapshots = new(storage.Snapshots, _writer, options, events);
         var parts = new ReplicaParts(
             _writer,
             _snapshots,
             _others,
-            steps?.SendSnapshot ?? (_outgoing is null ? null : _outgoing.Send),
+            _outgoing is null ? null : _outgoing.Send,
             snapshot =>
                 new SnapshotLoad(events, CancellationToken.None, isStepped: steps is not null).Run(storage, snapshot),
             _incoming is null ? null : _incoming.DropOvertaken

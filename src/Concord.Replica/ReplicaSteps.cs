@@ -7,17 +7,22 @@ using Concord.Store;
 namespace Concord.Replica;
 
 /// <summary>
-/// Lets the simulator run a replica without threads. The simulator provides the network and the random seed, and runs
-/// the work that a server runs on threads. The code of the replica is the same in both.
+/// Lets the simulator run a replica without threads. The simulator provides the connections and the random seed, and
+/// runs the work that a server runs on threads. The code of the replica is the same in both.
 /// </summary>
 internal sealed record ReplicaSteps
 {
     /// <summary>Replaces the system's random source, so that a seed determines the run.</summary>
     public required ulong Seed { get; init; }
 
-    public required IPeerNetwork Network { get; init; }
+    /// <summary>Returns the transport, which gives the snapshots that arrive to the receiver.</summary>
+    public required Func<SnapshotReceiver, IPeerTransport> Transport { get; init; }
 
-    public required Action<RaftMessage.InstallSnapshot> SendSnapshot { get; init; }
+    /// <summary>Returns the network that the turns use, so that the simulator sees what they send.</summary>
+    public required Func<PeerNetwork, IPeerNetwork> Network { get; init; }
+
+    /// <summary>Sees each message and snapshot of another member before the replica does, and may change it.</summary>
+    public required Converter<PeerMessage, PeerMessage> Received { get; init; }
 
     public required Func<KeySpaceView, WatchHub> Watches { get; init; }
 

@@ -48,12 +48,16 @@ if (arguments.Canary is { } name && (canary = Canary.Find(name)) is null)
     return name.Length == 0 ? 0 : 2;
 }
 
-string nodes = (arguments.Nodes is { } count ? $" --nodes {count}" : "") + (arguments.HasStore ? " --store" : "");
+string nodes =
+    (arguments.Nodes is { } count ? $" --nodes {count}" : "")
+    + (arguments.HasStore ? " --store" : "")
+    + (arguments.HasUpgrades ? " --upgrades" : "");
 var series = new RunSeries(
     new()
     {
         Members = arguments.Nodes ?? canary?.Members,
         HasStore = arguments.HasStore || canary is { HasStore: true },
+        HasUpgrades = arguments.HasUpgrades || canary is { HasUpgrades: true },
         Trace = arguments.IsTraced ? Console.Out : null,
         Rules = canary?.Rules ?? (static () => new()),
     },

@@ -19,6 +19,7 @@ internal sealed record SimulatorArguments
           --minutes M       runs of rising seeds for M minutes of real time (from --seed, or from 1)
           --nodes N         members that found the cluster, 1 to 7 (default: drawn from the seed)
           --store           a store outside of the cluster has the only vote
+          --upgrades        operators update the members one by one in every run (default: in one of four)
           --canary NAME     breaks a rule on purpose; the run must fail (without NAME: lists them)
           --trace           writes everything that happens, for one seed
           --verbose         a line per run, not only for those that fail
@@ -44,6 +45,8 @@ internal sealed record SimulatorArguments
 
     public bool HasStore { get; init; }
 
+    public bool HasUpgrades { get; init; }
+
     public bool IsHelp { get; init; }
 
     public string? Error { get; init; }
@@ -56,7 +59,7 @@ internal sealed record SimulatorArguments
             string option = args[i];
             string? value =
                 i + 1 < args.Length && !args[i + 1].StartsWith("--", StringComparison.Ordinal) ? args[i + 1] : null;
-            i += option is "--trace" or "--verbose" or "--help" or "--store" || value is null ? 0 : 1;
+            i += option is "--trace" or "--verbose" or "--help" or "--store" or "--upgrades" || value is null ? 0 : 1;
             result = option switch
             {
                 "--seed" => Seed(result, value),
@@ -83,6 +86,7 @@ internal sealed record SimulatorArguments
                 "--trace" => result with { IsTraced = true },
                 "--verbose" => result with { IsVerbose = true },
                 "--store" => result with { HasStore = true },
+                "--upgrades" => result with { HasUpgrades = true },
                 "--help" or "-h" or "-?" => result with { IsHelp = true },
                 _ => result with { Error = $"'{option}' is not an option" },
             };

@@ -4,8 +4,8 @@ namespace Concord.Replica.Peers;
 
 /// <summary>
 /// The network between the members, as the replica's turns use it. No method blocks. <see cref="PeerNetwork"/>
-/// implements it with connections, the simulator in simulated time. Both deliver a message at most once, and the
-/// messages from one member to another in order.
+/// implements it, and tests put themselves in front of it. It delivers a message at most once, and the messages from
+/// one member to another in order.
 /// </summary>
 internal interface IPeerNetwork
 {

@@ -50,20 +50,7 @@ internal sealed class PeerConnection : IDisposable
             var frame = new FrameBuffer();
             hello.Encode(frame);
             stream.Write(frame.Written);
-            if (!connection.Reader.TryRead(out var answer))
-            {
-                throw new PeerProtocolException(
-                    "the connection was closed without an answer; does one side use TLS and the other not?"
-                );
-            }
-
-            var welcome = PeerWelcome.Decode(answer);
-            if (welcome.Refusal != PeerRefusal.None)
-            {
-                throw new PeerRefusedException(welcome.Refusal, welcome.Text);
-            }
-
-            connection.Version = welcome.Version;
+            connection.Version = PeerWelcome.Read(connection.Reader);
             return connection;
         }
         catch (AuthenticationException error)
@@ -101,6 +88,10 @@ internal sealed class PeerConnection : IDisposable
     }
 
     public void Send(FrameBuffer frames) => Stream.Write(frames.Written);
+
+    /// <summary>Closes the connection when the token is cancelled, until the result is disposed.</summary>
+    public CancellationTokenRegistration EndWith(CancellationToken cancellation) =>
+        cancellation.UnsafeRegister(static connection => ((PeerConnection)connection!).Dispose(), this);
 
     /// <summary>Removes the timeout for reads. TCP keep-alive notices a dead connection.</summary>
     public void ReadWithoutTimeout() => _socket.ReceiveTimeout = 0;

@@ -137,4 +137,22 @@ internal sealed record PeerWelcome(PeerRefusal Refusal, string Text, int Version
         var reader = new PeerReader(payload);
         return new((PeerRefusal)reader.Byte(), reader.Text(), reader.Int32());
     }
+
+    /// <summary>Reads the answer to a hello. Returns the protocol version of the connection.</summary>
+    /// <exception cref="PeerRefusedException">The other member refused the connection.</exception>
+    /// <exception cref="IOException">The connection broke, or another program answers.</exception>
+    public static int Read(FrameReader reader)
+    {
+        if (!reader.TryRead(out var answer))
+        {
+            throw new PeerProtocolException(
+                "the connection was closed without an answer; does one side use TLS and the other not?"
+            );
+        }
+
+        var welcome = Decode(answer);
+        return welcome.Refusal == PeerRefusal.None
+            ? welcome.Version
+            : throw new PeerRefusedException(welcome.Refusal, welcome.Text);
+    }
 }

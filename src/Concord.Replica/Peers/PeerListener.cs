@@ -1,27 +1,8 @@
-using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using Concord.Raft;
 
 namespace Concord.Replica.Peers;
-
-/// <summary>The callbacks of a listener. They run on the threads of the connections.</summary>
-/// <param name="Refuse">Returns the reason to refuse a connection, or null to accept it.</param>
-/// <param name="Answer">Answers <see cref="PeerLane.Question"/>.</param>
-/// <param name="Tell">Answers <see cref="PeerLane.Inquiry"/>.</param>
-/// <param name="Connected">Another member has connected. Its hello has its addresses.</param>
-/// <param name="Received">Takes received messages, in order, and their size. Blocks while too many wait.</param>
-/// <param name="Ended">The connection from a member ended.</param>
-/// <param name="Snapshot">Receives a snapshot from the connection.</param>
-internal sealed record PeerHandlers(
-    Func<PeerHello, PeerWelcome?> Refuse,
-    Func<ClusterFacts> Answer,
-    Func<ReadOnlyMemory<byte>> Tell,
-    Action<PeerHello> Connected,
-    Action<MemberId, List<PeerMessage>, long> Received,
-    Action<MemberId> Ended,
-    Action<MemberId, PeerConnection> Snapshot
-);
 
 /// <summary>Accepts connections on the peer addresses. Each connection has its own thread.</summary>
 internal sealed class PeerListener : IDisposable
@@ -36,7 +17,7 @@ internal sealed class PeerListener : IDisposable
     private static readonly TimeSpan AcceptRetry = TimeSpan.FromMilliseconds(100);
 
     private readonly PeerOptions _options;
-    private readonly PeerHandlers _handlers;
+    private readonly Action<MemberId, PeerConnection> _snapshot;
     private readonly PeerLog _events;
     private readonly List<(Socket Socket, Thread Thread)> _listeners = [];
     private readonly Dictionary<Thread, Socket> _connections = [];
@@ -44,11 +25,15 @@ internal sealed class PeerListener : IDisposable
     private readonly Lock _lock = new();
     private readonly ManualResetEventSlim _stopped = new();
 
+    /// <summary>Set before the first connection is accepted.</summary>
+    private PeerNetwork _network = null!;
+
+    /// <param name="snapshot">Receives a snapshot from a connection, on its thread.</param>
     /// <exception cref="SocketException">An address cannot be bound.</exception>
-    public PeerListener(PeerOptions options, PeerHandlers handlers, PeerLog events)
+    public PeerListener(PeerOptions options, Action<MemberId, PeerConnection> snapshot, PeerLog events)
     {
         _options = options;
-        _handlers = handlers;
+        _snapshot = snapshot;
         _events = events;
         try
         {
@@ -72,8 +57,9 @@ internal sealed class PeerListener : IDisposable
     /// <summary>The bound addresses with their actual ports.</summary>
     public IReadOnlyList<IPEndPoint> Endpoints { get; }
 
-    public void Start()
+    public void Start(PeerNetwork network)
     {
+        _network = network;
         foreach (var (_, thread) in _listeners)
         {
             thread.Start();
@@ -109,9 +95,7 @@ internal sealed class PeerListener : IDisposable
         _stopped.Dispose();
     }
 
-    /// <summary>
-    /// Closes the connections of these members. They may connect again, and are then accepted or refused again.
-    /// </summary>
+    /// <inheritdoc cref="IPeerTransport.Close"/>
     public void Close(IReadOnlySet<MemberId> members)
     {
         lock (_lock)
@@ -225,43 +209,18 @@ internal sealed class PeerListener : IDisposable
         }
 
         var frame = new FrameBuffer();
-        if (_handlers.Refuse(hello) is { } refusal)
+        var lane = _network.Greet(hello, address, frame);
+        if (lane == PeerLane.Messages)
         {
-            refusal.Encode(frame);
-            connection.Send(frame);
-            _events.Refused(address, refusal.Text);
+            Receive(connection, hello.From, frame);
             return;
         }
 
-        new PeerWelcome(PeerRefusal.None, "", _options.Versions.CommonWith(hello.Versions) ?? 0).Encode(frame);
-        if (hello.Lane == PeerLane.Question)
+        connection.Send(frame);
+        if (lane == PeerLane.Snapshot)
         {
-            _handlers.Answer().Encode(frame);
-            connection.Send(frame);
-            return;
+            _snapshot(hello.From, connection);
         }
-
-        if (hello.Lane == PeerLane.Inquiry)
-        {
-            frame.Begin();
-            frame.Write(_handlers.Tell().Span);
-            frame.End();
-            connection.Send(frame);
-            return;
-        }
-
-        if (hello.Lane == PeerLane.Snapshot)
-        {
-            connection.Send(frame);
-            _handlers.Snapshot(hello.From, connection);
-            return;
-        }
-
-        // This runs before the welcome is sent. After the welcome, this side must be able to answer the member, and may
-        // need its new address.
-        _handlers.Connected(hello);
-        _events.Accepted(hello.From.ToString(), hello.Name, address);
-        Receive(connection, hello.From, frame);
     }
 
     private void Receive(PeerConnection connection, MemberId from, FrameBuffer welcome)
@@ -271,20 +230,7 @@ internal sealed class PeerListener : IDisposable
         {
             connection.Send(welcome);
             connection.ReadWithoutTimeout();
-            var batch = new List<PeerMessage>();
-            while (connection.Reader.TryRead(out var payload))
-            {
-                long bytes = payload.Length;
-                batch.Add(PeerCodec.Decode(from, payload));
-                while (connection.Reader.HasFrame && connection.Reader.TryRead(out payload))
-                {
-                    bytes += payload.Length;
-                    batch.Add(PeerCodec.Decode(from, payload));
-                }
-
-                _handlers.Received(from, batch, bytes);
-                batch = [];
-            }
+            while (_network.Receive(from, connection.Reader)) { }
         }
         catch (Exception error) when (error is IOException or SocketException or ObjectDisposedException)
         {
@@ -293,8 +239,7 @@ internal sealed class PeerListener : IDisposable
 
         if (!_stopped.IsSet)
         {
-            _events.Ended(from.ToString(), reason);
-            _handlers.Ended(from);
+            _network.Ended(from, reason);
         }
     }
 }

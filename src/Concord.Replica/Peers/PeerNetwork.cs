@@ -1,5 +1,5 @@
+using System.Buffers;
 using System.Collections.Concurrent;
-using System.Net;
 using Concord.Node;
 using Concord.Raft;
 
@@ -7,7 +7,8 @@ namespace Concord.Replica.Peers;
 
 /// <summary>
 /// The connections to the other members. It sends messages, follows the configuration, and reports received messages
-/// and events. Its callers never wait for the network.
+/// and events. Its callers never wait for the network. It decides who is accepted and who is connected to, and an
+/// <see cref="IPeerTransport"/> moves the bytes.
 /// </summary>
 internal sealed class PeerNetwork : IPeerNetwork, IDisposable
 {
@@ -21,10 +22,8 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
     private readonly ReplicaMetrics _metrics;
     private readonly ConcurrentDictionary<MemberId, PeerTraffic> _traffic = new();
     private readonly PeerLog _events;
-    private readonly PeerListener _listener;
     private readonly Action<MemberId, PeerEvent> _report;
     private readonly Action<List<PeerMessage>, long> _received;
-    private readonly Action<MemberId, PeerConnection> _snapshot;
     private readonly Lock _lock = new();
     private readonly Dictionary<MemberId, IReadOnlyList<string>> _toldAddresses = [];
     private readonly Dictionary<MemberId, string> _gossip = [];
@@ -39,18 +38,16 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
     private bool _isStopping;
     private int _isToldRemoved;
 
-    /// <summary>Binds the addresses. Connections are accepted after <see cref="Start"/>.</summary>
+    /// <param name="transport">The network disposes it.</param>
     /// <param name="report">Called on any thread with the events of the connection to a member.</param>
     /// <param name="received">Called on a connection's thread with received messages. It may block to slow the sender
     /// down.</param>
-    /// <param name="snapshot">Receives a snapshot from a connection, on its thread.</param>
-    /// <exception cref="System.Net.Sockets.SocketException">An address cannot be bound.</exception>
     public PeerNetwork(
         PeerOptions options,
+        IPeerTransport transport,
         ReplicaMetrics metrics,
         Action<MemberId, PeerEvent> report,
         Action<List<PeerMessage>, long> received,
-        Action<MemberId, PeerConnection> snapshot,
         PeerLog events
     )
     {
@@ -59,24 +56,11 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
         _events = events;
         _report = report;
         _received = received;
-        _snapshot = snapshot;
+        Transport = transport;
         _facts = new(options.Identity.ClusterId, Self, MemberId.None, LogIndex.Zero, Membership.Empty);
-        _listener = new(
-            options,
-            new(
-                Refuse,
-                () => _facts,
-                () => Tell(),
-                TakeAddresses,
-                Received,
-                Suspect,
-                (from, connection) => _snapshot(from, connection)
-            ),
-            events
-        );
     }
 
-    public IReadOnlyList<IPEndPoint> Endpoints => _listener.Endpoints;
+    public IPeerTransport Transport { get; }
 
     /// <summary>
     /// Returns this member's answer to <see cref="Ask"/>. It is called on the connections' threads and must not throw.
@@ -88,7 +72,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
 
     private MemberId Self => new(_options.Identity.MemberId);
 
-    public void Start() => _listener.Start();
+    public void Start() => Transport.Start(this);
 
     /// <summary>Connects to the members of the newest configuration, committed or not.</summary>
     public void Follow(Membership membership)
@@ -121,7 +105,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             Reconnect();
         }
 
-        _listener.Close(removed);
+        Transport.Close(removed);
     }
 
     /// <summary>Queues a message until <see cref="Flush"/>. False if it was dropped: it is then never sent.</summary>
@@ -192,24 +176,13 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             return ReadOnlyMemory<byte>.Empty;
         }
 
-        var hello = new PeerHello(
-            _options.Versions,
-            PeerLane.Inquiry,
-            _options.Identity.ClusterId,
-            Self,
-            member,
-            _options.Identity.Name,
-            []
-        );
+        var hello = _options.HelloTo(member, PeerLane.Inquiry) with { PeerUrls = [] };
         foreach (var url in AddressesOf(member))
         {
             try
             {
                 using var connection = PeerConnection.Open(new(url), hello, _options, cancellation);
-                using var ending = cancellation.UnsafeRegister(
-                    static connection => ((PeerConnection)connection!).Dispose(),
-                    connection
-                );
+                using var ending = connection.EndWith(cancellation);
                 if (connection.Reader.TryRead(out var answer))
                 {
                     return answer;
@@ -247,6 +220,89 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
         }
     }
 
+    /// <summary>Writes the answer to the hello of a new connection, which the transport then sends.</summary>
+    /// <returns>What the other side sends next, or null if the connection ends after the answer. A connection for
+    /// messages needs a call of <see cref="Ended"/>, even if the answer cannot be sent.</returns>
+    public PeerLane? Greet(PeerHello hello, string address, FrameBuffer answer)
+    {
+        if (Refuse(hello) is { } refusal)
+        {
+            refusal.Encode(answer);
+            _events.Refused(address, refusal.Text);
+            return null;
+        }
+
+        new PeerWelcome(PeerRefusal.None, "", _options.Versions.CommonWith(hello.Versions) ?? 0).Encode(answer);
+        switch (hello.Lane)
+        {
+            case PeerLane.Question:
+                _facts.Encode(answer);
+                return null;
+            case PeerLane.Inquiry:
+                answer.Begin();
+                answer.Write(Tell().Span);
+                answer.End();
+                return null;
+            case PeerLane.Snapshot:
+                return PeerLane.Snapshot;
+            default:
+                // This runs before the welcome is sent. After the welcome, this side must be able to answer the member,
+                // and may need its new address.
+                TakeAddresses(hello);
+                _events.Accepted(hello.From.ToString(), hello.Name, address);
+                return PeerLane.Messages;
+        }
+    }
+
+    /// <summary>
+    /// Reads the next message of a connection and all that have arrived with it, and passes them on together. False at
+    /// the end of the connection.
+    /// </summary>
+    /// <exception cref="IOException">The connection broke, or a message is damaged.</exception>
+    public bool Receive(MemberId from, FrameReader reader)
+    {
+        if (!reader.TryRead(out var payload))
+        {
+            return false;
+        }
+
+        var messages = new List<PeerMessage>();
+        var bytes = 0L;
+        do
+        {
+            bytes += payload.Length;
+            messages.Add(PeerCodec.Decode(from, payload));
+        } while (reader.HasFrame && reader.TryRead(out payload));
+
+        TrafficOf(from).Received(messages, bytes);
+        _received(messages, bytes);
+        return true;
+    }
+
+    /// <summary>
+    /// The connection from a member has ended. Its answers came over it, so the connection to the member may be broken
+    /// too.
+    /// </summary>
+    public void Ended(MemberId member, string reason)
+    {
+        _events.Ended(member.ToString(), reason);
+        TrafficOf(member).ReceiveFailed();
+        lock (_lock)
+        {
+            if (--_connected[member] == 0)
+            {
+                _connected.Remove(member);
+                Reconnect();
+            }
+        }
+
+        _report(member, PeerEvent.ConnectionLost);
+        if (_senders.TryGetValue(member, out var sender))
+        {
+            sender.Suspect();
+        }
+    }
+
     public void Dispose()
     {
         PeerSender[] senders;
@@ -259,7 +315,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
 
         // In parallel, because each may still have messages to send.
         Parallel.ForEach(senders, static sender => sender.Dispose());
-        _listener.Dispose();
+        Transport.Dispose();
     }
 
     /// <summary>Only entries make a message large.</summary>
@@ -376,37 +432,8 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
         }
     }
 
-    private void Received(MemberId from, List<PeerMessage> messages, long bytes)
-    {
-        TrafficOf(from).Received(messages, bytes);
-        _received(messages, bytes);
-    }
-
     private PeerTraffic TrafficOf(MemberId member) =>
         _traffic.GetOrAdd(member, static (member, metrics) => new(member, metrics.RoundTrip), _metrics);
-
-    /// <summary>
-    /// The connection from a member has ended. Its answers came over it, so the connection to the member may be broken
-    /// too.
-    /// </summary>
-    private void Suspect(MemberId member)
-    {
-        TrafficOf(member).ReceiveFailed();
-        lock (_lock)
-        {
-            if (--_connected[member] == 0)
-            {
-                _connected.Remove(member);
-                Reconnect();
-            }
-        }
-
-        _report(member, PeerEvent.ConnectionLost);
-        if (_senders.TryGetValue(member, out var sender))
-        {
-            sender.Suspect();
-        }
-    }
 
     /// <summary>
     /// Keeps a sender for each member of the configuration and each one that is connected, except removed ones.
@@ -440,21 +467,15 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             }
             else if (urls.Count > 0)
             {
-                senders.Add(member, new(_options, member, urls, TrafficOf(member), Report, _events));
+                senders.Add(member, Transport.Connect(new(_options, member, urls, TrafficOf(member), Report, _events)));
             }
         }
 
         var left = _senders.Where(pair => !wanted.Contains(pair.Key)).Select(pair => pair.Value).ToArray();
         _senders = senders;
-        if (left.Length > 0)
-        {
-            // Closing a connection can wait for a write, and the replica must not wait for it.
-            ThreadPool.UnsafeQueueUserWorkItem(
-                static left => Array.ForEach(left, sender => sender.Dispose()),
-                left,
-                preferLocal: false
-            );
-        }
+
+        // Closing a connection can wait for a write, and the replica must not wait for it.
+        Array.ForEach(left, static sender => sender.DisposeSoon());
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using Concord.Raft;
 using Concord.Storage;
 
 namespace Concord.Replica.Peers;
@@ -69,4 +70,16 @@ internal sealed record PeerOptions
     /// How often the transfer of a snapshot is tried before it counts as failed and Raft decides what to do.
     /// </summary>
     public int SnapshotAttempts { get; init; } = 5;
+
+    /// <summary>
+    /// The largest piece of a snapshot. A server sends whole chunks of the file. Simulated snapshots are smaller than
+    /// one chunk, and need smaller pieces to be interrupted.
+    /// </summary>
+    public int SnapshotPieceBytes { get; init; } = int.MaxValue;
+
+    /// <summary>The clock for the speed of snapshots.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    public PeerHello HelloTo(MemberId member, PeerLane lane) =>
+        new(Versions, lane, Identity.ClusterId, new(Identity.MemberId), member, Identity.Name, AdvertiseUrls);
 }

@@ -3,90 +3,82 @@ using Concord.Raft;
 
 namespace Concord.Replica.Peers;
 
+/// <summary>The member that a <see cref="PeerSender"/> sends to, and those who learn how that goes.</summary>
+/// <param name="Report">Called with the events of the connection, on the sender's thread or a caller's.</param>
+internal sealed record PeerRoute(
+    PeerOptions Options,
+    MemberId Member,
+    IReadOnlyList<string> Urls,
+    PeerTraffic Traffic,
+    Action<MemberId, PeerEvent> Report,
+    PeerLog Events
+);
+
 /// <summary>
-/// Sends the messages to one other member. It has a queue, and a thread that keeps a connection and sends all queued
-/// messages in one write. Lost messages are not sent again: Raft repeats its own, and a call must not be executed
-/// twice.
+/// Sends the messages to one other member. This class has the queue and the decisions: what is dropped, which addresses
+/// are tried, and what a failure means. A subclass of the transport keeps the connection and writes to it. Lost
+/// messages are not sent again: Raft repeats its own, and a call must not be executed twice.
 /// </summary>
-internal sealed class PeerSender : IDisposable
+internal abstract class PeerSender(PeerRoute route) : IDisposable
 {
     /// <summary>
-    /// How long the thread keeps checking a connection that may be broken. When a process ends, its connections are not
+    /// How long a sender keeps checking a connection that may be broken. When a process ends, its connections are not
     /// all closed at the same moment.
     /// </summary>
-    private static readonly TimeSpan SuspicionTime = TimeSpan.FromSeconds(2);
+    protected static readonly TimeSpan SuspicionTime = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan SuspicionInterval = TimeSpan.FromMilliseconds(5);
-
-    /// <summary>
-    /// How long <see cref="Dispose"/> waits for the last messages to be sent. A local network needs a few milliseconds.
-    /// </summary>
-    private static readonly TimeSpan LastWordsTime = TimeSpan.FromMilliseconds(200);
-
-    private readonly PeerOptions _options;
-    private readonly MemberId _member;
-    private readonly PeerTraffic _traffic;
-    private readonly Action<MemberId, PeerEvent> _report;
-    private readonly PeerLog _events;
-    private readonly Thread _thread;
-    private readonly CancellationTokenSource _stop = new();
-
-    private readonly object _lock = new();
     private List<PeerMessage> _waiting = [];
     private long _waitingBytes;
-    private bool _isSleeping;
-    private bool _isMoved;
-    private bool _isEnding;
-
-    /// <summary>
-    /// Until this time the thread checks again and again whether the other side has closed the connection. 0 if no
-    /// check is needed.
-    /// </summary>
-    private long _suspectUntil;
     private bool _isDropping;
-    private IReadOnlyList<string> _urls;
+    private IReadOnlyList<string> _urls = route.Urls;
     private IReadOnlyList<string> _fallback = [];
-    private volatile PeerConnection? _connection;
+    private volatile int _version;
+    private volatile bool _isEnding;
 
-    // Used by the thread only.
-    private List<PeerMessage> _sending = [];
-    private readonly FrameBuffer _frames = new();
+    // Used only by the one who keeps the connection.
     private string? _lastProblem;
-    private TimeSpan _retry;
+    private TimeSpan _retry = route.Options.RetryMin;
 
-    /// <param name="report">Called with the events of the connection, on the sender's thread or a caller's.</param>
-    public PeerSender(
-        PeerOptions options,
-        MemberId member,
-        IReadOnlyList<string> urls,
-        PeerTraffic traffic,
-        Action<MemberId, PeerEvent> report,
-        PeerLog events
-    )
-    {
-        _options = options;
-        _member = member;
-        _traffic = traffic;
-        _urls = urls;
-        _report = report;
-        _events = events;
-        _retry = options.RetryMin;
-        _thread = new Thread(Run) { IsBackground = true, Name = $"concord to {member}" };
-        _thread.Start();
-    }
+    /// <summary>How many addresses of this round have not refused the connection.</summary>
+    private int _unrefused;
 
-    public bool IsConnected => _connection is not null;
+    public bool IsConnected => _version > 0;
 
     /// <summary>The protocol version of the connection. 0 while there is none.</summary>
-    public int Version => _connection?.Version ?? 0;
+    public int Version => _version;
 
-    public bool Understands(PeerMessage message) =>
-        _connection is { } connection && PeerCodec.Since(message) <= connection.Version;
+    protected PeerRoute Route => route;
+
+    /// <summary>Guards the queue and the addresses. It is pulsed when the addresses change.</summary>
+    protected object Gate { get; } = new();
+
+    protected bool HasWaiting => _waiting.Count > 0;
+
+    /// <summary>The addresses have changed since the last round began, so the connection must end.</summary>
+    protected bool IsMoved { get; private set; }
+
+    /// <summary>The sender is no longer needed, so the end of its connection is no news.</summary>
+    protected bool IsEnding
+    {
+        get => _isEnding;
+        set => _isEnding = value;
+    }
+
+    /// <summary>The messages of <see cref="TryTake"/>. The subclass clears the list when it has encoded them.</summary>
+    protected List<PeerMessage> Taken { get; private set; } = [];
+
+    protected PeerHello Hello =>
+        route.Options.HelloTo(route.Member, PeerLane.Messages) with
+        {
+            GossipAddress = route.Options.GossipAddress,
+        };
+
+    public bool Understands(PeerMessage message) => PeerCodec.Since(message) <= _version;
 
     /// <summary>Reconnects if the member's addresses have changed.</summary>
     public void MoveTo(IReadOnlyList<string> urls)
     {
-        lock (_lock)
+        lock (Gate)
         {
             if (urls.Count == 0 || _urls.SequenceEqual(urls))
             {
@@ -94,17 +86,17 @@ internal sealed class PeerSender : IDisposable
             }
 
             _urls = urls;
-            _isMoved = true;
-            Monitor.Pulse(_lock);
+            IsMoved = true;
+            Monitor.Pulse(Gate);
         }
     }
 
     /// <summary>Sets addresses for the next try to connect, after the others. Ignored while connected.</summary>
     public void FallBackTo(IReadOnlyList<string> urls)
     {
-        lock (_lock)
+        lock (Gate)
         {
-            _fallback = _connection is null ? urls : [];
+            _fallback = IsConnected ? [] : urls;
         }
     }
 
@@ -114,15 +106,15 @@ internal sealed class PeerSender : IDisposable
     /// </summary>
     public bool Add(PeerMessage message, int bytes)
     {
-        lock (_lock)
+        lock (Gate)
         {
-            if (_connection is null || (_waitingBytes > 0 && _waitingBytes + bytes > _options.QueueBytesMax))
+            if (!IsConnected || !HasRoom(message, bytes))
             {
-                _traffic.SendFailed();
+                route.Traffic.SendFailed();
                 if (!_isDropping)
                 {
                     _isDropping = true;
-                    _report(_member, PeerEvent.MessagesLost);
+                    Report(PeerEvent.MessagesLost);
                 }
 
                 return false;
@@ -135,254 +127,129 @@ internal sealed class PeerSender : IDisposable
         }
     }
 
-    /// <summary>
-    /// Wakes the thread to send the queued messages. It costs nothing if the queue is empty or the thread is already
-    /// sending.
-    /// </summary>
-    public void Flush()
-    {
-        if (Volatile.Read(ref _isSleeping))
-        {
-            lock (_lock)
-            {
-                if (_isSleeping && _waiting.Count > 0)
-                {
-                    _isSleeping = false;
-                    Monitor.Pulse(_lock);
-                }
-            }
-        }
-    }
+    /// <summary>Has the queued messages sent. It never waits.</summary>
+    public abstract void Flush();
 
     /// <summary>
     /// The other member's connection to this one has ended. If its process has ended, this connection is closed too.
-    /// The thread checks that now, not with the next message.
+    /// The sender checks that now, not with the next message.
     /// </summary>
-    public void Suspect()
-    {
-        lock (_lock)
-        {
-            _suspectUntil = Environment.TickCount64 + (long)SuspicionTime.TotalMilliseconds;
-            _isSleeping = false;
-            Monitor.Pulse(_lock);
-        }
-    }
+    public abstract void Suspect();
 
     /// <summary>Sends the queued messages and closes the connection.</summary>
-    public void Dispose()
+    public abstract void Dispose();
+
+    /// <summary>Like <see cref="Dispose"/>, but it never waits.</summary>
+    public abstract void DisposeSoon();
+
+    /// <summary>An empty queue has room for a message of any size.</summary>
+    protected virtual bool HasRoom(PeerMessage message, int bytes) =>
+        _waitingBytes == 0 || _waitingBytes + bytes <= route.Options.QueueBytesMax;
+
+    /// <summary>Begins a round of tries to connect. Returns the addresses, in the order to try them.</summary>
+    protected IReadOnlyList<string> BeginRound()
     {
-        bool hasMore;
-        lock (_lock)
+        lock (Gate)
         {
-            _isEnding = true;
-            hasMore = _connection is not null;
-            Monitor.Pulse(_lock);
-        }
-
-        if (hasMore && Thread.CurrentThread != _thread)
-        {
-            _thread.Join(LastWordsTime);
-        }
-
-        _stop.Cancel();
-        lock (_lock)
-        {
-            _connection?.Dispose();
-            Monitor.Pulse(_lock);
-        }
-
-        if (Thread.CurrentThread != _thread)
-        {
-            _thread.Join();
-        }
-
-        _stop.Dispose();
-    }
-
-    private void Run()
-    {
-        while (!_stop.IsCancellationRequested && !Volatile.Read(ref _isEnding))
-        {
-            if (Connect() is not { } connection)
-            {
-                Pause();
-                continue;
-            }
-
-            try
-            {
-                SendAll(connection);
-            }
-            catch (Exception error) when (error is IOException or SocketException or ObjectDisposedException)
-            {
-                Lost(error);
-            }
-
-            connection.Dispose();
-        }
-    }
-
-    private PeerConnection? Connect()
-    {
-        IReadOnlyList<string> urls;
-        lock (_lock)
-        {
-            urls = [.. _urls.Union(_fallback)];
+            string[] urls = [.. _urls.Union(_fallback)];
             _fallback = [];
-            _isMoved = false;
+            IsMoved = false;
+            _unrefused = urls.Length;
+            return urls;
         }
-
-        var refusals = 0;
-        foreach (var url in urls)
-        {
-            try
-            {
-                var hello = new PeerHello(
-                    _options.Versions,
-                    PeerLane.Messages,
-                    _options.Identity.ClusterId,
-                    new(_options.Identity.MemberId),
-                    _member,
-                    _options.Identity.Name,
-                    _options.AdvertiseUrls
-                )
-                {
-                    GossipAddress = _options.GossipAddress,
-                };
-                var connection = PeerConnection.Open(new(url), hello, _options, _stop.Token);
-                Connected(connection, url);
-                return connection;
-            }
-            catch (PeerRefusedException refusal)
-            {
-                Problem($"{url} refused this member: {refusal.Message}");
-                _report(_member, refusal.Refusal == PeerRefusal.Removed ? PeerEvent.Removed : PeerEvent.Unreachable);
-            }
-            catch (Exception error) when (error is IOException or SocketException or ObjectDisposedException)
-            {
-                refusals += error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? 1 : 0;
-                Problem($"{url}: {error.Message}");
-            }
-            catch (OperationCanceledException)
-            {
-                return null;
-            }
-        }
-
-        if (refusals == urls.Count && refusals > 0)
-        {
-            _report(_member, PeerEvent.ConnectionRefused);
-        }
-
-        return null;
     }
 
-    private void Connected(PeerConnection connection, string url)
+    /// <summary>The try to connect to one address has failed.</summary>
+    protected void Failed(string url, Exception error)
     {
-        lock (_lock)
+        if (error is PeerRefusedException refusal)
         {
-            _connection = connection;
+            Problem($"{url} refused this member: {refusal.Message}");
+            Report(refusal.Refusal == PeerRefusal.Removed ? PeerEvent.Removed : PeerEvent.Unreachable);
+            return;
+        }
+
+        Problem($"{url}: {error.Message}");
+        if (error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } && --_unrefused == 0)
+        {
+            Report(PeerEvent.ConnectionRefused);
+        }
+    }
+
+    /// <summary>Returns the pause after a round without a connection.</summary>
+    /// <param name="random">A random number from 0 to 1.</param>
+    protected TimeSpan NextPause(double random)
+    {
+        var pause = _retry * (0.5 + 0.5 * random);
+        _retry = _retry * 2 < route.Options.RetryMax ? _retry * 2 : route.Options.RetryMax;
+        return pause;
+    }
+
+    protected void Connected(string url, int version)
+    {
+        lock (Gate)
+        {
+            _version = version;
             _fallback = [];
-            _suspectUntil = 0;
             _isDropping = false;
-            if (_stop.IsCancellationRequested)
-            {
-                connection.Dispose();
-            }
         }
 
         _lastProblem = null;
-        _retry = _options.RetryMin;
-        _events.Connected(_member.ToString(), url);
-        _report(_member, PeerEvent.Connected);
+        _retry = route.Options.RetryMin;
+        route.Events.Connected(route.Member.ToString(), url);
+        Report(PeerEvent.Connected);
     }
 
-    private void SendAll(PeerConnection connection)
+    /// <summary>Moves the queued messages to <see cref="Taken"/>. The caller holds <see cref="Gate"/>.</summary>
+    protected bool TryTake()
     {
-        while (Take(connection))
+        if (!HasWaiting)
         {
-            foreach (var message in _sending)
-            {
-                if (PeerCodec.Since(message) <= connection.Version)
-                {
-                    PeerCodec.Encode(message, _frames);
-                }
-            }
+            return false;
+        }
 
-            _sending.Clear();
-            connection.Send(_frames);
-            _traffic.Sent(_frames.Written.Length);
-            _frames.Clear();
+        (_waiting, Taken) = (Taken, _waiting);
+        _waitingBytes = 0;
+        return true;
+    }
+
+    /// <summary>Adds the frame of a message, unless the other member's version does not know it.</summary>
+    protected void Encode(PeerMessage message, FrameBuffer frames)
+    {
+        if (Understands(message))
+        {
+            PeerCodec.Encode(message, frames);
         }
     }
 
-    /// <summary>Waits for messages. False if the sender is stopping or the connection has ended.</summary>
-    private bool Take(PeerConnection connection)
+    /// <summary>The connection has ended. The messages that were not written are dropped.</summary>
+    protected void Lost(Exception error)
     {
-        lock (_lock)
+        lock (Gate)
         {
-            while (_waiting.Count == 0)
-            {
-                if (_stop.IsCancellationRequested || _isEnding)
-                {
-                    return false;
-                }
-
-                if (_isMoved)
-                {
-                    throw new PeerProtocolException("the member has another address now");
-                }
-
-                var isSuspect = _suspectUntil > Environment.TickCount64;
-                if (isSuspect && connection.IsClosed)
-                {
-                    throw new PeerProtocolException("the other side closed the connection");
-                }
-
-                _isSleeping = true;
-                Monitor.Wait(_lock, isSuspect ? SuspicionInterval : Timeout.InfiniteTimeSpan);
-                _isSleeping = false;
-            }
-
-            (_waiting, _sending) = (_sending, _waiting);
-            _waitingBytes = 0;
-            return true;
-        }
-    }
-
-    private void Lost(Exception error)
-    {
-        lock (_lock)
-        {
-            _connection = null;
+            _version = 0;
             _waiting.Clear();
             _waitingBytes = 0;
         }
 
-        _sending.Clear();
-        _frames.Clear();
-        _traffic.Disconnected();
-        if (!_stop.IsCancellationRequested && !Volatile.Read(ref _isEnding))
+        Taken.Clear();
+        route.Traffic.Disconnected();
+        if (!IsEnding)
         {
             Problem($"the connection was lost: {error.Message}");
-            _report(_member, PeerEvent.ConnectionLost);
+            Report(PeerEvent.ConnectionLost);
         }
     }
+
+    private void Report(PeerEvent what) => route.Report(route.Member, what);
 
     /// <summary>Logs a problem, but not the same one again and again.</summary>
     private void Problem(string problem)
     {
-        if (problem != _lastProblem && !_stop.IsCancellationRequested)
+        if (problem != _lastProblem && !IsEnding)
         {
             _lastProblem = problem;
-            _events.CannotReach(_member.ToString(), problem);
+            route.Events.CannotReach(route.Member.ToString(), problem);
         }
-    }
-
-    private void Pause()
-    {
-        var pause = _retry * (0.5 + 0.5 * Random.Shared.NextDouble());
-        _retry = _retry * 2 < _options.RetryMax ? _retry * 2 : _options.RetryMax;
-        _stop.Token.WaitHandle.WaitOne(pause);
     }
 }

@@ -4,49 +4,33 @@ using Concord.Storage;
 namespace Concord.Replica.Peers;
 
 /// <summary>
-/// Receives snapshots from connections, one at a time. <see cref="SnapshotIntake"/> stores their bytes.
+/// Receives snapshots from connections, one at a time and in steps of one frame. <see cref="SnapshotIntake"/> stores
+/// their bytes.
 /// </summary>
-internal sealed class SnapshotReceiver : IDisposable
+/// <param name="applied">Returns the last applied entry. Older snapshots are not needed.</param>
+/// <param name="runOnPool">Replaces the thread pool in the simulator.</param>
+internal sealed class SnapshotReceiver(
+    SnapshotStore snapshots,
+    Func<LogIndex> applied,
+    Action<PeerMessage.Snapshot> received,
+    PeerLog events,
+    Action<Action>? runOnPool = null
+) : IDisposable
 {
-    private readonly SnapshotIntake _intake;
-    private readonly PeerLog _events;
-    private readonly Lock _current = new();
+    private readonly SnapshotIntake _intake = new(snapshots, applied, received, events);
     private readonly Lock _receiving = new();
-    private PeerConnection? _connection;
-    private bool _isStopped;
-
-    /// <param name="applied">Returns the last applied entry. Older snapshots are not needed.</param>
-    public SnapshotReceiver(
-        SnapshotStore snapshots,
-        Func<LogIndex> applied,
-        Action<PeerMessage.Snapshot> received,
-        PeerLog events
-    )
-    {
-        _intake = new(snapshots, applied, received, events);
-        _events = events;
-    }
+    private Transfer? _current;
+    private volatile bool _isStopped;
 
     /// <summary>
-    /// Receives from a connection until it ends. A new connection replaces an earlier one, because the earlier one is
-    /// broken or comes from a former leader.
+    /// Begins to receive from a connection. It closes an earlier one, because that is broken or comes from a former
+    /// leader. Dispose the result when the connection has ended. The received bytes are kept.
     /// </summary>
-    /// <exception cref="IOException">The connection broke. The received bytes are kept.</exception>
-    public void Receive(MemberId from, PeerConnection connection)
+    public Transfer Begin(MemberId from, IDisposable connection)
     {
-        lock (_current)
-        {
-            _connection?.Dispose();
-            _connection = connection;
-        }
-
-        lock (_receiving)
-        {
-            if (!_isStopped)
-            {
-                ReceiveAlone(from, connection);
-            }
-        }
+        var transfer = new Transfer(this, from, connection);
+        Interlocked.Exchange(ref _current, transfer)?.Connection.Dispose();
+        return transfer;
     }
 
     /// <summary>
@@ -56,22 +40,27 @@ internal sealed class SnapshotReceiver : IDisposable
     /// </summary>
     public void DropOvertaken()
     {
-        if (_intake.IsOvertaken)
+        if (!_intake.IsOvertaken)
+        {
+            return;
+        }
+
+        if (runOnPool is null)
         {
             ThreadPool.UnsafeQueueUserWorkItem(static receiver => receiver.DropNow(), this, preferLocal: false);
+        }
+        else
+        {
+            runOnPool(DropNow);
         }
     }
 
     public void Dispose()
     {
-        lock (_current)
-        {
-            _connection?.Dispose();
-        }
-
+        _isStopped = true;
+        Interlocked.Exchange(ref _current, null)?.Connection.Dispose();
         lock (_receiving)
         {
-            _isStopped = true;
             _intake.Drop();
         }
     }
@@ -86,14 +75,14 @@ internal sealed class SnapshotReceiver : IDisposable
 
         try
         {
-            if (_intake.IsOvertaken)
+            if (Volatile.Read(ref _current) is null && _intake.IsOvertaken)
             {
                 _intake.Drop();
             }
         }
         catch (DiskException error)
         {
-            _events.SnapshotPartNotDeleted(error.Message);
+            events.SnapshotPartNotDeleted(error.Message);
         }
         finally
         {
@@ -101,44 +90,75 @@ internal sealed class SnapshotReceiver : IDisposable
         }
     }
 
-    private void ReceiveAlone(MemberId from, PeerConnection connection)
+    private bool Take(Transfer transfer, FrameReader reader, FrameBuffer answer)
     {
-        if (!connection.Reader.TryRead(out var payload))
+        lock (_receiving)
         {
-            return;
-        }
-
-        var offer = SnapshotLane.ReadOffer(from, payload);
-        var frames = new FrameBuffer();
-        try
-        {
-            var known = _intake.Begin(offer);
-            SnapshotLane.WriteNumber(known, frames);
-            connection.Send(frames);
-            if (known == SnapshotLane.NotWanted)
+            if (_isStopped || Volatile.Read(ref _current) != transfer)
             {
-                return;
+                return false;
             }
 
-            _events.SnapshotReceiving(offer.Snapshot.Index.Value, from.ToString(), known);
-            long bytes;
-            uint checksum;
-            while (SnapshotLane.TryReadPiece(connection.Reader, out var piece, out bytes, out checksum))
+            try
             {
-                _intake.Add(piece.Span);
+                return transfer.HasOffer ? TakePiece(reader, answer) : TakeOffer(transfer, reader, answer);
             }
+            catch (Exception error) when (error is DiskException or FormatException)
+            {
+                // The disk is full, or the bytes are not a valid state. The next try starts from the beginning. The
+                // sender sees that the connection ends.
+                _intake.Drop();
+                throw new PeerProtocolException(error.Message);
+            }
+        }
+    }
 
-            _intake.Complete(bytes, checksum);
-            frames.Clear();
-            SnapshotLane.WriteNumber(bytes, frames);
-            connection.Send(frames);
-        }
-        catch (Exception error) when (error is DiskException or FormatException)
+    private bool TakeOffer(Transfer transfer, FrameReader reader, FrameBuffer answer)
+    {
+        if (!reader.TryRead(out var payload))
         {
-            // The disk is full, or the bytes are not a valid state. The next try starts from the beginning. The sender
-            // sees that the connection ends.
-            _intake.Drop();
-            throw new PeerProtocolException(error.Message);
+            return false;
         }
+
+        var offer = SnapshotLane.ReadOffer(transfer.From, payload);
+        var known = _intake.Begin(offer);
+        SnapshotLane.WriteNumber(known, answer);
+        if (known == SnapshotLane.NotWanted)
+        {
+            return false;
+        }
+
+        transfer.HasOffer = true;
+        events.SnapshotReceiving(offer.Snapshot.Index.Value, transfer.From.ToString(), known);
+        return true;
+    }
+
+    private bool TakePiece(FrameReader reader, FrameBuffer answer)
+    {
+        if (SnapshotLane.TryReadPiece(reader, out var piece, out var bytes, out var checksum))
+        {
+            _intake.Add(piece.Span);
+            return true;
+        }
+
+        _intake.Complete(bytes, checksum);
+        SnapshotLane.WriteNumber(bytes, answer);
+        return false;
+    }
+
+    /// <summary>The receiving side of one connection.</summary>
+    internal sealed class Transfer(SnapshotReceiver receiver, MemberId from, IDisposable connection) : IDisposable
+    {
+        public MemberId From => from;
+
+        public IDisposable Connection => connection;
+
+        public bool HasOffer { get; set; }
+
+        /// <summary>Reads one frame and writes its answer, if it has one. False if no other frame is wanted.</summary>
+        /// <exception cref="IOException">The connection broke, or the snapshot cannot be stored.</exception>
+        public bool Take(FrameReader reader, FrameBuffer answer) => receiver.Take(this, reader, answer);
+
+        public void Dispose() => Interlocked.CompareExchange(ref receiver._current, null, this);
     }
 }

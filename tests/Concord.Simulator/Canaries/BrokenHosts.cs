@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using Concord.Mvcc;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Raft.Stores;
+using Concord.Replica.Peers;
 using Concord.Simulator.Hosts;
 using Concord.Simulator.Runs;
 using Concord.Storage;
@@ -92,7 +94,45 @@ internal sealed class TickTooEarly : HostRules
 
 internal sealed class SnapshotNotLoaded : HostRules
 {
-    public override bool LoadsInstalled => false;
+    public override PeerMessage Received(HostProcess process, PeerMessage message) =>
+        message is PeerMessage.Snapshot snapshot ? snapshot with { Space = new KeySpace() } : message;
+}
+
+internal sealed class MeaningWithoutVersion : HostRules
+{
+    public override Release Built(Release release) => release with { DeletesSince = CommandCodec.WrittenVersion };
+}
+
+internal sealed class VersionWrittenEarly : HostRules
+{
+    public override Release Built(Release release) =>
+        release.IsFuture ? release with { Writes = Release.NewVersion } : release;
+}
+
+internal sealed class UnknownChangeRemoves : HostRules
+{
+    public override PeerMessage Received(HostProcess process, PeerMessage message) =>
+        !process.Release.IsFuture
+        && message is PeerMessage.Change { Changes: [var one] } change
+        && !Enum.IsDefined(one.Kind)
+            ? change with
+            {
+                Changes = [one with { Kind = MemberChangeKind.Remove }],
+            }
+            : message;
+}
+
+internal sealed class UnknownOutcomeStops : HostRules
+{
+    public override PeerMessage Received(HostProcess process, PeerMessage message)
+    {
+        if (message is PeerMessage.Proposed reply && !Enum.IsDefined(reply.Outcome))
+        {
+            process.Call(() => throw new UnreachableException($"no failure for the outcome {reply.Outcome}"));
+        }
+
+        return message;
+    }
 }
 
 internal sealed class WatchSkipsCatchUp : HostRules

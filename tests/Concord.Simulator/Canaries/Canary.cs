@@ -10,9 +10,10 @@ namespace Concord.Simulator.Canaries;
 /// A variant with a fault that was built in on purpose. If no run finds it, the checks of the simulator do not work.
 /// </summary>
 /// <param name="Seeds">The number of seeds to run. At least one must fail.</param>
-/// <param name="First">The first seed. It is not 1 if the fault is rare and the search would take minutes.</param>
+/// <param name="First">The first seed. It is not 1 where the search from there would make the tests slow.</param>
 /// <param name="Members">The number of members. Null means that the seed determines it.</param>
 /// <param name="HasStore">A store has the only vote.</param>
+/// <param name="HasUpgrades">Operators update the cluster in every run.</param>
 /// <param name="IsRare">The fault takes minutes to find, so only the long tests search for it.</param>
 internal sealed record Canary(
     string Name,
@@ -22,7 +23,8 @@ internal sealed record Canary(
     ulong First = 1,
     int? Members = null,
     bool IsRare = false,
-    bool HasStore = false
+    bool HasStore = false,
+    bool HasUpgrades = false
 )
 {
     public static IReadOnlyList<Canary> All { get; } =
@@ -59,9 +61,9 @@ internal sealed record Canary(
         new(
             "damage-ignored",
             "a member whose data is damaged starts with nothing under its old name",
-            10,
+            30,
             () => new DamageIgnored(),
-            First: 11
+            First: 9
         ),
         new("commit-old-term", "the leader commits by counting an entry of an earlier term", 20, () =>
             new BrokenCore(BrokenRules.CommitsEarlierTerms)
@@ -69,8 +71,9 @@ internal sealed record Canary(
         new(
             "stale-flush-counts",
             "a flush of entries that were overwritten since counts for the new ones",
-            10,
+            30,
             () => new BrokenCore(BrokenRules.CountsStaleFlushes),
+            First: 13,
             Members: 5
         ),
         new("vote-for-older-log", "a vote is given to a candidate whose log is older", 20, () =>
@@ -105,7 +108,7 @@ internal sealed record Canary(
             "a received snapshot is stored with the commit index of entries that follow it",
             300,
             () => new CommitBeyondSnapshot(),
-            First: 74
+            First: 3
         ),
         new(
             "expires-revoked",
@@ -132,11 +135,43 @@ internal sealed record Canary(
             new RemovedByOneWord()
         ),
         new(
+            "meaning-without-version",
+            "the next release changes what a command does and keeps its version",
+            10,
+            () => new MeaningWithoutVersion(),
+            First: 3,
+            HasUpgrades: true
+        ),
+        new(
+            "version-written-early",
+            "the release that first reads a new version of commands also writes it",
+            10,
+            () => new VersionWrittenEarly(),
+            First: 3,
+            HasUpgrades: true
+        ),
+        new(
+            "unknown-change-removes",
+            "a leader takes a kind of membership change that it does not know for a removal",
+            30,
+            () => new UnknownChangeRemoves(),
+            First: 3,
+            HasUpgrades: true
+        ),
+        new(
+            "unknown-outcome-stops",
+            "a member stops at an outcome that only a newer release knows",
+            30,
+            () => new UnknownOutcomeStops(),
+            First: 7,
+            HasUpgrades: true
+        ),
+        new(
             "store-confirms-alone",
             "reads are confirmed without asking the store that votes",
             200,
             () => new BrokenStore(BrokenStoreRules.ConfirmsAlone),
-            First: 42,
+            First: 29,
             HasStore: true
         ),
         new(
@@ -179,6 +214,7 @@ internal sealed record Canary(
                     Rules = Rules,
                     Members = Members,
                     HasStore = HasStore,
+                    HasUpgrades = HasUpgrades,
                 }
             );
             if (report.Failure is not null)

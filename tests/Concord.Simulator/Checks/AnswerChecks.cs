@@ -48,7 +48,8 @@ internal sealed class AnswerChecks(Simulation world)
             return;
         }
 
-        var command = CommandCodec.Decode(entry.Data);
+        var command = Release.Parse(entry.Data);
+        world.Figures.NewMeanings += ModelStore.PutThatDeletes(command) is null ? 0 : 1;
         if (command.Caller is { } caller)
         {
             world.Workload.Committed(caller.AuthRevision, entry.Index, entry.Term);

@@ -1,5 +1,6 @@
 using System.Text;
 using Concord.Mvcc;
+using Concord.Simulator.Hosts;
 
 namespace Concord.Simulator.Checks;
 
@@ -74,8 +75,19 @@ internal sealed class ModelStore
 
     public bool HasLease(LeaseId lease) => _leases.ContainsKey(lease.Value);
 
+    /// <summary>The version alone decides what a command means, whatever release applies it.</summary>
+    public static PutOperation? PutThatDeletes(Command command) =>
+        command is WriteCommand { Version: Release.NewVersion, Operation: PutOperation { Value.IsEmpty: true } put }
+            ? put
+            : null;
+
     public ModelResult Apply(Command command)
     {
+        if (PutThatDeletes(command) is { } empty)
+        {
+            command = new WriteCommand(new DeleteOperation(KeyRange.Single(empty.Key)));
+        }
+
         switch (command)
         {
             case WriteCommand { Operation: TransactionOperation transaction }:

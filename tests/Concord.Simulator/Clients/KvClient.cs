@@ -48,7 +48,9 @@ internal sealed class KvClient(Simulation world, int number, Dice dice) : Client
                 }
                 else
                 {
-                    Propose(new WriteCommand(Put($"r/{Dice.Below(8)}", NewValue())), _ => Think());
+                    // The meaning of an empty value depends on the version of the command (see Release).
+                    string content = Dice.Below(3) == 0 ? "" : NewValue();
+                    Propose(new WriteCommand(Put($"r/{Dice.Below(8)}", content)), _ => Think());
                 }
 
                 break;

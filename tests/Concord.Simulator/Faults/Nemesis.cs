@@ -109,6 +109,12 @@ internal sealed class Nemesis
         _world.Events.After(_dice.Around(1_000_000), () => link.Late = MessageKinds.None);
     }
 
+    /// <summary>
+    /// A snapshot is rare and short, so few faults would meet it by chance. Returns after how many of its frames the
+    /// connection breaks, or 0 if it does not.
+    /// </summary>
+    public int FramesUntilBreak() => !IsHealed && _dice.Chance(300) ? _dice.Between(1, _dice.Pick([5, 30])) : 0;
+
     /// <summary>A rare kind of write is about to happen, so this is a good time for a crash.</summary>
     public void MayCrashDuringWrite(SimulatedHost host, int perMille = 100)
     {

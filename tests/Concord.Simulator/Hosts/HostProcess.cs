@@ -2,6 +2,7 @@ using Concord.Mvcc;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica;
+using Concord.Replica.Peers;
 using Concord.Replica.Stores;
 using Concord.Simulator.Disk;
 using Concord.Simulator.Runs;
@@ -23,11 +24,8 @@ internal sealed class ProcessEndedException : Exception;
 /// </summary>
 internal sealed class HostProcess
 {
-    private static readonly Dictionary<MemberId, MemberInfo> NoInfo = [];
-
     private readonly ReplicaEngine _engine;
     private readonly LocalReplica _replica;
-    private readonly SnapshotTransfers _transfers;
     private readonly Dice _dice;
     private readonly int _clockPerMille;
     private long _lastToken = long.MaxValue / 2;
@@ -44,33 +42,31 @@ internal sealed class HostProcess
         _dice = new(host.NextSeed());
         _clockPerMille = host.Rules.ClockPerMille(host.ClockPerMille);
         Disk = new(this, storage);
-        Network = new(this, new(host.NextSeed()));
+        Release = host.Release;
+        var clock = new HostClock(World.Events, _clockPerMille);
+        var peers = World.RunSettings.PeersOf(host, clock);
         var steps = new ReplicaSteps
         {
             Seed = host.NextSeed(),
-            Network = Network,
-            SendSnapshot = message => _transfers!.Start(message),
+            Transport = snapshots => Transport = new(this, peers, snapshots, new(host.NextSeed())),
+            Network = network => new HostNetwork(this, network),
+            Received = Received,
             Watches = view => (Watches = new(this, view)).Hub,
             TurnIsDue = TurnIsDue,
             WriteIsDue = Disk.WriteIsDue,
             RunOnPool = work => After(host.TurnDelay(), work),
             RunOnThread = work => After(host.FlushDelay(), work),
             Raft = options => host.Rules.Core(World.RunSettings.Raft(options)),
-            Node = options => host.Rules.Node(World.RunSettings.Node(options)),
+            Node = options => host.Rules.Node(World.RunSettings.Node(options) with { Decode = Release.Decode }),
             BelievesOneMember = host.Rules.BelievesOneMember,
             LooksUpLeasesAtOnce = host.Rules.LooksUpLeasesAtOnce,
         };
-        var options = World.RunSettings.ReplicaOf(
-            host,
-            steps,
-            new HostClock(World.Events, _clockPerMille),
-            World.Metrics
-        ) with
+        var options = World.RunSettings.ReplicaOf(host, steps, clock, World.Metrics) with
         {
+            Peers = peers,
             ForceNewCluster = isForced,
             VoterStore = World.Store is { } store ? OptionsOf(store) : null,
         };
-        _transfers = new(this, storage);
         _engine = ReplicaEngine.Load(
             options,
             storage,
@@ -87,7 +83,9 @@ internal sealed class HostProcess
 
     public HostDisk Disk { get; }
 
-    public HostNetwork Network { get; }
+    public Release Release { get; }
+
+    public HostTransport Transport { get; private set; } = null!;
 
     public HostWatches Watches { get; private set; } = null!;
 
@@ -102,8 +100,6 @@ internal sealed class HostProcess
     internal LogWriter Writer => _engine.Writer;
 
     internal ReplicaInbox Inbox => _engine.Shared.Inbox;
-
-    internal LogIndex PublishedIndex => new(_engine.Shared.Facts.AppliedIndex);
 
     public bool IsAlive { get; private set; } = true;
 
@@ -121,6 +117,7 @@ internal sealed class HostProcess
         IsAlive = false;
         World.StateChecks.Forget(this);
         Watches.Dispose();
+        Transport.Dispose();
     }
 
     /// <summary>
@@ -128,6 +125,10 @@ internal sealed class HostProcess
     /// after the pause.
     /// </summary>
     public void After(long delay, Action action) => World.Events.After(delay, () => Run(action));
+
+    /// <summary>The same for a pause of the server's code, which the clock of this machine measures.</summary>
+    public void After(TimeSpan delay, Action action) =>
+        After(delay.Ticks / TimeSpan.TicksPerMicrosecond * 1000 / _clockPerMille, action);
 
     /// <summary>
     /// Runs code of the process. Exceptions that the simulated environment causes end the process. All others are bugs.
@@ -183,6 +184,8 @@ internal sealed class HostProcess
             World.RaftChecks.AfterTurn(Host);
         }
 
+        // The threads that send may be awake, and then take what is queued without waiting for a flush.
+        _engine.Network!.Flush();
         World.HoldUp(_dice.Around(World.RunSettings.HoldUpMean));
         if (!IsAlive)
         {
@@ -210,7 +213,10 @@ internal sealed class HostProcess
             }
             else
             {
-                Node.ProposeMembership(new(++_lastToken), changes, mode, NoInfo);
+                var added = changes
+                    .Where(change => change.Kind != MemberChangeKind.Remove && !change.Member.IsStore)
+                    .ToDictionary(static change => change.Member, static change => SimulatedHost.InfoOf(change.Member));
+                Node.ProposeMembership(new(++_lastToken), changes, mode, added);
             }
         });
 
@@ -268,19 +274,53 @@ internal sealed class HostProcess
             )
         );
 
+    /// <summary>
+    /// Asks for the kind of change that only future releases know. No leader carries it out: an older one must refuse
+    /// it, and so does the code that stands for a newer one.
+    /// </summary>
+    public void AskForNewChange(MemberId member) =>
+        Run(() =>
+        {
+            World.Trace.Note($"{Host.Identity.Name} is asked for a new kind of change of {member}");
+            var change = _replica.ChangeMembershipAsync(
+                [new(Release.NewChange, member)],
+                new Dictionary<MemberId, MemberInfo>(),
+                CancellationToken.None
+            );
+            WaitFor(change, RunSettings.Second, () =>
+            {
+                if (change.IsCompletedSuccessfully)
+                {
+                    throw new SimulationFailedException($"the leader has guessed what a change of {member} means");
+                }
+            });
+        });
+
     /// <summary>Proposes a command of the server itself.</summary>
     public void Propose(Command command) =>
         Await(_replica.ProposeAsync(command, CancellationToken.None), static _ => { }, _ => Done);
 
+    private PeerMessage Received(PeerMessage message)
+    {
+        if (message is PeerMessage.Snapshot)
+        {
+            World.Figures.SnapshotsReceived++;
+            World.Nemesis.MayCrashDuringWrite(Host);
+            MayBeLate();
+        }
+        else if (PeerCodec.Since(message) > Release.Peers.Newest)
+        {
+            throw new SimulationFailedException($"{Host.Identity.Name} runs {Release} and gets {message}");
+        }
+
+        return Host.Rules.Received(this, Release.Receiving(message));
+    }
+
     /// <summary>Sometimes delays the next turn, so that events that usually follow it come before it.</summary>
-    public void MayBeLate() =>
+    private void MayBeLate() =>
         _lateness = _dice.Chance(300)
             ? _dice.Around(_dice.Pick<long>([4 * World.RunSettings.Network.DelayMean, 100_000, 300_000]))
             : 0;
-
-    public void ReceiveSnapshot(int from, SnapshotPiece piece) => Run(() => _transfers.Receive(from, piece));
-
-    public void ReceiveSnapshotAnswer(SnapshotPieceAnswer answer) => Run(() => _transfers.Receive(answer));
 
     private VoterStoreOptions OptionsOf(SharedStore store) =>
         new(store.Id, new StoreConnection(this, store, new(Host.NextSeed())), static membership => membership)
@@ -376,7 +416,8 @@ internal sealed class HostProcess
         switch (request)
         {
             case ClientRequest.Propose propose:
-                Await(_replica.ProposeAsync(propose.Command, CancellationToken.None), answer, result =>
+                var command = propose.Command with { Version = Release.Writes };
+                Await(_replica.ProposeAsync(command, CancellationToken.None), answer, result =>
                     Done with
                     {
                         Result = result,

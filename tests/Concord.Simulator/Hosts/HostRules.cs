@@ -2,6 +2,7 @@ using Concord.Mvcc;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Raft.Stores;
+using Concord.Replica.Peers;
 using Concord.Storage;
 
 namespace Concord.Simulator.Hosts;
@@ -27,9 +28,6 @@ internal class HostRules
     /// <summary>True if a forwarded command arrives only once.</summary>
     public virtual bool ForwardsOnce => true;
 
-    /// <summary>True if the state of an installed snapshot is loaded before the next entries are applied.</summary>
-    public virtual bool LoadsInstalled => true;
-
     /// <summary>True if a member believes that it was removed as soon as one other member says so.</summary>
     public virtual bool BelievesOneMember => false;
 
@@ -47,6 +45,12 @@ internal class HostRules
 
     /// <summary>Returns the changes that a watcher gets.</summary>
     public virtual IReadOnlyList<KeyVersion> Told(IReadOnlyList<KeyVersion> changes) => changes;
+
+    /// <summary>Returns what a member makes of a message or a snapshot that has arrived.</summary>
+    public virtual PeerMessage Received(HostProcess process, PeerMessage message) => message;
+
+    /// <summary>Returns a release as its developers have built it.</summary>
+    public virtual Release Built(Release release) => release;
 
     /// <summary>Can change the writes before they go to the disk.</summary>
     public virtual void ChangeWrites(Queue<LogWrite> writes) { }

@@ -1,3 +1,4 @@
+using Concord.Node;
 using Concord.Raft;
 using Concord.Simulator.Disk;
 using Concord.Simulator.Runs;
@@ -32,6 +33,8 @@ internal sealed class SimulatedHost
         Founders = founders;
         _dice = dice;
         Identity = new(world.ClusterId, (ulong)number, $"n{number}");
+        Url = InfoOf(Id).PeerUrls[0];
+        Release = world.Upgrades.Wanted;
         Disk = new SimulatedDisk((int)(dice.Next() >> 33));
         int skew = world.RunSettings.ClockSkewPerMille;
         ClockPerMille = 1000 + dice.Between(-skew, skew);
@@ -44,6 +47,12 @@ internal sealed class SimulatedHost
     public MemberId Id => new((ulong)Number);
 
     public MemberIdentity Identity { get; }
+
+    /// <summary>The address at which the other members reach this one.</summary>
+    public string Url { get; }
+
+    /// <summary>The installed release. A running process keeps the one that it was started with.</summary>
+    public Release Release { get; set; }
 
     /// <summary>The first configuration of the cluster. Empty for a member that joins later.</summary>
     public Membership Founders { get; }
@@ -87,6 +96,9 @@ internal sealed class SimulatedHost
     public bool IsKnown => !IsRetired && (WasMember || Founders.Voters.Count > 0);
 
     public bool IsRunning => Process is { IsAlive: true };
+
+    /// <summary>What an operator says about a member when founding the cluster or adding it.</summary>
+    public static MemberInfo InfoOf(MemberId id) => new($"n{id.Value}", [$"http://n{id.Value}:2380"], []);
 
     public long DiskDelay() => _dice.Around(50);
 
@@ -173,7 +185,6 @@ internal sealed class SimulatedHost
         Process = null;
         int seed = (int)(_dice.Next() >> 33);
         Disk = kind == CrashKind.Kill ? Disk.CloneAfterKill(seed) : Disk.CloneAfterCrash(seed);
-        World.ProcessEnded(this);
     }
 
     private LogWrite[] _undurable = [];

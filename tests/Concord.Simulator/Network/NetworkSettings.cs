@@ -12,4 +12,7 @@ internal sealed record NetworkSettings
 
     /// <summary>The share of messages that may overtake others on their link.</summary>
     public int ReorderPerMille { get; init; }
+
+    /// <summary>One of this many frames between members arrives with a flipped bit. 0 if none does.</summary>
+    public int DamagesOneIn { get; init; }
 }

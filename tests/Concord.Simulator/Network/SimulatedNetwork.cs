@@ -35,6 +35,9 @@ internal sealed class SimulatedNetwork(EventQueue events, Dice dice, NetworkSett
 
     public bool Loses(int from, int to, MessageKinds kind) => ((Lost | Link(from, to).Lost) & kind) != 0;
 
+    /// <summary>Decides whether a bit of the next frame flips.</summary>
+    public bool Damages() => !IsHealed && settings.DamagesOneIn > 0 && dice.Below(settings.DamagesOneIn) == 0;
+
     public Link Link(int from, int to)
     {
         if (!_links.TryGetValue((from, to), out var link))
@@ -75,10 +78,10 @@ internal sealed class SimulatedNetwork(EventQueue events, Dice dice, NetworkSett
         }
 
         long late = (link.Late & kind) != 0 ? dice.Around(LateMean) : 0;
-        Plan(link, deliver, late, kind);
+        Plan(link, deliver, late);
         if (!IsHealed && dice.Chance(settings.DuplicatePerMille))
         {
-            Plan(link, deliver, late, kind);
+            Plan(link, deliver, late);
         }
 
         return SendResult.Sent;
@@ -88,7 +91,13 @@ internal sealed class SimulatedNetwork(EventQueue events, Dice dice, NetworkSett
     /// Sends a message on a connection. It arrives in order, or the connection breaks and the result is
     /// <see cref="SendResult.Lost"/>.
     /// </summary>
-    public SendResult SendInOrder(int from, int to, Action deliver, Action broken)
+    public SendResult SendInOrder(
+        int from,
+        int to,
+        Action deliver,
+        Action broken,
+        MessageKinds kind = MessageKinds.None
+    )
     {
         var link = Link(from, to);
         if (link.IsCut || (!IsHealed && dice.Chance((settings.LossPerMille + link.ExtraLossPerMille) / 4)))
@@ -96,7 +105,10 @@ internal sealed class SimulatedNetwork(EventQueue events, Dice dice, NetworkSett
             return SendResult.Lost;
         }
 
-        long arrival = link.LastArrival = Arrival(link, link.LastArrival);
+        long arrival =
+            kind == MessageKinds.Snapshots
+                ? link.LastPieceArrival = Arrival(link, link.LastPieceArrival)
+                : link.LastArrival = Arrival(link, link.LastArrival);
         events.At(arrival, () =>
         {
             if (link.IsCut)
@@ -111,16 +123,12 @@ internal sealed class SimulatedNetwork(EventQueue events, Dice dice, NetworkSett
         return SendResult.Sent;
     }
 
-    private void Plan(Link link, Action deliver, long late, MessageKinds kind)
+    private void Plan(Link link, Action deliver, long late)
     {
         long arrival;
         if (!IsHealed && dice.Chance(settings.ReorderPerMille))
         {
             arrival = events.Now + dice.Around(10 * Mean(link));
-        }
-        else if (kind == MessageKinds.Snapshots)
-        {
-            arrival = link.LastPieceArrival = Arrival(link, link.LastPieceArrival);
         }
         else
         {

@@ -33,7 +33,24 @@ internal sealed class Figures
 
     public long SnapshotsReceived { get; set; }
 
-    /// <summary>How many of these snapshots went to the disk in one write with later entries.</summary>
+    /// <summary>Transfers that continued with the bytes of an interrupted one.</summary>
+    public long SnapshotsContinued { get; set; }
+
+    /// <summary>Messages that were dropped because the queue to their member was full.</summary>
+    public long QueuesFull { get; set; }
+
+    public long FramesDamaged { get; set; }
+
+    /// <summary>Members that got a newer release.</summary>
+    public long Upgrades { get; set; }
+
+    /// <summary>Members that got their former release again.</summary>
+    public long Rollbacks { get; set; }
+
+    /// <summary>Committed commands whose version gave them the new meaning.</summary>
+    public long NewMeanings { get; set; }
+
+    /// <summary>How many of the received snapshots went to the disk in one write with later entries.</summary>
     public long SnapshotsWithEntries { get; set; }
 
     /// <summary>Members that were forced to continue alone.</summary>
@@ -80,6 +97,12 @@ internal sealed class Figures
         SnapshotsSent += other.SnapshotsSent;
         SnapshotsReceived += other.SnapshotsReceived;
         SnapshotsWithEntries += other.SnapshotsWithEntries;
+        SnapshotsContinued += other.SnapshotsContinued;
+        QueuesFull += other.QueuesFull;
+        FramesDamaged += other.FramesDamaged;
+        Upgrades += other.Upgrades;
+        Rollbacks += other.Rollbacks;
+        NewMeanings += other.NewMeanings;
         Forced += other.Forced;
         Failovers += other.Failovers;
         Exports += other.Exports;
@@ -100,7 +123,10 @@ internal sealed class Figures
             $"{Committed} entries, {Leaders} leaders, {Acknowledged} of {Operations} calls acknowledged, "
                 + $"{Forwarded} writes brought to the leader, {ForwardedTogether} messages with several of them, "
                 + $"{Crashes} crashes, {SnapshotsReceived} snapshots installed ({SnapshotsWithEntries} with entries "
-                + $"behind them), {MembershipChanges} changes of members, {Exports} backups, {Forced} forced to "
+                + $"behind them), {SnapshotsContinued} transfers continued, {QueuesFull} messages beyond a queue, "
+                + $"{FramesDamaged} frames damaged, {Upgrades} upgrades, {Rollbacks} rollbacks, "
+                + $"{NewMeanings} commands with a new meaning, "
+                + $"{MembershipChanges} changes of members, {Exports} backups, {Forced} forced to "
                 + $"go on alone, {Failovers} failovers of a store, {HashesCompared} states compared, {WatchEvents} "
                 + $"events watched, {LeasesExpired} leases expired, {LocksTaken} locks held, {WritesGuarded} writes "
                 + $"under them and {WritesFenced} fenced, {UndecidedHistories} histories undecided, {Events} steps"

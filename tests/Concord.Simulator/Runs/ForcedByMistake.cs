@@ -49,7 +49,7 @@ internal sealed class ForcedByMistake(Simulation world)
     {
         ClientAnswer? answer = null;
         member.Process?.Request(
-            new ClientRequest.Propose(new WriteCommand(new PutOperation("together"u8.ToArray(), default))),
+            new ClientRequest.Propose(new WriteCommand(new PutOperation("together"u8.ToArray(), "yes"u8.ToArray()))),
             given => answer = given
         );
         world.RunUntil(world.Events.Now + RunSettings.Second);

@@ -43,7 +43,7 @@ internal sealed class ForcedRecovery(Simulation world)
 
         ClientAnswer? answer = null;
         survivor.Process.Request(
-            new ClientRequest.Propose(new WriteCommand(new PutOperation("alone"u8.ToArray(), default))),
+            new ClientRequest.Propose(new WriteCommand(new PutOperation("alone"u8.ToArray(), "yes"u8.ToArray()))),
             given => answer = given
         );
         Until(() => answer is { Kind: AnswerKind.Done }, $"{survivor.Identity.Name} leads alone and takes no write");

@@ -1,6 +1,7 @@
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica;
+using Concord.Replica.Peers;
 using Concord.Simulator.Hosts;
 using Concord.Simulator.Network;
 using Concord.Storage;
@@ -26,6 +27,7 @@ internal sealed record RunSettings
     private readonly int _messageBytes;
     private readonly int _inflightEntries;
     private readonly int _catchUpEntries;
+    private readonly long _queueBytes;
 
     public RunSettings(Dice dice, int? members)
     {
@@ -66,6 +68,8 @@ internal sealed record RunSettings
         }
 
         TurnDelayMax = dice.Pick<long>([60, 60, 60, 3_000]);
+        Network = Network with { DamagesOneIn = dice.Pick([0, 0, 0, 2_000]) };
+        (_queueBytes, BlockedWritesPerMille) = dice.Below(4) == 0 ? (1_000, 5) : (32 << 20, 0);
     }
 
     /// <summary>The number of founding members.</summary>
@@ -97,6 +101,9 @@ internal sealed record RunSettings
     /// <summary>The longest delay before a turn. On a busy machine, many events then come together.</summary>
     public long TurnDelayMax { get; }
 
+    /// <summary>The share of writes to a connection that block for some time, so that its queue fills.</summary>
+    public int BlockedWritesPerMille { get; }
+
     /// <summary>The most voters that operators add. With one, all other members are learners.</summary>
     public int VotersMax { get; }
 
@@ -114,6 +121,24 @@ internal sealed record RunSettings
     /// another member before an isolated leader notices that it is isolated.
     /// </summary>
     public long Patience { get; init; }
+
+    public PeerOptions PeersOf(SimulatedHost host, TimeProvider clock) =>
+        new()
+        {
+            Identity = host.Identity,
+            AdvertiseUrls = [host.Url],
+            ListenUrls = [],
+            Versions = host.Release.Peers,
+            QueueBytesMax = _queueBytes,
+
+            // The partitions of a run are short. With the server's two seconds, a repaired link would hardly be used.
+            ConnectTimeout = TimeSpan.FromMilliseconds(50),
+
+            // Most snapshots have a few thousand bytes. They need several pieces and round trips to meet faults.
+            SnapshotPieceBytes = 256,
+            SnapshotBytesPerSecond = 1024 * Second / Math.Min(Network.DelayMean, 5_000),
+            Time = clock,
+        };
 
     /// <summary>The options of a member's replica, as a server would have them.</summary>
     public ReplicaOptions ReplicaOf(

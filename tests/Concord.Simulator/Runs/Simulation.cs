@@ -1,3 +1,4 @@
+using Concord.Node;
 using Concord.Raft;
 using Concord.Replica;
 using Concord.Replica.Peers;
@@ -18,6 +19,9 @@ internal sealed record SimulationOptions
 
     /// <summary>A store has the only vote (<see cref="Stores.SharedStore"/>).</summary>
     public bool HasStore { get; init; }
+
+    /// <summary>Operators update the cluster (<see cref="Upgrades"/>). Otherwise the seed determines it.</summary>
+    public bool HasUpgrades { get; init; }
 
     public TextWriter? Trace { get; init; }
 
@@ -57,6 +61,7 @@ internal sealed class Simulation
         Network = new SimulatedNetwork(Events, _dice.Fork(), RunSettings.Network);
         RaftChecks = new RaftChecks(this);
         StateChecks = new StateChecks(this);
+        Upgrades = new Upgrades(this, new Dice(~seed), options);
         MemberId[] servers =
         [
             .. Enumerable.Range(1, RunSettings.Members).Select(number => new MemberId((ulong)number)),
@@ -67,6 +72,10 @@ internal sealed class Simulation
                 Learners = servers,
             }
             : Membership.Of(servers);
+        var directory = servers.Aggregate(MemberDirectory.Empty, (known, id) =>
+            known.With(id, SimulatedHost.InfoOf(id))
+        );
+        founders = founders with { Context = directory.Encode() };
         for (int i = 0; i < RunSettings.Members; i++)
         {
             AddHost(founders);
@@ -101,14 +110,15 @@ internal sealed class Simulation
 
     public Nemesis Nemesis { get; }
 
+    public Upgrades Upgrades { get; }
+
     public ReplicaMetrics Metrics { get; } = new();
 
     public ReplicaLog ReplicaLog { get; }
 
     public PeerLog PeerLog { get; }
 
-    /// <summary>A buffer to encode messages, one after the other.</summary>
-    public FrameBuffer Frames { get; } = new();
+    public Wire Wire { get; } = new();
 
     /// <summary>True while a thread is suspended and other events run.</summary>
     public bool IsHeldUp { get; private set; }
@@ -129,6 +139,7 @@ internal sealed class Simulation
 
             Workload.Begin();
             Nemesis.Begin();
+            Upgrades.Begin();
             RunUntil(RunSettings.FaultPhase);
             Nemesis.Heal();
             new Convergence(this).Run();
@@ -200,28 +211,6 @@ internal sealed class Simulation
         }
     }
 
-    public void SendSnapshotPiece(SimulatedHost from, MemberId to, SnapshotPiece piece)
-    {
-        Trace.Mix(2, piece.Transfer, piece.Number);
-        Network.Send(
-            from.Number,
-            (int)to.Value,
-            () => _hosts[(int)to.Value - 1].Process?.ReceiveSnapshot(from.Number, piece),
-            MessageKinds.Snapshots
-        );
-    }
-
-    public void SendSnapshotAnswer(SimulatedHost from, int to, SnapshotPieceAnswer answer)
-    {
-        Trace.Mix(3, answer.Transfer, answer.Number);
-        Network.Send(
-            from.Number,
-            to,
-            () => _hosts[to - 1].Process?.ReceiveSnapshotAnswer(answer),
-            MessageKinds.Snapshots
-        );
-    }
-
     public void AfterTurn(SimulatedHost host)
     {
         Trace.Mix(1, host.Number, host.Process!.Node.AppliedIndex.Value);
@@ -242,20 +231,6 @@ internal sealed class Simulation
         var kind = (host.Disk.Operations & 1) == 0 ? CrashKind.Kill : CrashKind.PowerLoss;
         Trace.Note($"{host.Identity.Name} crashes in the middle of a write ({kind})");
         Nemesis.Stopped(host, kind);
-    }
-
-    /// <summary>
-    /// A process has ended, so the connections of the others to it break. Most of them notice it soon.
-    /// </summary>
-    public void ProcessEnded(SimulatedHost host)
-    {
-        foreach (var other in _hosts)
-        {
-            if (other != host)
-            {
-                other.Process?.After(RunSettings.Network.DelayMean, () => other.Process?.Network.Lose(host.Id));
-            }
-        }
     }
 
     /// <summary>An entry was committed. Called once per entry, for the first member that knows it.</summary>

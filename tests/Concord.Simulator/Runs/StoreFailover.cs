@@ -65,7 +65,7 @@ internal sealed class StoreFailover(Simulation world)
                     answer = null;
                     leader.Process!.Request(
                         new ClientRequest.Propose(
-                            new WriteCommand(new PutOperation(Encoding.UTF8.GetBytes(key), default))
+                            new WriteCommand(new PutOperation(Encoding.UTF8.GetBytes(key), "yes"u8.ToArray()))
                         ),
                         given => answer = given
                     );

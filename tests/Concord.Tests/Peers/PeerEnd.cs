@@ -39,13 +39,16 @@ internal sealed class PeerEnd : IDisposable
             Versions = versions ?? PeerVersions.Spoken,
             RetryMax = TimeSpan.FromMilliseconds(20),
         };
+        var log = new PeerLog(NullLogger.Instance);
+        var transport = new SocketTransport(Options, snapshot ?? ((_, _) => { }), log);
+        Port = transport.Endpoints[0].Port;
         Network = new(
             Options,
+            transport,
             new(),
             (member, what) => _events.Writer.TryWrite((member, what)),
             Receive,
-            snapshot ?? ((_, _) => { }),
-            new PeerLog(NullLogger.Instance)
+            log
         );
         Network.Start();
         Url = $"{scheme}://127.0.0.1:{Port}";
@@ -57,7 +60,7 @@ internal sealed class PeerEnd : IDisposable
 
     public PeerNetwork Network { get; }
 
-    public int Port => Network.Endpoints[0].Port;
+    public int Port { get; }
 
     public string Url { get; set; }
 

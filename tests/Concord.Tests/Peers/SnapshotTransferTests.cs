@@ -32,7 +32,7 @@ public sealed class SnapshotTransferTests
         var state = Write(storage, keys: 2000);
         using var receiver = Receiver(target);
         using PeerEnd a = new(1),
-            b = new(2, snapshot: receiver.Receive);
+            b = new(2, snapshot: SocketTransport.Feeding(receiver));
         PeerEnd.Connect(a, b);
         using var sender = Sender(a, storage);
 
@@ -56,7 +56,7 @@ public sealed class SnapshotTransferTests
         Write(storage, keys: 10);
         using var receiver = Receiver(target);
         using PeerEnd a = new(1),
-            b = new(2, snapshot: receiver.Receive);
+            b = new(2, snapshot: SocketTransport.Feeding(receiver));
         var membership = Membership.Of(a.Id, b.Id);
         if (storeDecides)
         {
@@ -85,7 +85,7 @@ public sealed class SnapshotTransferTests
         var state = Write(storage, keys: 20_000);
         using var receiver = Receiver(target);
         using PeerEnd a = new(1),
-            b = new(2, snapshot: receiver.Receive);
+            b = new(2, snapshot: SocketTransport.Feeding(receiver));
 
         // Each connection breaks after a third of the snapshot. If each try started from the beginning, none would
         // succeed.
@@ -172,7 +172,7 @@ public sealed class SnapshotTransferTests
         {
             if (Interlocked.Increment(ref connections) > 1)
             {
-                receiver.Receive(from, connection);
+                SocketTransport.Feeding(receiver)(from, connection);
                 return;
             }
 
@@ -191,7 +191,7 @@ public sealed class SnapshotTransferTests
         Write(storage, keys: 10);
         using var receiver = Receiver(target, applied: 50);
         using PeerEnd a = new(1),
-            b = new(2, snapshot: receiver.Receive);
+            b = new(2, snapshot: SocketTransport.Feeding(receiver));
         PeerEnd.Connect(a, b);
         using var sender = Sender(a, storage);
 
@@ -230,7 +230,7 @@ public sealed class SnapshotTransferTests
         Write(storage, keys: 20_000);
         using var receiver = Receiver(target);
         using PeerEnd a = new(1),
-            b = new(2, snapshot: receiver.Receive);
+            b = new(2, snapshot: SocketTransport.Feeding(receiver));
         PeerEnd.Connect(a, b);
         using var sender = Sender(a, storage);
         disk.Change(d => d.CapacityBytes = d.UsedBytes + 700_000);
@@ -279,7 +279,7 @@ public sealed class SnapshotTransferTests
             Log
         );
         using PeerEnd a = new(1),
-            b = new(2, snapshot: receiver.Receive);
+            b = new(2, snapshot: SocketTransport.Feeding(receiver));
         await using var proxy = new CuttingProxy(b.Port, [.. Enumerable.Repeat(300_000L, 100)]);
         using (var sender = Sender(a, storage, proxy.Url))
         {

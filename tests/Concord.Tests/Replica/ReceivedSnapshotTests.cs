@@ -46,8 +46,9 @@ public sealed class ReceivedSnapshotTests : IDisposable
             Steps = new()
             {
                 Seed = 1,
-                Network = network,
-                SendSnapshot = static _ => { },
+                Transport = static _ => throw new InvalidOperationException("This test has no connections."),
+                Network = _ => network,
+                Received = static message => message,
                 Watches = _ => _watches,
                 TurnIsDue = static () => { },
                 WriteIsDue = static () => { },

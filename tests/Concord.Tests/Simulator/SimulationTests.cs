@@ -29,10 +29,23 @@ public sealed class SimulationTests
     [Fact]
     public void Promises_hold_under_faults_and_clusters_recover()
     {
+        var all = new Figures();
         for (ulong seed = 1; seed <= (Long ? 500UL : 25UL); seed++)
         {
-            Run(seed);
+            all.Add(Run(seed).Figures);
         }
+
+        // A change of the settings must not leave these seeds without the events that only some runs have.
+        long[] rare =
+        [
+            all.SnapshotsContinued,
+            all.QueuesFull,
+            all.FramesDamaged,
+            all.Upgrades,
+            all.Rollbacks,
+            all.NewMeanings,
+        ];
+        Assert.True(rare.All(static count => count > 0), all.ToString());
     }
 
     [Fact]
