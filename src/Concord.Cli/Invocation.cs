@@ -62,11 +62,18 @@ internal sealed class Invocation : IAsyncDisposable
                 // Users expect that the first endpoint in their list is tried first.
                 SpreadOverEndpoints = false,
                 CallTimeout = Timeout,
-                ConnectTimeout = Timeout < TimeSpan.FromSeconds(2) ? Timeout : TimeSpan.FromSeconds(2),
+                ConnectTimeout = ConnectTimeoutOf(Timeout),
                 TimeProvider = Host.Time,
                 Tls = _global.TlsOf(Parsed, Host),
             }
         );
+
+    /// <summary>
+    /// One connection attempt gets a fifth of the call's time, so that further endpoints can be tried. It gets at least
+    /// 2 s if the call has that much.
+    /// </summary>
+    internal static TimeSpan ConnectTimeoutOf(TimeSpan timeout) =>
+        TimeSpan.FromTicks(Math.Min(timeout.Ticks, Math.Max(timeout.Ticks / 5, 2 * TimeSpan.TicksPerSecond)));
 
     public void WriteJson<T>(T value, JsonTypeInfo<T> type) => Json.Write(Host.Out, value, type);
 
