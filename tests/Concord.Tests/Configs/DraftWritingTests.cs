@@ -715,6 +715,28 @@ public sealed class DraftWritingTests
         });
     }
 
+    [Fact]
+    public async Task A_note_warns_of_spring_profiles_in_one_properties_file()
+    {
+        await using var centre = new ConfigCentre();
+
+        var draft = await centre.PutAsync("orders/default", "a=1\r\n#---\r\nspring.config.activate.on-profile=x\r\n");
+
+        Assert.Single(draft.Notes, static note => note.Contains("of all profiles", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_note_warns_of_what_is_lost_of_defaults_that_are_still_a_draft()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/default", ConfigFormat.Yaml, "server: {port: 80}\nmail: {a: 1}\ndb: {b: 1}\n");
+
+        var draft = await centre.PutAsync("orders/prod", ConfigFormat.Yaml, "server.port: 443\nmail:\ndb:\n");
+
+        Assert.Single(draft.Notes, static note => note.Contains("not replace 'server:port'", StringComparison.Ordinal));
+        Assert.Equal(2, draft.Notes.Count(static note => note.Contains("lose the group", StringComparison.Ordinal)));
+    }
+
     [Theory]
     [InlineData(ConfigFormat.Properties)]
     [InlineData(ConfigFormat.Json)]

@@ -47,6 +47,14 @@ internal static class DraftNotes
             );
         }
 
+        if (document.Format == ConfigFormat.Properties && HasSpringDocuments(document.Text))
+        {
+            notes.Add(
+                "Spring begins a new document at a line '#---', but here it is a comment. Services get the settings "
+                    + "of all profiles. Divide the file, and put each part into its environment."
+            );
+        }
+
         if (KeyWithEmptyPart(tree) is { } key)
         {
             notes.Add(
@@ -67,7 +75,7 @@ internal static class DraftNotes
             );
         }
 
-        notes.AddRange(HiddenGroups.Notes(state, path, tree, keys));
+        notes.AddRange(HiddenGroups.Notes(state, path, tree, keys).Distinct());
         return notes;
     }
 
@@ -76,6 +84,12 @@ internal static class DraftNotes
             .Of(tree)
             .Select(static setting => setting.Key)
             .FirstOrDefault(static key => key.Split(KeyText.Separator).Contains(""));
+
+    private static bool HasSpringDocuments(string text) =>
+        (
+            text.Contains("spring.config.activate.", StringComparison.Ordinal)
+            || text.Contains("spring.profiles=", StringComparison.Ordinal)
+        ) && text.Split('\n').Any(static line => line.TrimEnd() is "#---" or "!---");
 
     private static bool LooksCommented(string? value) =>
         value is not null

@@ -12,6 +12,9 @@ namespace Concord.Server.Configs.Editing;
 /// </summary>
 internal static class HiddenGroups
 {
+    /// <summary>Notes of one kind for one layer. The writer sees further ones after correcting these.</summary>
+    private const int NotesMax = 10;
+
     /// <param name="tree">The document that is put.</param>
     /// <param name="keys">The keys that are set one by one. The editors write a list for them, but their writer has
     /// not written a whole list.</param>
@@ -22,23 +25,22 @@ internal static class HiddenGroups
         IReadOnlyList<string> keys
     )
     {
-        foreach (var lower in Below(state, path))
+        foreach (var (lower, below) in Below(state, path))
         {
-            var below = Tree(state, lower);
-            if (OtherSpelling(tree, below) is var (own, other))
+            foreach (var (own, other) in OtherSpellings(tree, below).Take(NotesMax))
             {
                 yield return $"'{ConfigNames.Shorten(own)}' does not replace '{ConfigNames.Shorten(other)}' of "
-                    + $"{lower.Path}, because a dot belongs to a name there or here. Services will get both keys. "
+                    + $"{lower}, because a dot belongs to a name there or here. Services will get both keys. "
                     + "Write the key in the same way in both documents.";
             }
 
-            if (Find(tree, below, null, keys) is var (key, hidden, isList))
+            foreach (var (key, hidden, isList) in Find(tree, below, null, keys).Take(NotesMax))
             {
                 yield return isList
-                    ? $"The keys below '{ConfigNames.Shorten(key)}' replace the whole list of {lower.Path}. "
+                    ? $"The keys below '{ConfigNames.Shorten(key)}' replace the whole list of {lower}. "
                         + $"Services will lose the rest of it, such as '{ConfigNames.Shorten(hidden)}'. "
                         + "To keep it, write the whole list here."
-                    : $"'{ConfigNames.Shorten(key)}' is a single value here, and a group in {lower.Path}. "
+                    : $"'{ConfigNames.Shorten(key)}' is a single value here, and a group in {lower}. "
                         + $"Services will lose the group, such as '{ConfigNames.Shorten(hidden)}'. "
                         + $"To keep it, leave '{ConfigNames.Shorten(key)}' out.";
             }
@@ -46,21 +48,33 @@ internal static class HiddenGroups
     }
 
     /// <summary>
-    /// The lower layers: the same configuration in the defaults and, for an overlay, in its own environment.
+    /// The lower layers: the same configuration in the defaults and, for an overlay, in its own environment. A draft
+    /// counts too, because an import writes all layers before any of them is published.
     /// </summary>
-    private static IEnumerable<PublishedHead> Below(ConfigState state, ConfigPath path) =>
+    private static IEnumerable<(ConfigPath Path, ConfigNode Tree)> Below(ConfigState state, ConfigPath path) =>
         LowerLayers
             .Of(state, path)
             .Where(lower => !lower.Equals(path) && state.Rights.MayRead(lower))
-            .Select(state.Head)
-            .OfType<PublishedHead>()
-            .Where(static head => !head.Removed);
+            .SelectMany(lower => Trees(state, lower).Select(tree => (lower, tree)));
 
-    private static ConfigNode Tree(ConfigState state, PublishedHead head)
+    private static IEnumerable<ConfigNode> Trees(ConfigState state, ConfigPath lower)
+    {
+        if (state.Head(lower) is { Removed: false } head)
+        {
+            yield return Readable(() => state.Tree(head));
+        }
+
+        if (state.Rights.MayReadDraft(lower) && state.Draft(lower)?.Record.Document is { } draft)
+        {
+            yield return Readable(() => draft.Parse(lower.Name));
+        }
+    }
+
+    private static ConfigNode Readable(Func<ConfigNode> read)
     {
         try
         {
-            return state.Tree(head);
+            return read();
         }
         catch (ConfigException)
         {
@@ -70,8 +84,8 @@ internal static class HiddenGroups
         }
     }
 
-    /// <summary>The first such place, and one setting that would be lost.</summary>
-    private static (string Key, string Hidden, bool IsList)? Find(
+    /// <summary>Such places, each with one setting that would be lost.</summary>
+    private static IEnumerable<(string Key, string Hidden, bool IsList)> Find(
         ConfigNode upper,
         ConfigNode lower,
         string? key,
@@ -94,7 +108,7 @@ internal static class HiddenGroups
                     && Missing(child, below) is { } missing
                 )
                 {
-                    return (place, KeyText.Join(place, missing), true);
+                    yield return (place, KeyText.Join(place, missing), true);
                 }
 
                 continue;
@@ -102,20 +116,18 @@ internal static class HiddenGroups
 
             if (child is { Value: not null, Children.Count: 0 } && below.Value is null)
             {
-                return (place, KeyText.Join(place, FlatSettings.Of(below)[0].Key), false);
+                yield return (place, KeyText.Join(place, FlatSettings.Of(below)[0].Key), false);
             }
 
-            if (!child.IsList && Find(child, below, place, keys) is { } found)
+            foreach (var found in child.IsList ? [] : Find(child, below, place, keys))
             {
-                return found;
+                yield return found;
             }
         }
-
-        return null;
     }
 
     /// <summary>In YAML, <c>a.b</c> and <c>b</c> in <c>a</c> are one key for Spring, but two here.</summary>
-    private static (string Own, string Other)? OtherSpelling(ConfigNode upper, ConfigNode lower)
+    private static IEnumerable<(string Own, string Other)> OtherSpellings(ConfigNode upper, ConfigNode lower)
     {
         var below = FlatSettings.Of(lower).Select(static setting => setting.Key).ToLookup(Parted, KeyText.Identity);
         foreach (var (key, _) in FlatSettings.Of(upper))
@@ -123,11 +135,9 @@ internal static class HiddenGroups
             var similar = below[Parted(key)];
             if (similar.FirstOrDefault() is { } other && !similar.Contains(key, KeyText.Identity))
             {
-                return (key, other);
+                yield return (key, other);
             }
         }
-
-        return null;
 
         static string Parted(string key) => key.Replace('.', KeyText.Separator);
     }
