@@ -87,7 +87,7 @@ internal static class DocumentFiles
         {
             return new(format, DocumentBytes.Decode(bytes.Span, DocumentFormats.NameOf(format), reading.Encoding))
             {
-                KeepsReferences = reading.KeepsReferences,
+                KeepsReferences = reading.KeepsReferences ?? (File.Exists(KeepMarkOf(file)) ? true : null),
             };
         }
         catch (DocumentEncodingException e)
@@ -100,6 +100,13 @@ internal static class DocumentFiles
             );
         }
     }
+
+    /// <summary>
+    /// An export writes this empty file beside a document whose <c>${…}</c> belong to another program. The document
+    /// itself cannot say so, and would get them filled in when it is uploaded again.
+    /// </summary>
+    public static string KeepMarkOf(string file) =>
+        Path.Join(Path.GetDirectoryName(file), $".keep-references.{Path.GetFileName(file)}");
 
     /// <summary>
     /// True for <c>.env</c> and <c>.env.production</c>. There the name shows the format, not the extension.

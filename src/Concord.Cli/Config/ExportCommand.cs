@@ -133,6 +133,15 @@ internal sealed class ExportCommand : CliCommand
             {
                 var file = Path.Combine(directory, FileNameOf(one));
                 await File.WriteAllTextAsync(file, one.Document.Content, stop);
+                if (one.Document.KeepsReferences is true)
+                {
+                    await File.WriteAllTextAsync(DocumentFiles.KeepMarkOf(file), "", stop);
+                }
+                else
+                {
+                    File.Delete(DocumentFiles.KeepMarkOf(file));
+                }
+
                 saved.Add(Describe(one, content: null, file));
             }
         }

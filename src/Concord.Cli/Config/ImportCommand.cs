@@ -13,12 +13,15 @@ internal sealed record ImportResult(
     IReadOnlyList<string> Skipped
 );
 
-internal sealed record ImportedFile(string File, ConfigurationPath Path);
+internal sealed record ImportedFile(string File, ConfigurationPath Path, IReadOnlyList<string>? Notes);
 
 internal sealed record FailedFile(string File, ErrorJson Error);
 
 internal sealed class ImportCommand : CliCommand
 {
+    /// <summary>A note with more keys would be hard to read.</summary>
+    private const int KeysShown = 5;
+
     private readonly Argument<string> _source = new("DIR|FILE|URL")
     {
         Description =
@@ -49,6 +52,13 @@ internal sealed class ImportCommand : CliCommand
         "The format of the file. Default: by its extension"
     );
 
+    private readonly Option<bool> _springCloud = new("--spring-cloud")
+    {
+        Description =
+            "The directory is a folder of Spring Cloud Config. APP[-PROFILE].yml goes to APP. "
+            + "application[-PROFILE].yml goes to the application 'shared', which APP imports",
+    };
+
     private readonly Option<string?> _encoding = DocumentFiles.EncodingOption();
     private readonly Option<string?> _references = DocumentFiles.ReferencesOption();
     private readonly StoreImport _store = new();
@@ -64,6 +74,7 @@ internal sealed class ImportCommand : CliCommand
         Add(_format);
         Add(_encoding);
         Add(_references);
+        Add(_springCloud);
         Add(_store.Key);
         Add(_store.Separator);
         Add(_store.DryRun);
@@ -75,17 +86,19 @@ internal sealed class ImportCommand : CliCommand
     [
         "concord config import ./config orders/prod",
         "concord config import appsettings.json orders/default",
+        "concord config import ./config-repository orders/default --spring-cloud",
         "concord config import redis://127.0.0.1:6379 orders/prod --dry-run",
     ];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var scope = call.Get(_scope);
-        if (StoreImport.IsStore(call.Get(_source)))
+        var (source, isSpringCloud) = (call.Get(_source), call.Get(_springCloud));
+        if (!isSpringCloud && StoreImport.IsStore(source))
         {
             return await _store.RunAsync(
                 call,
-                call.Get(_source),
+                source,
                 scope,
                 new(call.Get(_format), null, call.Get(_references)),
                 stop
@@ -102,35 +115,53 @@ internal sealed class ImportCommand : CliCommand
             );
         }
 
-        var files = ImportFiles.Find(call.Get(_source), call.Get(_format), scope);
-        var imported = new List<ImportedFile>();
+        var files = isSpringCloud
+            ? SpringCloudFolder.Find(source, call.Get(_format), scope)
+            : ImportFiles.Find(source, call.Get(_format), scope);
         var failed = new List<FailedFile>();
-        var taken = new Dictionary<string, string>(StringComparer.Ordinal);
         var exitCode = ExitCode.Ok;
+        var parts = new List<ImportPart>();
         foreach (var file in files.Found)
         {
-            // The import continues after a bad file, so people learn about all bad files at once.
+            var reading = new DocumentReading(file.Format, call.Get(_encoding), call.Get(_references));
+            await TryAsync(file.File, async () =>
+                parts.AddRange(YamlParts.Of(file, await DocumentFiles.ReadAsync(call, file.File, reading, stop), scope))
+            );
+        }
+
+        parts = isSpringCloud
+            ? await SpringCloudFolder.LinkAsync(call, source, scope, parts, stop)
+            : await SpringCloudFolder.RecogniseAsync(call, source, scope, parts, stop);
+        var imported = new List<ImportedFile>();
+        var taken = new Dictionary<string, string>(StringComparer.Ordinal);
+
+        // The defaults come first, so that the notes of an environment can say what it loses of them.
+        foreach (var part in parts.OrderBy(static part => !part.Target.IsForAllEnvironments))
+        {
+            await TryAsync(part.Source, async () =>
+            {
+                Take(taken, part);
+                call.Source = new(part.File, part.Document.Content);
+                imported.Add(await PutAsync(call, part, stop));
+            });
+        }
+
+        Finish(call, new(imported, failed, [.. files.Skipped.Select(skipped => skipped.File)]), files.Skipped);
+        return exitCode;
+
+        // The import continues after a bad file, so people learn about all bad files at once.
+        async Task TryAsync(string file, Func<Task> step)
+        {
             call.Source = null;
             try
             {
-                var document = await DocumentFiles.ReadAsync(
-                    call,
-                    file.File,
-                    new(file.Format, call.Get(_encoding), call.Get(_references)),
-                    stop
-                );
-                foreach (var part in YamlParts.Of(file, document, scope))
-                {
-                    Take(taken, part);
-                    call.Source = new(part.File, part.Document.Content);
-                    imported.Add(await PutAsync(call, part, stop));
-                }
+                await step();
             }
             catch (Exception exception)
                 when (exception is CommandException or ConcordServerException { IsTransient: false })
             {
                 var report = ErrorReport.Of(exception, call)!;
-                failed.Add(new(file.File, ErrorJson.Of(report)));
+                failed.Add(new(file, ErrorJson.Of(report)));
                 exitCode = exitCode == ExitCode.Ok ? report.ExitCode : exitCode;
                 if (!call.WantsJson)
                 {
@@ -138,9 +169,6 @@ internal sealed class ImportCommand : CliCommand
                 }
             }
         }
-
-        Finish(call, new(imported, failed, [.. files.Skipped.Select(skipped => skipped.File)]), files.Skipped);
-        return exitCode;
     }
 
     /// <summary>
@@ -169,17 +197,62 @@ internal sealed class ImportCommand : CliCommand
         }
 
         await ReplacedDocument.ConfirmAsync(call, path, part.Document.Format, stop);
+        var lost = await LostOfListsAsync(call, part, stop);
         var draft = await call.Client.Configs.PutDraftAsync(path, part.Document, call.Author, stop);
+        List<string> notes = [.. draft.Notes ?? [], .. part.Notes, .. lost];
         if (!call.WantsJson)
         {
             call.Screen.Line("Draft of ", Ink.Strong(draft.Path.ToString()), Ink.Dim($"  from {part.File}"));
-            foreach (var note in draft.Notes ?? [])
+            foreach (var note in notes)
             {
                 call.ErrorScreen.Line(new Ink("note: ", Palette.Warning), $"{part.File}: ", Visible.Of(note));
             }
         }
 
-        return new(part.File, draft.Path);
+        return new(part.File, draft.Path, notes.Count > 0 ? notes : null);
+    }
+
+    /// <summary>
+    /// .NET merges a list of appsettings.Production.json with that of appsettings.json, element by element. In Concord
+    /// it replaces the whole list. The server does not warn of this, because a whole list is usually meant so.
+    /// </summary>
+    private static async Task<List<string>> LostOfListsAsync(Invocation call, ImportPart part, CancellationToken stop)
+    {
+        if (part is not { Document.Format: DocumentFormat.Json, Target.IsOfEnvironment: true })
+        {
+            return [];
+        }
+
+        var own = FileSettings.Of(part.Document);
+        var keys = own.Select(static one => one.Key).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var lists = own.Where(IsElement).Select(static one => one.ListOrKey).ToHashSet(keys.Comparer);
+        var defaults = new ConfigurationPath(part.Target.Path.Application, ConfigurationPath.DefaultEnvironment);
+        if (
+            lists.Count == 0
+            || part.Target.IsForAllEnvironments
+            || await ReplacedDocument.FindAsync(call, defaults, stop) is not { } state
+            || (state.Draft?.Document ?? state.Published?.Document) is not { } lower
+        )
+        {
+            return [];
+        }
+
+        return
+        [
+            .. FileSettings
+                .Of(lower)
+                .Where(one => IsElement(one) && !one.Key.EndsWith("[]", StringComparison.Ordinal))
+                .Where(one => lists.Contains(one.ListOrKey) && !keys.Contains(one.Key))
+                .GroupBy(static one => one.ListOrKey, static one => $"'{one.Key}'")
+                .Select(list =>
+                    $"The list '{list.Key}' replaces the whole list of {defaults}, while .NET merges the two files "
+                    + $"element by element. Services will lose {string.Join(", ", list.Take(KeysShown))}"
+                    + (list.Count() > KeysShown ? $" and {list.Count() - KeysShown} more" : "")
+                    + ". To keep that, write the whole list here."
+                ),
+        ];
+
+        static bool IsElement(FileSetting setting) => setting.Key.Contains('[', StringComparison.Ordinal);
     }
 
     private static void Finish(Invocation call, ImportResult result, IReadOnlyList<SkippedFile> left)

@@ -51,7 +51,7 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
     private static ImportFiles FindIn(string directory, Scope scope)
     {
         var found = new List<ImportFile>();
-        var skipped = new List<SkippedFile>();
+        var skipped = SkippedFolders(directory, scope);
         foreach (var file in Directory.GetFiles(directory).Order(StringComparer.Ordinal))
         {
             if (DocumentFiles.IsEnv(file))
@@ -92,20 +92,7 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
             }
         }
 
-        RefuseSpringCloud(directory, scope, found);
-        var twice = found.GroupBy(file => file.Target.Identity).FirstOrDefault(group => group.Count() > 1);
-        if (twice is not null)
-        {
-            throw new CommandException(
-                ExitCode.Usage,
-                $"{string.Join(" and ", twice.Select(file => file.File))} "
-                    + $"would both become {twice.First().Target.Path}.",
-                twice.Any(file => file.Target.IsOfEnvironment)
-                    ? $"Import to {scope.Application}/default: then each file goes to the environment in its file name."
-                    : "Keep one of them, or give them different names."
-            );
-        }
-
+        RefuseTwice(found, scope);
         return found.Count > 0
             ? new(found, skipped)
             : throw new CommandException(
@@ -124,34 +111,39 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
             );
     }
 
-    /// <summary>
-    /// A folder of Spring Cloud Config holds a shared file for all applications (application.yml) and files for each
-    /// application (orders.yml, orders-prod.yml). An import is for one application, so the error names the commands
-    /// that import such a folder.
-    /// </summary>
-    private static void RefuseSpringCloud(string directory, Scope scope, List<ImportFile> found)
+    /// <summary>The subdirectories in which Spring looks for the settings of an application too.</summary>
+    public static List<SkippedFile> SkippedFolders(string directory, Scope scope) =>
+        [
+            .. Directory
+                .GetDirectories(directory)
+                .Where(folder =>
+                    Path.GetFileName(folder) is var name
+                    && (name == "config" || name.Equals(scope.Application, StringComparison.OrdinalIgnoreCase))
+                )
+                .Order(StringComparer.Ordinal)
+                .Select(static folder => new SkippedFile(folder, "subdirectories are not searched")),
+        ];
+
+    public static void RefuseTwice(List<ImportFile> found, Scope scope)
     {
-        var own = found.Where(file => ImportTarget.ProfileOf(file.File, scope.Application!) is not null).ToList();
-        var shared = found.Where(file => ImportTarget.ProfileOf(file.File, "application") is not null).ToList();
-        if (own.Count == 0 || shared.Count == 0 || own[0].Target.Path.Name == "application")
+        // A file of Spring's default profile is refused later, with a remedy that fits it.
+        var twice = found
+            .Where(static file =>
+                !file.Target.IsOfDefaultProfile || file.Format is not (DocumentFormat.Yaml or DocumentFormat.Properties)
+            )
+            .GroupBy(static file => file.Target.Identity)
+            .FirstOrDefault(static group => group.Count() > 1);
+        if (twice is not null)
         {
-            return;
+            throw new CommandException(
+                ExitCode.Usage,
+                $"{string.Join(" and ", twice.Select(file => file.File))} "
+                    + $"would both become {twice.First().Target.Path}.",
+                twice.Any(file => file.Target.IsOfEnvironment)
+                && ImportTarget.EnvironmentOf(scope.Environment!) != "default"
+                    ? $"Import to {scope.Application}/default: then each file goes to the environment in its file name."
+                    : "Put them together into one file, keep one of them, or give them different names."
+            );
         }
-
-        var puts = shared
-            .Select(file => Put("shared", file, "application"))
-            .Concat(own.Select(file => Put(scope.Application!, file, scope.Application!)));
-        throw new CommandException(
-            ExitCode.Usage,
-            $"'{directory}' is laid out as a folder of Spring Cloud Config: {Path.GetFileName(shared[0].File)} "
-                + $"is for all applications, {Path.GetFileName(own[0].File)} for {scope.Application}.",
-            $"Put the shared settings into a separate application, which the others import: "
-                + $"{string.Join(" && ", puts)} && echo '- shared' | concord config "
-                + $"put {scope.Application}/default/imports --file - --format yaml"
-        );
-
-        static string Put(string application, ImportFile file, string name) =>
-            $"concord config put {application}/{ImportTarget.EnvironmentOf(ImportTarget.ProfileOf(file.File, name)!)} "
-            + $"--file {file.File}";
     }
 }

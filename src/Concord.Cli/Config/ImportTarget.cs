@@ -44,7 +44,13 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
 
     /// <summary>The same text for all spellings of one configuration.</summary>
     public string Identity =>
-        $"{EnvironmentOf(Path.Environment)}/{Path.Name.ToLowerInvariant()}{Path.LocalName[Path.Name.Length..]}";
+        $"{Path.Application.ToLowerInvariant()}/{EnvironmentOf(Path.Environment)}/{Path.Name.ToLowerInvariant()}"
+        + Path.LocalName[Path.Name.Length..];
+
+    public bool IsForAllEnvironments => EnvironmentOf(Path.Environment) == Defaults;
+
+    /// <summary>True for a file such as application-default.yml.</summary>
+    public bool IsOfDefaultProfile => IsOfEnvironment && IsForAllEnvironments;
 
     /// <summary>An import to the defaults also takes the files of single environments.</summary>
     public bool IsInScope(Scope scope) =>
@@ -77,8 +83,8 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
             return null;
         }
 
-        return own == name ? ""
-            : own.StartsWith(name + "-", StringComparison.Ordinal) && own.Length > name.Length + 1
+        return own.Equals(name, StringComparison.OrdinalIgnoreCase) ? ""
+            : own.StartsWith(name + "-", StringComparison.OrdinalIgnoreCase) && own.Length > name.Length + 1
                 ? own[(name.Length + 1)..]
             : null;
     }

@@ -7,7 +7,17 @@ using YamlDotNet.RepresentationModel;
 namespace Concord.Cli.Config;
 
 /// <summary>A document that becomes a draft.</summary>
-internal readonly record struct ImportPart(string File, ImportTarget Target, ConfigurationDocument Document);
+/// <param name="Source">The path of its file.</param>
+/// <param name="File">How messages name it: the file, and the place in the file.</param>
+internal sealed record ImportPart(string Source, string File, ImportTarget Target, ConfigurationDocument Document)
+{
+    public bool IsOfConfigMap { get; init; }
+
+    /// <summary>What the user must know, in addition to the notes of the server.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
+    public ImportPart WithNotes(IEnumerable<string> notes) => this with { Notes = [.. Notes, .. notes] };
+}
 
 /// <summary>
 /// A configuration has one document, but YAML files of Spring hold one for each profile, and a ConfigMap of Kubernetes
@@ -16,36 +26,29 @@ internal readonly record struct ImportPart(string File, ImportTarget Target, Con
 /// </summary>
 internal static partial class YamlParts
 {
-    private static readonly string[] ProfileKeys =
-    [
-        "spring.config.activate.on-profile",
-        "spring.config.activate.onProfile",
-        "spring.config.activate.on_profile",
-        "spring.profiles",
-    ];
-
     /// <exception cref="CommandException">Two parts would become the same configuration, or it is not clear where a
     /// part belongs.</exception>
     public static IReadOnlyList<ImportPart> Of(ImportFile file, ConfigurationDocument document, Scope scope)
     {
-        RefuseProfilesInProperties(file.File, document);
         var texts = document.Format == DocumentFormat.Yaml ? Divide(document.Content) : [document.Content];
         var parts = new List<ImportPart>();
         for (var i = 0; i < texts.Count; i++)
         {
-            var top = document.Format == DocumentFormat.Yaml ? Top(texts[i]) : null;
+            var text = document with { Content = texts[i] };
             var label = texts.Count == 1 ? file.File : $"{file.File} (document {i + 1})";
-            if (top is not null && Text(top, "kind") is { } kind && Text(top, "apiVersion") is not null)
+            if (Manifest(text) is var (top, kind))
             {
                 parts.AddRange(
-                    kind == "ConfigMap" ? OfConfigMap(label, top, scope, document) : throw NotSettings(label, kind)
+                    OfConfigMap(label, kind == "ConfigMap" ? top : throw NotSettings(label, kind), file, document)
+                        .Select(part => part with { Source = file.File, IsOfConfigMap = true })
                 );
             }
             else
             {
+                List<string> notes = [.. SpringDocument.Notes(FileSettings.Of(text))];
                 parts.AddRange(
-                    TargetsOf(file, Profiles(label, top is null ? ProfileOf(document) : ProfileOf(top)), scope)
-                        .Select(target => new ImportPart(label, target, document with { Content = texts[i] }))
+                    TargetsOf(file, SpringDocument.ProfilesOf(label, file.Target, text), scope)
+                        .Select(target => new ImportPart(file.File, label, target, text) { Notes = notes })
                 );
             }
         }
@@ -59,27 +62,6 @@ internal static partial class YamlParts
                     + $"would both become {twice.First().Target.Path}.",
                 "Put them together into one document: where they have the same key, Spring takes the later one."
             );
-    }
-
-    /// <summary>
-    /// Spring begins a new document at a line #---. The server reads a comment there, so all environments would get the
-    /// values of one profile.
-    /// </summary>
-    private static void RefuseProfilesInProperties(string label, ConfigurationDocument document)
-    {
-        if (
-            document.Format == DocumentFormat.Properties
-            && PropertiesMark().IsMatch(document.Content)
-            && PropertiesProfile().IsMatch(document.Content)
-        )
-        {
-            throw new CommandException(
-                ExitCode.Usage,
-                $"{label} holds documents for several Spring profiles.",
-                "Divide it at the lines #--- into application.properties and application-PROFILE.properties, "
-                    + "and import again."
-            );
-        }
     }
 
     /// <summary>A line --- always ends a document, also inside a block text (YAML 1.2.2, section 9.1.2).</summary>
@@ -112,6 +94,20 @@ internal static partial class YamlParts
     /// <summary>True if there are only comments, marks and directives, which are not a document.</summary>
     private static bool IsBlank(string text) => text.Split('\n').All(BlankLine().IsMatch);
 
+    /// <summary>
+    /// A manifest of Kubernetes and its kind, or null. kubectl also writes JSON, which is valid YAML. Other JSON files
+    /// with a kind are taken as settings.
+    /// </summary>
+    private static (YamlMappingNode Top, string Kind)? Manifest(ConfigurationDocument document) =>
+        document.Format is DocumentFormat.Yaml or DocumentFormat.Json
+        && document.Content.Contains("apiVersion", StringComparison.Ordinal)
+        && Top(document.Content) is { } top
+        && Text(top, "apiVersion") is not null
+        && Text(top, "kind") is { } kind
+        && (document.Format == DocumentFormat.Yaml || kind is "ConfigMap" or "Secret" or "List")
+            ? (top, kind)
+            : null;
+
     private static YamlMappingNode? Top(string text)
     {
         try
@@ -125,33 +121,6 @@ internal static partial class YamlParts
             // The server parses it too, and names the error with its place.
             return null;
         }
-    }
-
-    private static YamlNode? ProfileOf(YamlMappingNode top) =>
-        ProfileKeys.Select(key => Find(top, key)).FirstOrDefault(found => found is not null);
-
-    private static YamlScalarNode? ProfileOf(ConfigurationDocument document) =>
-        document.Format == DocumentFormat.Properties
-        && PropertiesOnProfile().Match(document.Content) is { Success: true } line
-            ? new(line.Groups[1].Value)
-            : null;
-
-    private static string[] Profiles(string label, YamlNode? node)
-    {
-        string[] profiles = node switch
-        {
-            // A group such as spring.profiles.active chooses profiles. It does not limit the document to them.
-            null or YamlMappingNode or YamlSequenceNode { Children.Count: 0 } => [""],
-            YamlSequenceNode list => [.. list.Children.Select(one => one.ToString())],
-            _ => node.ToString().Split(',', StringSplitOptions.TrimEntries),
-        };
-        return profiles.All(profile => profile.Length == 0 || ProfileName().IsMatch(profile))
-            ? profiles
-            : throw new CommandException(
-                ExitCode.Usage,
-                $"{label} is for the profiles '{string.Join(", ", profiles)}', which do not name environments.",
-                "Put the document into the environments that it is for: concord config put APP/ENV --file FILE"
-            );
     }
 
     /// <summary>
@@ -207,10 +176,21 @@ internal static partial class YamlParts
     private static IEnumerable<ImportPart> OfConfigMap(
         string label,
         YamlMappingNode top,
-        Scope scope,
+        ImportFile file,
         ConfigurationDocument document
     )
     {
+        if (file.Target.Path.Labels.Count > 0)
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                $"{label} is a ConfigMap, and its entries cannot take the labels in the name of the file.",
+                "Add the labels to the names of the entries, remove them from the file's name, and import again."
+            );
+        }
+
+        // The name of the file can say an environment, as in application-prod.yml.
+        var scope = new Scope(file.Target.Path.Application, file.Target.Path.Environment);
         if (Find(top, "binaryData") is YamlMappingNode { Children.Count: > 0 } binary)
         {
             throw new CommandException(
@@ -243,7 +223,7 @@ internal static partial class YamlParts
                 );
             }
 
-            var format = DocumentFormats.FromExtension(Path.GetExtension(name));
+            var format = DocumentFiles.FormatByName(name);
             if (format == DocumentFormat.Unspecified || (format != DocumentFormat.Text && OneWord().IsMatch(content)))
             {
                 variables.Append(name).Append('=').Append(Quote(content)).Append('\n');
@@ -251,19 +231,21 @@ internal static partial class YamlParts
             }
 
             var target = ImportTarget.Of(name, scope);
-            var part = new ImportPart($"{label}, {name}", target, document with { Format = format, Content = content });
+            var entry = $"{label}, {name}";
             if (!target.IsInScope(scope))
             {
                 throw new CommandException(
                     ExitCode.Usage,
-                    $"{part.File} is for the environment {target.Path.Environment}, not {scope.Environment}.",
+                    $"{entry} is for the environment {target.Path.Environment}, not {scope.Environment}.",
                     $"Remove the environment from the name of this entry. Or import to {scope.Application}/default: "
                         + $"each entry goes to the environment that its name says."
                 );
             }
 
             hasService |= target.Path.Name == "application";
-            foreach (var inner in Of(new(part.File, target, format), part.Document, scope))
+            foreach (
+                var inner in Of(new(entry, target, format), document with { Format = format, Content = content }, scope)
+            )
             {
                 yield return inner;
             }
@@ -278,13 +260,24 @@ internal static partial class YamlParts
             var path = ImportTarget.PathOf(label, scope.Application!, scope.Environment!, name);
             yield return new(
                 label,
+                label,
                 new(path, path, false),
                 document with
                 {
                     Format = DocumentFormat.Env,
                     Content = variables.ToString(),
                 }
-            );
+            )
+            {
+                Notes =
+                    name == "application"
+                        ? []
+                        :
+                        [
+                            $"The variables become the configuration '{name}', because a file is 'application'. "
+                                + $"Services get them only with Concord:Names=application,{name}.",
+                        ],
+            };
         }
     }
 
@@ -308,40 +301,8 @@ internal static partial class YamlParts
     private static string? Text(YamlMappingNode map, string key) =>
         Find(map, key) is YamlScalarNode { Value: { Length: > 0 } text } ? text : null;
 
-    /// <summary>Finds a key with dots. It may be written as one name, as nested names, or mixed.</summary>
-    private static YamlNode? Find(YamlMappingNode map, string key)
-    {
-        foreach (var (name, value) in map.Children)
-        {
-            if (name.ToString() == key)
-            {
-                return value;
-            }
-
-            if (
-                value is YamlMappingNode inner
-                && key.StartsWith($"{name}.", StringComparison.Ordinal)
-                && Find(inner, key[(name.ToString().Length + 1)..]) is { } found
-            )
-            {
-                return found;
-            }
-        }
-
-        return null;
-    }
-
-    [GeneratedRegex(@"^[#!]---[ \t\r]*$", RegexOptions.Multiline | RegexOptions.CultureInvariant)]
-    private static partial Regex PropertiesMark();
-
-    [GeneratedRegex(@"^[ \t]*spring\.config\.activate\.", RegexOptions.Multiline | RegexOptions.CultureInvariant)]
-    private static partial Regex PropertiesProfile();
-
-    [GeneratedRegex(
-        @"^[ \t]*spring\.config\.activate\.on[-_]?[pP]rofile[ \t=:]+([^\r\n]*)",
-        RegexOptions.Multiline | RegexOptions.CultureInvariant
-    )]
-    private static partial Regex PropertiesOnProfile();
+    private static YamlNode? Find(YamlMappingNode map, string key) =>
+        map.Children.TryGetValue(new YamlScalarNode(key), out var value) ? value : null;
 
     [GeneratedRegex(@"\A(?:%|(?:---|\.\.\.)?\s*(?:#|\z))", RegexOptions.CultureInvariant)]
     private static partial Regex BlankLine();
@@ -352,7 +313,4 @@ internal static partial class YamlParts
 
     [GeneratedRegex(@"^---(?=\s|\z)", RegexOptions.Multiline | RegexOptions.CultureInvariant)]
     private static partial Regex DocumentMark();
-
-    [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]*\z", RegexOptions.CultureInvariant)]
-    private static partial Regex ProfileName();
 }

@@ -316,6 +316,14 @@ public sealed class ImportExportTests : CliTests
     [InlineData("spring:\n  config:\n    activate:\n      onProfile: prod\n", "orders/default")]
     [InlineData("%YAML 1.2\n---\nspring.config.activate.on-profile: prod\n--- # the end\n", "orders/default")]
     [InlineData("a=1\r\nspring.config.activate.on-profile = prod\r\n", "orders/default", "application.properties")]
+    [InlineData("spring.config.activate.on-profile[0]=prod\n", "orders/default", "application.properties")]
+    [InlineData("# c\\\nspring.profiles:\\\r\n  pr\\u006fd", "orders/default", "application.properties")]
+    [InlineData("spring.config.activate.on-profile[0]: prod\n", "orders/default")]
+    [InlineData("spring.config.activate.on-profile: 'prod,'\n", "orders/default")]
+    [InlineData("a: &a {spring.profiles: prod}\nb: &b {c: 1}\n<<: [*a]\n<<: *b\n", "orders/default")]
+    [InlineData("apiVersion: v1\nkind: ConfigMap\ndata: {DB: x}\n", "orders/default", "application-prod.yml")]
+    [InlineData("apiVersion: v1\nkind: ConfigMap\ndata: {.env.production: A=1}\n", "orders/default")]
+    [InlineData("""{"apiVersion": "v1", "kind": "ConfigMap", "data": {"A": "1"}}""", "orders/prod", "map.json")]
     public async Task The_profile_of_a_single_document_counts(
         string text,
         string scope,
@@ -336,6 +344,14 @@ public sealed class ImportExportTests : CliTests
     [InlineData("map.yaml", "apiVersion: v1\nkind: ConfigMap\n", "without entries")]
     [InlineData("map.yaml", "apiVersion: v1\nkind: ConfigMap\ndata: {A: b}\nbinaryData: {a.jks: AA==}\n", "a.jks")]
     [InlineData("map.yaml", "apiVersion: v1\nkind: ConfigMap\ndata: {A: {b: c}}\n", "A is not a text")]
+    [InlineData("map@zone=eu.yaml", "apiVersion: v1\nkind: ConfigMap\ndata: {A: b}\n", "cannot take the labels")]
+    [InlineData("application.yml", "spring.config.activate.on-cloud-platform: kubernetes\n", "on-cloud-platform'")]
+    [InlineData("application.properties", "spring.config.activate.on-cloud-platform=heroku", "on-cloud-platform'")]
+    [InlineData("application.properties", "a=1\n#---\nspring.profiles=prod\nb=2\n", "Divide it")]
+    [InlineData("application.yml", "spring.config.activate.on-profile: default\n", "no other profile is active")]
+    [InlineData("application-default.yml", "a: 1\n", "no other profile is active")]
+    [InlineData("application.yml", "spring.profiles.group.prod: [db]\n", "further profiles")]
+    [InlineData("application.properties", "spring.profiles.include=common\n", "further profiles")]
     public async Task Parts_that_would_be_lost_or_misplaced_are_refused(string name, string text, string expected)
     {
         using var directory = new TemporaryDirectory();
@@ -393,34 +409,6 @@ public sealed class ImportExportTests : CliTests
                 .Configs.Requests.OfType<PutDraftRequest>()
                 .Select(request => (request.Id, request.Document.Format, request.Document.Content))
         );
-    }
-
-    [Fact]
-    public async Task A_folder_of_spring_cloud_config_is_refused_with_the_commands_that_bring_it_over()
-    {
-        using var directory = new TemporaryDirectory();
-        foreach (
-            var name in (string[])
-                ["application.yml", "application-prod.yml", "orders.yml", "orders-prod.yml", "billing.yml"]
-        )
-        {
-            directory.Write(name, "a: 1\n");
-        }
-
-        var run = await RunAsync("config", "import", directory.Path, "orders/default");
-
-        Assert.Equal(2, run.ExitCode);
-        Assert.Contains(
-            $"concord config put shared/prod --file {Path.Combine(directory.Path, "application-prod.yml")} && ",
-            run.Error,
-            StringComparison.Ordinal
-        );
-        Assert.Contains(
-            $"concord config put orders/default --file {Path.Combine(directory.Path, "orders.yml")} && ",
-            run.Error,
-            StringComparison.Ordinal
-        );
-        Assert.DoesNotContain("billing", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -496,7 +484,16 @@ public sealed class ImportExportTests : CliTests
     [Fact]
     public async Task Import_reads_back_the_files_of_an_export()
     {
-        Document[] documents = [Json("{ \"a\": 1 } "), new() { Format = Format.Properties, Content = "# all\na=1" }];
+        Document[] documents =
+        [
+            Json("{ \"a\": 1 } "),
+            new()
+            {
+                Format = Format.Properties,
+                Content = "# all\na=${b}",
+                References = References.Keep,
+            },
+        ];
         ConfigurationId[] ids = [Id("orders/prod"), Id("orders/prod/limits@zone=eu")];
         Server.Configs.On<ListConfigurationsRequest>(_ => new ListConfigurationsResponse
         {

@@ -1,0 +1,221 @@
+using Concord.Client.Configs;
+
+namespace Concord.Cli.Config;
+
+/// <summary>
+/// A folder of Spring Cloud Config holds what all applications share (application.yml, application-prod.yml) beside the
+/// files of each application (orders.yml, orders-prod.yml). The shared files become an application of their own, which
+/// the others import.
+/// </summary>
+internal static class SpringCloudFolder
+{
+    public const string Shared = "shared";
+
+    public static ImportFiles Find(string directory, DocumentFormat format, Scope scope)
+    {
+        if (
+            !Directory.Exists(directory)
+            || format != DocumentFormat.Unspecified
+            || ImportTarget.EnvironmentOf(scope.Environment!) != "default"
+        )
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                "--spring-cloud imports a directory to the defaults, without --format. "
+                    + "Each profile then goes to its environment.",
+                Command("DIR", scope)
+            );
+        }
+
+        var (found, skipped) = (new List<ImportFile>(), ImportFiles.SkippedFolders(directory, scope));
+        foreach (var file in Directory.GetFiles(directory).Order(StringComparer.Ordinal))
+        {
+            var (application, profile) = ImportTarget.ProfileOf(file, scope.Application!) is { } own
+                ? (scope.Application!, own)
+                : (Shared, ImportTarget.ProfileOf(file, ConfigurationPath.DefaultName));
+            if (profile is not null)
+            {
+                var path = ImportTarget.PathOf(
+                    file,
+                    application,
+                    ImportTarget.EnvironmentOf(profile),
+                    ConfigurationPath.DefaultName
+                );
+                found.Add(new(file, new(path, path, profile.Length > 0), DocumentFiles.FormatByName(file)));
+            }
+            else if (!Path.GetFileName(file).StartsWith('.'))
+            {
+                skipped.Add(new(file, $"Spring Cloud Config does not read it for {scope.Application}"));
+            }
+        }
+
+        ImportFiles.RefuseTwice(found, scope);
+        return found.Count > 0
+            ? new(found, skipped)
+            : throw new CommandException(
+                ExitCode.Usage,
+                $"'{directory}' has neither application.yml nor {scope.Application}.yml, with or without a profile.",
+                "Check the directory and the name of the application. Subdirectories are not searched."
+            );
+    }
+
+    /// <summary>
+    /// Without --spring-cloud, orders-prod.yml becomes a configuration with this name in all environments. That is
+    /// right for the files of an export, so the name alone does not decide.
+    /// </summary>
+    /// <returns>The parts, with a note for each that may be such a file.</returns>
+    /// <exception cref="CommandException">The source is probably such a folder.</exception>
+    public static async Task<List<ImportPart>> RecogniseAsync(
+        Invocation call,
+        string source,
+        Scope scope,
+        List<ImportPart> parts,
+        CancellationToken stop
+    )
+    {
+        var hasShared = parts.Exists(static part => IsNamedAfter(part, ConfigurationPath.DefaultName));
+        var noted = new List<ImportPart>();
+        foreach (var part in parts)
+        {
+            if (
+                part.Target.Path.Name == ConfigurationPath.DefaultName
+                || !IsNamedAfter(part, scope.Application!)
+                || (!hasShared && await ExistsAsync(call, part.Target.Path, stop))
+            )
+            {
+                noted.Add(part);
+                continue;
+            }
+
+            if (Directory.Exists(source) && (hasShared || ImportTarget.EnvironmentOf(scope.Environment!) == "default"))
+            {
+                throw new CommandException(
+                    ExitCode.Usage,
+                    $"'{source}' looks like a folder of Spring Cloud Config: "
+                        + $"{Path.GetFileName(part.Source)} is named after the application.",
+                    $"If it is one: {Command(source, scope)}. If each file is a configuration with its own name, "
+                        + "import the files one by one."
+                );
+            }
+
+            noted.Add(
+                part.WithNotes([
+                    $"It becomes the configuration '{part.Target.Path.Name}', which services must ask for by name. "
+                        + $"For a folder of Spring Cloud Config: {Command("DIR", scope)}",
+                ])
+            );
+        }
+
+        return noted;
+    }
+
+    /// <summary>Compares the application's documents with the shared ones, and adds the list of imports.</summary>
+    /// <exception cref="CommandException">Services could get another value than from Spring.</exception>
+    public static async Task<List<ImportPart>> LinkAsync(
+        Invocation call,
+        string source,
+        Scope scope,
+        List<ImportPart> parts,
+        CancellationToken stop
+    )
+    {
+        var own = parts.FindAll(part => scope.Application == part.Target.Path.Application);
+        var shared = parts.FindAll(part => scope.Application != part.Target.Path.Application);
+        if (shared.Count == 0)
+        {
+            return parts;
+        }
+
+        RefuseOtherOrder(own, shared, scope);
+        List<ImportPart> linked = [.. shared, .. own.Select(part => part.WithNotes(OtherSpellings(part, shared)))];
+        var imports = new ConfigurationPath(scope.Application!, ConfigurationPath.DefaultEnvironment, "imports");
+        if (await ExistsAsync(call, imports, stop))
+        {
+            linked[0] = linked[0].WithNotes([$"{imports} exists and is not changed. It must list '{Shared}'."]);
+        }
+        else
+        {
+            linked.Add(new(source, source, new(imports, imports, false), new(DocumentFormat.Yaml, $"- {Shared}\n")));
+        }
+
+        return linked;
+    }
+
+    /// <summary>
+    /// In Concord, orders.yml wins over application-prod.yml. In Spring Cloud Config, the winner depends on the version
+    /// and on how the documents are divided into files. So only the user knows which value services have today.
+    /// </summary>
+    private static void RefuseOtherOrder(List<ImportPart> own, List<ImportPart> shared, Scope scope)
+    {
+        var defaults = Values(own.Where(static part => part.Target.IsForAllEnvironments));
+        var unclear = new List<string>();
+        foreach (var part in shared.Where(static part => !part.Target.IsForAllEnvironments))
+        {
+            var environment = part.Target.Path.Environment;
+            var decided = Values(own.Where(one => one.Target.Path.Environment == environment));
+            var keys = Values([part])
+                .Where(key => defaults.Contains(key.Key) && !decided.Contains(key.Key))
+                .Where(key => !key.Select(Comparable).SequenceEqual(defaults[key.Key].Select(Comparable)))
+                .Select(static key => $"'{key.First().ListOrKey}'")
+                .ToList();
+            if (keys.Count > 0)
+            {
+                unclear.Add($"in {environment}, {string.Join(", ", keys)} of {part.File}");
+            }
+        }
+
+        if (unclear.Count > 0)
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                $"The defaults of {scope.Application} and a shared profile have different values: "
+                    + $"{string.Join("; ", unclear)}. Spring may take the shared value, and Concord would not.",
+                $"Write the values that {scope.Application} needs into {scope.Application}-PROFILE.yml, "
+                    + "which wins in both systems, and import again."
+            );
+        }
+
+        // A list is replaced as a whole, so it counts as one key.
+        static ILookup<string, FileSetting> Values(IEnumerable<ImportPart> parts) =>
+            parts
+                .SelectMany(static part => FileSettings.Of(part.Document))
+                .ToLookup(static one => new FileSetting(one.ListOrKey, "").SpringKey.TrimEnd('.'));
+
+        static (string, string) Comparable(FileSetting setting) => (setting.SpringKey, setting.Value);
+    }
+
+    /// <summary>The server compares spellings only among the layers of one application.</summary>
+    private static IEnumerable<string> OtherSpellings(ImportPart part, List<ImportPart> shared)
+    {
+        var own = FileSettings.Of(part.Document).ToLookup(static one => one.SpringKey, static one => one.Key);
+        return shared
+            .Where(lower =>
+                lower.Target.IsForAllEnvironments
+                || part.Target.IsForAllEnvironments
+                || lower.Target.Path.Environment == part.Target.Path.Environment
+            )
+            .SelectMany(lower =>
+                FileSettings
+                    .Of(lower.Document)
+                    .Where(one =>
+                        own.Contains(one.SpringKey)
+                        && !own[one.SpringKey].Contains(one.Key, StringComparer.OrdinalIgnoreCase)
+                    )
+                    .Select(one =>
+                        $"'{own[one.SpringKey].First()}' does not replace '{one.Key}' of {lower.File}, as it does in "
+                        + "Spring. Services will get both keys. Write the key in the same way in both files."
+                    )
+            );
+    }
+
+    /// <summary>A ConfigMap is often named after its application too, but its parts have other names.</summary>
+    private static bool IsNamedAfter(ImportPart part, string name) =>
+        !part.IsOfConfigMap && ImportTarget.ProfileOf(part.Source, name) is not null;
+
+    private static async Task<bool> ExistsAsync(Invocation call, ConfigurationPath path, CancellationToken stop) =>
+        await ReplacedDocument.FindAsync(call, path, stop) is { } state
+        && (state.Draft?.Document ?? state.Published?.Document) is not null;
+
+    private static string Command(string directory, Scope scope) =>
+        $"concord config import {directory} {scope.Application}/default --spring-cloud";
+}

@@ -1,0 +1,122 @@
+using System.Text.RegularExpressions;
+using Concord.Client.Configs;
+
+namespace Concord.Cli.Config;
+
+/// <summary>
+/// Some keys tell Spring when a document applies, or which other documents apply with it. Concord has only the
+/// environment for this. So an import accepts a list of profiles, and refuses all other conditions.
+/// </summary>
+internal static partial class SpringDocument
+{
+    private const string PutItYourself =
+        "Put the document into the environments that it is for: concord config put APP/ENV --file FILE";
+
+    /// <summary>The profiles that a document is limited to. One empty name means that it is for all.</summary>
+    /// <exception cref="CommandException">Environments cannot express when the document applies.</exception>
+    public static string[] ProfilesOf(string label, ImportTarget target, ConfigurationDocument document)
+    {
+        if (document.Format is not (DocumentFormat.Yaml or DocumentFormat.Properties))
+        {
+            return [""];
+        }
+
+        var settings = FileSettings.Of(document).Where(static one => one.Value.Length > 0).ToList();
+        var profiles = settings
+            .Where(static one => OnProfile().IsMatch(one.SpringKey))
+            .SelectMany(static one => one.Value.Split(',', StringSplitOptions.TrimEntries))
+            .Where(static profile => profile.Length > 0)
+            .Distinct()
+            .ToArray();
+        if (document.Format == DocumentFormat.Properties && profiles.Length > 0 && Mark().IsMatch(document.Content))
+        {
+            // Spring begins a new document at a line #---, where the server reads a comment.
+            throw new CommandException(
+                ExitCode.Usage,
+                $"{label} holds documents for several Spring profiles.",
+                "Divide it at the lines #--- into application.properties and application-PROFILE.properties, "
+                    + "and import again."
+            );
+        }
+
+        RefuseOtherConditions(label, settings);
+        if (target.IsOfDefaultProfile || profiles.Contains("default", StringComparer.OrdinalIgnoreCase))
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                $"{label} is for the profile 'default', which Spring uses only if no other profile is active. "
+                    + "Concord's defaults apply to all environments.",
+                "Rename the profile to the environment that it is for, such as dev, and import again. "
+                    + "If the settings are for all environments, move them to the document without a profile."
+            );
+        }
+
+        return profiles.Length == 0 ? [""]
+            : profiles.All(ProfileName().IsMatch) ? profiles
+            : throw new CommandException(
+                ExitCode.Usage,
+                $"{label} is for the profiles '{string.Join(", ", profiles)}', which do not name environments.",
+                PutItYourself
+            );
+    }
+
+    /// <summary>Names the settings that Spring acts on, and that Concord passes on as texts.</summary>
+    public static IEnumerable<string> Notes(IReadOnlyList<FileSetting> settings)
+    {
+        var encrypted = settings.Where(static one => one.Value.StartsWith("{cipher}", StringComparison.Ordinal));
+        if (encrypted.Any())
+        {
+            yield return $"Concord does not decrypt {{cipher}} values. Services get the encrypted text of "
+                + $"{string.Join(", ", encrypted.Select(static one => $"'{one.Key}'"))}. Put the decrypted values.";
+        }
+
+        if (settings.Any(static one => one.SpringKey.Split('[')[0] == "spring.config.import"))
+        {
+            yield return "Concord does not follow 'spring.config.import'. "
+                + "Copy the settings that services need from there into this document.";
+        }
+    }
+
+    private static void RefuseOtherConditions(string label, List<FileSetting> settings)
+    {
+        foreach (var setting in settings)
+        {
+            var key = setting.SpringKey;
+            if (key.StartsWith("spring.config.activate.", StringComparison.Ordinal) && !OnProfile().IsMatch(key))
+            {
+                throw new CommandException(
+                    ExitCode.Usage,
+                    $"{label} applies only under the condition '{setting.Key}', which does not name an environment.",
+                    PutItYourself
+                );
+            }
+
+            if (MoreProfiles().IsMatch(key))
+            {
+                throw new CommandException(
+                    ExitCode.Usage,
+                    $"{label} activates further profiles with '{setting.ListOrKey}'. "
+                        + "A service has one environment here, so it would not get their settings.",
+                    "Copy their settings into the profiles that need them, remove the key, and import again. "
+                        + "To take the document as it is: concord config put APP/ENV --file FILE"
+                );
+            }
+        }
+    }
+
+    /// <summary>The short form is that of Spring Boot before 2.4.</summary>
+    [GeneratedRegex(
+        @"\Aspring\.(?:config\.activate\.onprofile|profiles)(?:\[\d+\]|\.\d+)?\z",
+        RegexOptions.CultureInvariant
+    )]
+    private static partial Regex OnProfile();
+
+    [GeneratedRegex(@"\Aspring\.profiles\.(?:include|group)\b", RegexOptions.CultureInvariant)]
+    private static partial Regex MoreProfiles();
+
+    [GeneratedRegex(@"(?<![^\r\n])[#!]---[ \t]*(?![^\r\n])", RegexOptions.CultureInvariant)]
+    private static partial Regex Mark();
+
+    [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]*\z", RegexOptions.CultureInvariant)]
+    private static partial Regex ProfileName();
+}

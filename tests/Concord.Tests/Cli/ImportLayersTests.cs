@@ -1,0 +1,154 @@
+using Concord.Protocol.V1;
+using static Concord.Tests.Cli.Messages;
+
+namespace Concord.Tests.Cli;
+
+/// <summary>Imports of several files that lie over each other in their framework.</summary>
+public sealed class ImportLayersTests : CliTests
+{
+    private IEnumerable<PutDraftRequest> Puts => Server.Configs.Requests.OfType<PutDraftRequest>();
+
+    [Theory]
+    [InlineData("orders/prod", "application.yml", "orders.yml")]
+    [InlineData("orders/default", "orders.yml", "orders-prod.yml", "billing.yml")]
+    [InlineData("Orders/default", "orders-prod.properties")]
+    public async Task A_folder_of_spring_cloud_config_is_refused_with_the_option_that_imports_it(
+        string scope,
+        params string[] names
+    )
+    {
+        using var directory = Folder([.. names.Select(static name => (name, "a: 1\n"))]);
+
+        var run = await RunAsync("config", "import", directory.Path, scope);
+
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains("rders/default --spring-cloud", run.Error, StringComparison.Ordinal);
+        Assert.Empty(Puts);
+    }
+
+    [Fact]
+    public async Task A_configuration_may_be_named_after_its_application()
+    {
+        using var directory = Folder(("orders.yml", "a: 1\n"));
+
+        var alone = await RunAsync("config", "import", Path.Combine(directory.Path, "orders.yml"), "orders/default");
+        var again = await RunAsync("config", "import", directory.Path, "orders/default");
+
+        Assert.Contains("--spring-cloud", alone.Error, StringComparison.Ordinal);
+        Assert.Equal((0, ""), (again.ExitCode, again.Error));
+        Assert.Equal([Id("orders/default/orders"), Id("orders/default/orders")], Puts.Select(static put => put.Id));
+    }
+
+    [Fact]
+    public async Task A_config_map_may_be_named_after_its_application()
+    {
+        using var directory = Folder(("orders-config.yaml", "apiVersion: v1\nkind: ConfigMap\ndata: {A: b}\n"));
+
+        await RunAsync("config", "import", directory.Path, "orders/default");
+
+        Assert.Equal(Id("orders/default"), Assert.Single(Puts).Id);
+    }
+
+    [Fact]
+    public async Task A_folder_of_spring_cloud_config_becomes_the_application_and_its_import()
+    {
+        using var directory = Folder(
+            ("application.yml", "pool: {maxSize: 1}\n---\nspring.profiles: dev\n"),
+            ("application-prod.yml", "same: 1\ndecided: 1\n"),
+            ("orders.properties", "pool.max-size=2\nsame=1\ndecided=2\n"),
+            ("orders-prod.yml", "decided: 3\n"),
+            ("billing.yml", "a: 1\n")
+        );
+        Directory.CreateDirectory(Path.Combine(directory.Path, "orders"));
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+        var first = Puts.ToList();
+        await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Equal(
+            [
+                Id("shared/default"),
+                Id("orders/default"),
+                Id("orders/default/imports"),
+                Id("shared/prod"),
+                Id("shared/dev"),
+                Id("orders/prod"),
+            ],
+            first.Select(static put => put.Id)
+        );
+        Assert.Equal("- shared\n", Assert.Single(Puts, static put => put.Id.Name == "imports").Document.Content);
+        Assert.Contains("'pool:max-size' does not replace 'pool:maxSize'", run.Error, StringComparison.Ordinal);
+        Assert.Contains("billing.yml: Spring Cloud Config does not read it", run.Error, StringComparison.Ordinal);
+        Assert.Contains("orders: subdirectories are not searched", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Keys_whose_value_depends_on_the_order_of_spring_are_named()
+    {
+        using var directory = Folder(
+            ("application-prod.yml", "db: {url: a, user: u}\nhosts: [a]\n"),
+            ("orders.properties", "db.url=b\ndb.user=u\nhosts[0]=a\nhosts[1]=b\n")
+        );
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains("in prod, 'db:url', 'hosts' of ", run.Error, StringComparison.Ordinal);
+        Assert.Empty(Puts);
+    }
+
+    [Fact]
+    public async Task What_an_environment_loses_of_a_list_in_appsettings_is_named()
+    {
+        using var directory = Folder(
+            ("appsettings.json", """{"To": [{"Name": "File", "Path": "a"}], "Same": [1], "Own": [1], "No": []}"""),
+            ("appsettings.Production.json", """{"to": [{"path": "b"}], "Same": [2, 3], "No": [1]}""")
+        );
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default");
+        var json = await RunAsync("config", "import", directory.Path, "orders/default", "-o", "json");
+
+        var note = Assert.Single(run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Contains("will lose 'To[0]:Name'. ", note, StringComparison.Ordinal);
+        Assert.Contains("will lose 'To[0]:Name'. ", json.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("db: {password: '{cipher}0a1b'}\n", "encrypted text of 'db:password'")]
+    [InlineData("spring.config.import: [classpath:db.yml]\n", "does not follow 'spring.config.import'")]
+    [InlineData(
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop}\ndata: {DB: x, application.json: '{}'}\n",
+        "Concord:Names=application,shop"
+    )]
+    public async Task Settings_that_services_would_miss_get_a_note(string yaml, string expected)
+    {
+        using var directory = Folder(("application.yml", yaml));
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Contains(expected, run.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>Writes the files, and lets the server remember its drafts.</summary>
+    private TemporaryDirectory Folder(params (string Name, string Text)[] files)
+    {
+        Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
+        Server.Configs.On<GetConfigurationRequest>(request =>
+            Puts.LastOrDefault(put => put.Id.Equals(request.Id)) is { } last
+                ? new GetConfigurationResponse { Draft = DraftOf(last.Id, last.Document) }
+                : throw FakeConcord.Refusal(
+                    Grpc.Core.StatusCode.NotFound,
+                    new() { Code = "unknown_configuration", Message = "There is none." }
+                )
+        );
+        var directory = new TemporaryDirectory();
+        foreach (var (name, text) in files)
+        {
+            directory.Write(name, text);
+        }
+
+        return directory;
+    }
+}
