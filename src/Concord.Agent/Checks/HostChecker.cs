@@ -189,7 +189,7 @@ internal sealed record CheckReport(string Service, string Id, long Generation, C
 internal sealed class CheckTable
 {
     /// <summary>
-    /// The limit for one host. Each instance needs a timer and now and then a socket; no host runs as many processes.
+    /// The limit for one host. Each instance needs a timer and now and then a socket. No host runs that many processes.
     /// </summary>
     public const int InstancesMax = 10_000;
 
@@ -284,7 +284,7 @@ internal sealed class CheckTable
                 return false;
             }
 
-            // If the state has returned before the change was reported, there is nothing to report.
+            // If the state has changed back before the change was reported, there is nothing to report.
             entry.Pending =
                 state == known
                     ? null

@@ -33,7 +33,7 @@ internal sealed class HostChecks : BackgroundService
     /// <summary>How often changes are written to disk.</summary>
     private static readonly TimeSpan KeepInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A server that does not answer a report for so long counts as unreachable.</summary>
+    /// <summary>A server that does not answer a report within this time counts as unreachable.</summary>
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Upstream _upstream;
@@ -260,7 +260,8 @@ internal sealed class CheckList(Upstream upstream) : ReconnectingStream<WatchChe
     protected override TimeSpan PauseMax => TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The next list or change, put together if it comes in several messages; or how the stream was lost.
+    /// Returns the next list or change, joined if it comes in several messages. If the stream was lost, it returns the
+    /// reason instead.
     /// </summary>
     public async Task<(WatchChecksResponse? News, LostStream? Lost)> NextAsync(CancellationToken stop)
     {

@@ -13,7 +13,7 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
     private CancellationTokenSource? _waiting;
 
     /// <summary>
-    /// The instance has answered. How long its answer lasts may be up to the user, as with event streams.
+    /// The instance has answered. The user may decide how long the answer lasts, as with event streams.
     /// </summary>
     private bool _hasAnswered;
 
@@ -28,7 +28,7 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
     /// <summary>
     /// Waits for an instance's answer. If the request may be repeated, the wait ends when the instance is given up.
     /// </summary>
-    /// <param name="givenUp">Of the instance.</param>
+    /// <param name="givenUp">This token is cancelled when the instance is given up.</param>
     public async Task WaitAsync(HttpContext context, RequestDelegate next, CancellationToken givenUp)
     {
         (IsGivenUp, _hasAnswered) = (false, false);
@@ -56,7 +56,7 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
         }
     }
 
-    /// <summary>The head of an answer is there.</summary>
+    /// <summary>The headers of an answer have arrived.</summary>
     public void Answers()
     {
         _hasAnswered = true;
@@ -65,7 +65,7 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
 
     /// <summary>
     /// A request that cannot be repeated keeps waiting, because the instance may still answer. The retry budget does
-    /// not count here: it protects a failing service, and here other instances work.
+    /// not apply here. It protects a failing service, but in this case other instances work.
     /// </summary>
     private void GiveUp()
     {

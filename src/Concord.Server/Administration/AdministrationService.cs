@@ -47,7 +47,7 @@ internal sealed class AdministrationService(
     {
         if (!request.Local)
         {
-            // So the backup has everything that was acknowledged before the call.
+            // The read makes sure that the backup has everything that was acknowledged before the call.
             await TryAsync(
                     () => store.ReadAsync(context.CancellationToken).AsTask(),
                     "'concord snapshot save FILE --local' saves this member's data, without a majority."

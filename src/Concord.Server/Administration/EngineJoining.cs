@@ -18,7 +18,8 @@ internal sealed class EngineJoining(LocalReplica replica, ServerOptions options,
     private const string Place = "joining";
 
     /// <summary>
-    /// The number of steps without a leader after which the server checks for the reason. An election takes less.
+    /// The number of steps without a leader after which the server checks for the reason. An election takes fewer
+    /// steps.
     /// </summary>
     private const int StepsAlone = 20;
 
@@ -55,7 +56,7 @@ internal sealed class EngineJoining(LocalReplica replica, ServerOptions options,
             return;
         }
 
-        // A server that is not admitted now asks again. An unreadable request is deleted too.
+        // A server that is not admitted now will ask again. An unreadable request is deleted too.
         engine.Store.Remove(Place);
         foreach (var (id, info) in MemberDirectory.Of(Membership.Empty with { Context = asked }).Members)
         {
@@ -63,7 +64,7 @@ internal sealed class EngineJoining(LocalReplica replica, ServerOptions options,
         }
     }
 
-    /// <summary>Adds a server, or takes its new address.</summary>
+    /// <summary>Adds a server, or updates its address.</summary>
     private async Task AdmitAsync(MemberId id, MemberInfo info, CancellationToken cancellation)
     {
         var membership = replica.Membership;

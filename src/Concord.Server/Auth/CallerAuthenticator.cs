@@ -22,7 +22,8 @@ internal sealed class CallerAuthenticator(
 )
 {
     /// <summary>
-    /// As etcd's clients send it; it may also come as <c>authorization</c>, with or without "Bearer".
+    /// The clients of etcd send the token in this header. It may also come as <c>authorization</c>, with or without
+    /// "Bearer".
     /// </summary>
     private const string TokenHeader = Protocol.Etcd.EtcdHeaders.Token;
 
@@ -77,16 +78,18 @@ internal sealed class CallerAuthenticator(
         trustsCertificates && name.Length > 0 ? new Caller(name, store.View.Auth.Revision) : null;
 
     /// <summary>
-    /// python3-etcd3 sends its token twice over TLS, with the connection's credentials and with the call's. etcd takes
-    /// the first.
+    /// python3-etcd3 sends its token twice over TLS: with the credentials of the connection, and with those of the
+    /// call. etcd uses the first one.
     /// </summary>
     private static string Single(Microsoft.Extensions.Primitives.StringValues values) =>
         values.Count > 0 ? values[0] ?? "" : "";
 
-    /// <summary>Signs a user in. The state is one that holds every change acknowledged before.</summary>
-    /// <param name="address">Where the password comes from.</param>
-    /// <exception cref="TooManySignInsException">Too many wait already.</exception>
-    /// <exception cref="StoreException">No leader, stopped or timed out.</exception>
+    /// <summary>Signs a user in. The returned state has every change that was acknowledged before the call.</summary>
+    /// <param name="address">The address that sent the password.</param>
+    /// <exception cref="TooManySignInsException">Too many sign-ins are waiting already.</exception>
+    /// <exception cref="StoreException">
+    /// There is no leader, the server has stopped, or the call has timed out.
+    /// </exception>
     public async ValueTask<(AuthState State, bool IsGood)> CheckPasswordAsync(
         string user,
         string password,
@@ -130,7 +133,8 @@ internal sealed class CallerAuthenticator(
 
         try
         {
-            // Issued by a member that has applied more: one read round makes this one catch up.
+            // A member that has applied more entries issued the token. One linearizable read makes this member catch
+            // up.
             var view = await store.ReadAsync(cancellation).ConfigureAwait(false);
             verdict = await issuer.RecogniseAsync(view.Auth, token).ConfigureAwait(false);
             return (verdict.Caller, verdict.Refusal);
@@ -163,7 +167,7 @@ internal sealed class CallerAuthenticator(
         return await ByPasswordAsync(user, password, address, cancellation).ConfigureAwait(false);
     }
 
-    /// <param name="address">Where the password comes from.</param>
+    /// <param name="address">The address that sent the password.</param>
     public async ValueTask<(Caller? Caller, AuthRefusal Refusal)> ByPasswordAsync(
         string user,
         string password,

@@ -267,8 +267,9 @@ internal sealed class AuthService(
     }
 
     /// <summary>
-    /// A member writes down that an entry is committed only together with the next entry. If it restarts without a
-    /// majority, it answers from the state before its last entry. So a change of permissions must not be the last one.
+    /// A member stores that an entry is committed only when it writes the next entry. If it restarts without a
+    /// majority, it answers from the state before its last entry. So a change of permissions must not be the last
+    /// entry.
     /// </summary>
     private async Task KeepOverRestartAsync()
     {

@@ -16,7 +16,7 @@ namespace Concord.Server.Etcd;
 /// </summary>
 internal static class BackendStream
 {
-    /// <summary>The size is that of etcd. Some clients accept no messages above 4 MiB.</summary>
+    /// <summary>This is the size that etcd uses. Some clients accept no messages above 4 MiB.</summary>
     private const int PieceBytes = 32 << 10;
 
     /// <summary>

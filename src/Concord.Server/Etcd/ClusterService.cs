@@ -7,9 +7,9 @@ using Grpc.Core;
 namespace Concord.Server.Etcd;
 
 /// <summary>
-/// The Cluster service of etcd, which lists and changes the members. Every member accepts these calls. Other than in
-/// etcd, a new voter gets its vote automatically when it has caught up. So a new member never raises the majority
-/// before it can be part of it.
+/// The Cluster service of etcd, which lists and changes the members. Every member accepts these calls. Unlike in etcd,
+/// a new voter gets its vote automatically when it has caught up. So a new member never raises the majority before it
+/// can be part of it.
 /// </summary>
 internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEditor editor)
     : Protocol.Etcd.Cluster.ClusterBase

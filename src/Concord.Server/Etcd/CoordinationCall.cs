@@ -80,8 +80,8 @@ internal static class CoordinationCall
                 RequirePlace(store.View, caller, queue, key);
                 if (await Task.WhenAny(turn, change).ConfigureAwait(false) == turn)
                 {
-                    // The state with the turn may also contain a change of permissions. That may be the reason why the
-                    // key is gone.
+                    // The state in which the caller gets its turn may also contain a change of permissions. That may be
+                    // the reason why the key is gone.
                     RequirePlace(store.View, caller, queue, key);
                     return await turn.ConfigureAwait(false);
                 }

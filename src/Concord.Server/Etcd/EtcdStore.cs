@@ -101,7 +101,7 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits)
     }
 
     /// <summary>
-    /// Throws if the caller lacks a permission now. This member may not have received a new permission yet, so before
+    /// Throws if the caller lacks a permission now. This member may not have received a new permission yet. So before
     /// it refuses a call, it reads a state with everything that was acknowledged before.
     /// </summary>
     public async ValueTask RequireAsync(Func<KeySpaceView, StoreError> access, CancellationToken cancellation)

@@ -20,8 +20,10 @@ namespace Concord.Server.Etcd;
 /// plain use the handlers of the gRPC framework.
 /// <list type="number">
 /// <item><see cref="KvBypass"/> answers calls that repeat an earlier one, before the web server sees them.</item>
-/// <item><see cref="Answer"/> is the first middleware. It answers a call at once if the others would do nothing for
-/// it.</item>
+/// <item>
+/// <see cref="Answer"/> is the first middleware. It answers a call at once if the other middlewares would do nothing
+/// for it.
+/// </item>
 /// <item><see cref="Replace"/> replaces the framework's handler for calls that went through the middleware.</item>
 /// </list>
 /// </summary>
@@ -32,9 +34,9 @@ namespace Concord.Server.Etcd;
 internal sealed class KvFastPath
 {
     /// <summary>
-    /// The most calls that <see cref="Answer"/> handles at the same time. Each can take 16 KiB for its message and 16
-    /// KiB for its answer, and does not count towards the limit of its address. With 1 GiB of memory the limit is
-    /// 1,024. Further calls go through the middleware.
+    /// The maximum number of calls that <see cref="Answer"/> handles at the same time. Each can take 16 KiB for its
+    /// message and 16 KiB for its answer, and does not count towards the limit of its address. With 1 GiB of memory the
+    /// limit is 1,024. Further calls go through the middleware.
     /// </summary>
     internal static readonly int AtOnceMax = MemoryShare.HotCalls(ProcessLimits.MemoryBytes);
 
@@ -86,7 +88,7 @@ internal sealed class KvFastPath
     public FrozenDictionary<string, ILeanCall> Methods { get; }
 
     /// <summary>
-    /// Lets <see cref="Answer"/> begin. It is not called if the middleware has to measure or trace each call.
+    /// Enables <see cref="Answer"/>. It is not called if the middleware has to measure or trace each call.
     /// </summary>
     public void Open(GrpcCallCounts counts) =>
         _calls = Methods.ToFrozenDictionary(
@@ -161,7 +163,7 @@ internal sealed class KvFastPath
             return false;
         }
 
-        // Is called when the client has received the answer or has disconnected.
+        // The callback runs when the client has received the answer or has disconnected.
         http.Response.OnCompleted(_ended, this);
         return true;
     }
@@ -179,7 +181,9 @@ internal sealed class KvFastPath
 /// Answers the calls of <see cref="KvService"/> that bypass the web server (<see cref="Bypass"/>). It takes only calls
 /// with short answers, because it writes an answer in one piece, and other calls of the connection wait meanwhile.
 /// </summary>
-/// <param name="atOnceMax">The most calls in progress. They do not count towards the memory of their address.</param>
+/// <param name="atOnceMax">
+/// The maximum number of calls in progress. They do not count towards the memory of their address.
+/// </param>
 internal sealed class KvBypass(KvService calls, IStore store, int atOnceMax, int receiveBytesMax, ILogger logger)
 {
     /// <summary>The settings of a large service are within both limits.</summary>
@@ -316,7 +320,7 @@ internal sealed class KvBypass(KvService calls, IStore store, int atOnceMax, int
             }
             catch (InvalidProtocolBufferException)
             {
-                // The framework's handler tells the client.
+                // The handler of the framework reports the error to the client.
                 return null;
             }
         }
@@ -334,7 +338,7 @@ internal sealed class KvBypass(KvService calls, IStore store, int atOnceMax, int
             {
                 status = error.Status;
             }
-#pragma warning disable CA1031 // As the framework does: the call has failed, the server has not.
+#pragma warning disable CA1031 // As in the framework, only the call fails, not the server.
             catch (Exception error)
 #pragma warning restore CA1031
             {

@@ -182,7 +182,10 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         return new CompactionResponse { Header = store.Header(result.Revision) };
     }
 
-    /// <summary>Reads a range as the caller may, and counts its list, which stays while the client reads.</summary>
+    /// <summary>
+    /// Reads a range with the rights of the caller. It counts the memory of the list, which is kept while the client
+    /// reads.
+    /// </summary>
     private RangeResult Find(KeySpaceView view, Caller? caller, RangeOperation operation, HttpContext? http)
     {
         EtcdStore.Require(view.CheckAccess(caller, operation));
@@ -234,8 +237,8 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     private static bool IsRange(RequestOp op) => op.RequestCase == RequestOp.RequestOneofCase.RequestRange;
 
     /// <summary>
-    /// True when every range is serializable; so a transaction that only compares is answered locally too, which etcd's
-    /// clients know.
+    /// True if every range is serializable. So a transaction that only compares is answered locally too. The clients of
+    /// etcd know this behaviour.
     /// </summary>
     private static bool IsSerializable(TxnRequest request) =>
         request.Success.All(op => op.RequestRange.Serializable)

@@ -13,7 +13,7 @@ namespace Concord.Server.Etcd;
 /// <summary>etcd's Lease service. Times are whole seconds.</summary>
 internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease.LeaseBase
 {
-    /// <summary>What TimeToLive answers for a lease that does not exist.</summary>
+    /// <summary>The answer of TimeToLive for a lease that does not exist.</summary>
     private const long NoSuchLease = -1;
 
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
@@ -155,7 +155,9 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
         return answer;
     }
 
-    /// <exception cref="RpcException">Their names are too long together: the answer is made in one piece.</exception>
+    /// <exception cref="RpcException">
+    /// The names of the keys are too long in total, because the answer is made in one piece.
+    /// </exception>
     internal static IEnumerable<ByteString> KeysOf(KeySpaceView view, LeaseId lease, long bytesMax)
     {
         var keys = view.LeaseKeys(lease);
@@ -180,7 +182,7 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
     private ValueTask RequireAsync(Caller? caller, LeaseId lease, Access access, CancellationToken cancellation) =>
         store.RequireAsync(view => view.CheckLeaseAccess(caller, lease, access), cancellation);
 
-    /// <summary>Positive, so that clients in languages without unsigned numbers print it alike.</summary>
+    /// <summary>The id is positive, so that languages without unsigned numbers print the same number.</summary>
     private static LeaseId RandomId(Caller? caller)
     {
         Span<byte> bytes = stackalloc byte[sizeof(long)];

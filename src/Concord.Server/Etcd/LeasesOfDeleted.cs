@@ -18,8 +18,8 @@ internal static class LeasesOfDeleted
         var view = store.View;
         if (!view.Auth.IsEnabled || view.Auth.Users.Keys.Any(other => LeaseOwner.IsTwin(user, other)))
         {
-            // While access control is off, everybody can use every lease. A lease that may belong to somebody else ends
-            // with its time.
+            // While access control is off, everybody can use every lease. A lease that may belong to somebody else
+            // stays until it expires.
             return Task.CompletedTask;
         }
 

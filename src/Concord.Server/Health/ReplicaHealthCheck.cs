@@ -19,7 +19,7 @@ internal sealed class ReplicaHealthCheck(IStore store, IStoreMaintenance mainten
 
     /// <summary>
     /// This is longer than an election, and most probes give up by then. The call of a client waits longer, because the
-    /// caller has set that.
+    /// caller has chosen its timeout.
     /// </summary>
     public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 

@@ -34,8 +34,8 @@ internal sealed class ConcordServer : IAsyncDisposable
     private const int TicksPerHeartbeatMax = 5;
 
     /// <summary>
-    /// What the server receives from a connection before a call reads it. No call counts these bytes, so they must be
-    /// near the share of a connection. The default is 1 MiB.
+    /// How many bytes the server receives from a connection before a call reads them. No call counts these bytes, so
+    /// the limit must be close to the memory share of a connection. The default is 1 MiB.
     /// </summary>
     private const int UnreadBytesMax = 64 << 10;
 
@@ -103,12 +103,13 @@ internal sealed class ConcordServer : IAsyncDisposable
     public IReadOnlyList<Uri> MetricsUrls { get; }
 
     /// <summary>Recovers the data, binds the addresses and serves.</summary>
-    /// <param name="logging">Where messages go; by default to the console as the options say. Not disposed.</param>
+    /// <param name="logging">
+    /// Where log messages go. By default they go to the console, as set in the options. The server does not dispose it.
+    /// </param>
     /// <exception cref="IOException">An address cannot be bound.</exception>
     /// <exception cref="TlsFilesException">A certificate or key cannot be used.</exception>
     /// <exception cref="GossipPortException">The gossip port cannot be bound.</exception>
-    /// <exception cref="ExposureException">An address would be open to others, and the options demand that none
-    /// is.</exception>
+    /// <exception cref="ExposureException">An address would be open to others, and the options forbid that.</exception>
     /// <exception cref="StorageDamagedException">See <see cref="LocalReplica.StartAsync"/>, which lists the others
     /// too.</exception>
     public static async Task<ConcordServer> StartAsync(
@@ -259,8 +260,8 @@ internal sealed class ConcordServer : IAsyncDisposable
                 Tls = tls is null ? null : new(tls.ForConnect, tls.ForAccept),
             };
 
-        // In a cluster, the ticks are parts of a heartbeat. After the death of the leader, the members then choose
-        // their delays from more numbers and collide less. A single server does not need that, and wakes up less often.
+        // In a cluster, one heartbeat interval has several ticks. When the leader dies, the members then choose their
+        // delays from more values and collide less often. A single server does not need that, and wakes up less often.
         var ticksPerHeartbeat = options.HasPeerPort
             ? (int)Math.Clamp(options.HeartbeatInterval / FineTick, 1, TicksPerHeartbeatMax)
             : 1;

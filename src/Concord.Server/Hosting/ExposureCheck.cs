@@ -75,7 +75,7 @@ internal static class ExposureCheck
         }
         catch (Exception error) when (error is StoreException or OperationCanceledException)
         {
-            // Without a majority, no member knows more.
+            // Without a majority, no other member has newer data.
             return store.View.Auth.IsEnabled;
         }
     }

@@ -26,7 +26,8 @@ internal sealed class ServerGossip(
 ) : IHostedService, IAsyncDisposable
 {
     /// <summary>
-    /// The others hear that within a few hundred milliseconds. The server does not wait longer for it.
+    /// The others learn within a few hundred milliseconds that this server leaves. The server does not wait longer for
+    /// it.
     /// </summary>
     private static readonly TimeSpan GoodbyeMax = TimeSpan.FromSeconds(1);
 

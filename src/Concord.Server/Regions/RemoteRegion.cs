@@ -25,7 +25,7 @@ internal sealed class RemoteRegion : IRegionStore
     private static readonly TimeSpan ListPatience = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// A server that is lost during a list is noticed sooner. It is pinged after so much silence, and must answer
+    /// A server that is lost during a list is noticed sooner. It is pinged after this time of silence, and must answer
     /// within <see cref="PingPatience"/>.
     /// </summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(3);
@@ -212,7 +212,7 @@ internal sealed class RemoteRegion : IRegionStore
             }
             catch (RpcException error)
             {
-                // A token ends after some minutes, and with the process that gave it.
+                // A token expires after some minutes, and when the process that issued it ends.
                 _headers = null;
                 cancellation.ThrowIfCancellationRequested();
                 _server = server = (server + 1) % _channels.Length;

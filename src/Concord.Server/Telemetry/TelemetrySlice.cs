@@ -72,7 +72,7 @@ internal static class TelemetrySlice
         app.Use(calls.Count);
         if (!isExtensive && !OtlpExport.IsWanted(options))
         {
-            // Nobody wants the time of every call, or a trace with its route.
+            // The fast path is enabled only if nobody needs the duration of every call, or a trace with its route.
             services.GetRequiredService<KvFastPath>().Open(calls);
         }
     }

@@ -3,8 +3,8 @@ using Concord.Server.Configs.Model;
 namespace Concord.Server.Configs.Documents;
 
 /// <summary>
-/// Builds the tree of one document. All readers use it. It splits names at ':', keeps the limits, and refuses a key
-/// that is written twice: that is nearly always a mistake, and formats differ in which of the two wins.
+/// Builds the tree of one document. All readers use it. It splits names at ':', checks the limits, and refuses a key
+/// that is written twice. Such a key is nearly always a mistake, and formats differ in which of the two wins.
 /// </summary>
 /// <param name="keepsReferences">As <see cref="ConfigDocument.KeepsReferences"/>.</param>
 /// <param name="isNew">As in <see cref="ConfigDocument.Parse"/>.</param>
@@ -86,7 +86,7 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
         }
     }
 
-    /// <summary>The child of this name, made if it is not there.</summary>
+    /// <summary>Returns the child with this name. Creates it if it does not exist.</summary>
     public ConfigNode Child(ConfigNode parent, string name, int line, int column)
     {
         if (parent.TryGet(name, out var child))
@@ -121,8 +121,8 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
     }
 
     /// <summary>
-    /// Refuses a key that is too long. Readers ask this for each name before they use it, because a document can repeat
-    /// a long name thousands of times.
+    /// Refuses a key that is too long. Readers call this for each name before they use it, because a document can
+    /// repeat a long name thousands of times.
     /// </summary>
     public static void CheckLength(string? key, int line, int column)
     {

@@ -7,9 +7,9 @@ using Concord.Store;
 namespace Concord.Server.Etcd.Alarms;
 
 /// <summary>
-/// The alarms of the whole cluster, as every member knows them. NOSPACE is on while the disk of a member is full or its
-/// key space has reached the quota. It ends by itself when there is room. An alarm that somebody has raised is a key,
-/// and stays until somebody disarms it.
+/// The alarms of the whole cluster, as every member knows them. NOSPACE is active while the disk of a member is full or
+/// its key space has reached the quota. It ends by itself when there is room. An alarm that somebody has raised is a
+/// key, and stays until somebody disarms it.
 /// </summary>
 internal static class AlarmList
 {

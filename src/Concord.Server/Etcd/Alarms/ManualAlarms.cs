@@ -12,7 +12,7 @@ namespace Concord.Server.Etcd.Alarms;
 /// </summary>
 internal sealed class ManualAlarms(IStore store, IStoreMaintenance maintenance) : BackgroundService
 {
-    /// <summary>Returns the alarm. If it is already on, nothing changes.</summary>
+    /// <summary>Returns the alarm. If it is already active, nothing changes.</summary>
     public async Task<AlarmMember> RaiseAsync(Caller? caller, AlarmMember alarm, CancellationToken cancellation)
     {
         await WriteAsync(new PutOperation(AlarmList.KeyOf(alarm), default), caller, cancellation).ConfigureAwait(false);
@@ -68,7 +68,7 @@ internal sealed class ManualAlarms(IStore store, IStoreMaintenance maintenance) 
             throw EtcdErrors.From(error);
         }
 
-        // The caller relies on the effect at this member from now on.
+        // The caller expects the change to be in effect at this member from now on.
         Act();
         return result.IsOk ? result.Result! : throw EtcdErrors.From(result.Error);
     }

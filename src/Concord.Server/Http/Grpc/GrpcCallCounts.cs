@@ -19,7 +19,7 @@ namespace Concord.Server.Http.Grpc;
 /// </remarks>
 internal sealed class GrpcCallCounts
 {
-    /// <summary>By number, in Go's spelling.</summary>
+    /// <summary>The names of the codes by number, in Go's spelling.</summary>
     private static readonly string[] Codes =
     [
         "OK",

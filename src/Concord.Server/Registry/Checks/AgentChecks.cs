@@ -13,11 +13,12 @@ using Grpc.Core;
 namespace Concord.Server.Registry.Checks;
 
 /// <summary>
-/// Sends one agent its list of checks: the whole list first, then changes. It waits on its own and holds up nobody.
+/// Sends one agent its list of checks: the whole list first, then changes. It waits independently and delays nobody
+/// else.
 /// </summary>
 /// <param name="node">The agent.</param>
 /// <param name="store">The store with the permissions of the agent.</param>
-/// <param name="agents">Is notified while the agent has something to check.</param>
+/// <param name="agents">This is notified while the agent has something to check.</param>
 internal sealed class AgentChecks(
     string node,
     CheckBoard board,
@@ -32,7 +33,7 @@ internal sealed class AgentChecks(
     private readonly Dictionary<(string Service, string Id), long> _told = [];
     private int _hidden;
 
-    /// <exception cref="RegistryException">The caller is not accepted, or no longer.</exception>
+    /// <exception cref="RegistryException">The caller is not accepted, or is no longer accepted.</exception>
     public async Task RunAsync(IServerStreamWriter<WatchChecksResponse> output, CancellationToken cancellation)
     {
         await board.Ready.WaitAsync(cancellation);
@@ -52,7 +53,8 @@ internal sealed class AgentChecks(
                 await Task.Delay(RegistryFollower.Window, time, cancellation);
             }
 
-            // Also if the agent may check none of them: the servers have to know that these are left to them.
+            // This is reported even if the agent may check none of the instances. The servers must know that they have
+            // to check them.
             presence?.Looks(instances.Count > 0);
 
             try
@@ -61,7 +63,7 @@ internal sealed class AgentChecks(
             }
             catch (TimeoutException)
             {
-                // A sign of life.
+                // This is a heartbeat.
                 await output.WriteAsync(new() { Hidden = _hidden }, cancellation);
             }
         }
@@ -138,7 +140,7 @@ internal sealed class AgentChecks(
 }
 
 /// <summary>The check of one registration.</summary>
-/// <param name="Node">The agent through which it was registered; null: none.</param>
+/// <param name="Node">The agent through which it was registered. Null if there is none.</param>
 internal sealed record BoardEntry(long Generation, CheckSpec Check, string? Node);
 
 /// <summary>
@@ -153,7 +155,7 @@ internal sealed class CheckBoard
     private readonly Dictionary<string, Host> _hosts = [];
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes when all instances of the start are entered.</summary>
+    /// <summary>Completes when all instances that existed at the start are entered.</summary>
     public Task Ready => _ready.Task;
 
     public int Count
@@ -307,9 +309,10 @@ internal sealed class CheckBoard
 
 /// <summary>
 /// Tells all servers which agents run their checks, because this server sends them the list. Gossip says the same, but
-/// does not reach all servers at all times: some may not gossip yet, or have another key than the agent. They would run
-/// the checks too, perhaps from where the instance cannot be reached, and their results would alternate with the
-/// agent's. There is one key for each agent and user whose host has something to check, all on one lease.
+/// does not reach all servers at all times: some may not gossip yet, or have another key than the agent. Those servers
+/// would run the checks too, perhaps from a place where the instance cannot be reached. Their results would alternate
+/// with those of the agent. There is one key for each agent and user whose host has something to check, all on one
+/// lease.
 /// </summary>
 internal sealed class AgentPresence(
     RegistryStore store,
@@ -343,7 +346,7 @@ internal sealed class AgentPresence(
     }
 
     /// <summary>
-    /// Notes the stream of an agent. The agent counts as checking from the moment that this is reported until the
+    /// Notes the stream of an agent. The agent counts as checking from the moment when this is reported until the
     /// result is disposed.
     /// </summary>
     public Stream Begin(string node, string user) => new(this, new(node, user));

@@ -154,7 +154,7 @@ internal sealed class CheckRunner(
             return;
         }
 
-        // Also in a full store: otherwise nobody would run checks after a restart.
+        // This must also work in a full store. Otherwise nobody would run checks after a restart.
         var lease = await store.GrantAsync(PresenceTtlSeconds, cancellation, isForKnown: true);
         var plan = RegistryPlan.Of(
             [],
@@ -259,25 +259,27 @@ internal sealed class CheckRunner(
 }
 
 /// <summary>
-/// Decides whether the agent or the servers check an instance. The agent does if some server sends it the instance
-/// (<see cref="AgentPresence"/>), which depends on the rights of its user. If no server sends it anything, its gossip
-/// decides, because it keeps checking while it reaches no server. If the agent is missing, the servers wait for a
-/// while, because it may be restarting, and this server may have started a moment ago. Without gossip, they wait only
-/// for agents that were there before. Not thread-safe, except <see cref="IsDead"/>.
+/// Decides whether the agent or the servers check an instance. The agent checks it if some server sends it the instance
+/// (<see cref="AgentPresence"/>), which depends on the rights of its user. If no server sends the agent anything, its
+/// gossip decides, because the agent keeps checking while it reaches no server. If the agent is missing, the servers
+/// wait for a while, because it may be restarting, and this server may have started a moment ago. Without gossip, they
+/// wait only for agents that were there before. Not thread-safe, except <see cref="IsDead"/>.
 /// </summary>
-/// <param name="agentsOf">The rights of the agents of a host that servers send their instances to.</param>
+/// <param name="agentsOf">Returns the rights of those agents of a host to which servers send their instances.</param>
 internal sealed class CheckOwnership(
     HostWatch? hosts,
     TimeProvider time,
     Func<string, IReadOnlyList<RegistryRights>> agentsOf
 )
 {
-    /// <summary>About as long as the group takes to notice a dead host. A restart of an agent is shorter.</summary>
+    /// <summary>
+    /// This is about as long as the gossip group takes to notice a dead host. A restart of an agent is shorter.
+    /// </summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// By instance, not by host: a client that falsely claims to be a host's agent for one instance must not hold up
-    /// the others.
+    /// The entries are by instance, not by host. A client may falsely claim to be a host's agent for one instance, and
+    /// that must not delay the other instances.
     /// </summary>
     private readonly Dictionary<(string Service, string Id), (long Since, bool IsOver)> _missing = [];
     private readonly HashSet<(string Service, string Id)> _seen = [];
@@ -287,7 +289,7 @@ internal sealed class CheckOwnership(
     private HostView _view = HostView.Nothing;
 
     /// <summary>
-    /// Reads the states of hosts again. True if other instances may belong to the servers than before.
+    /// Reads the states of hosts again. True if the set of instances that the servers check may have changed.
     /// </summary>
     public bool Refresh()
     {
@@ -352,7 +354,9 @@ internal sealed class CheckOwnership(
     /// Whether the gossip group no longer knows the host, so that only checks decide the state of its instances. The
     /// leader decides this.
     /// </summary>
-    /// <param name="othersGossip">Other members gossip. Then a member that does not gossip cannot tell.</param>
+    /// <param name="othersGossip">
+    /// Other members gossip. Then a member that does not gossip cannot know the answer.
+    /// </param>
     public bool IsForgotten(string? node, bool othersGossip) =>
         node is null
         || (hosts is null ? !othersGossip : hosts.Look() is { IsCutOff: false } view && !view.Dead.Contains(node));
@@ -393,7 +397,9 @@ internal static class CheckDistribution
         return best;
     }
 
-    /// <summary>FNV-1a, and a last step, because its upper bits hardly depend on the last letters.</summary>
+    /// <summary>
+    /// FNV-1a with a final mixing step, because the upper bits of FNV-1a hardly depend on the last letters.
+    /// </summary>
     private static ulong Hash(string text)
     {
         var hash = 14695981039346656037UL;

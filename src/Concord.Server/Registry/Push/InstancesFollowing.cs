@@ -8,8 +8,8 @@ using Concord.Store;
 namespace Concord.Server.Registry.Push;
 
 /// <summary>
-/// One follower of a view: its revision, and its next message. It waits on its own and holds up nobody. It is used by
-/// one call at a time, whose continuation runs inside the hub's wake-up and must not block.
+/// One follower of a view: its revision, and its next message. It waits independently and delays no other follower. One
+/// call at a time uses it. The continuation of that call runs inside the hub's wake-up and must not block.
 /// </summary>
 internal sealed class InstancesFollowing : IDisposable
 {
@@ -110,8 +110,8 @@ internal sealed class InstancesFollowing : IDisposable
     }
 
     /// <summary>
-    /// The next message with its prefix. It is a heartbeat if nothing has happened for long, or if the first message
-    /// would be empty.
+    /// The next message with its prefix. It is a heartbeat if nothing has happened for a long time, or if the first
+    /// message would be empty.
     /// </summary>
     /// <exception cref="RegistryException">The follower no longer has permission to see the view, or the view is too
     /// large.</exception>
@@ -216,14 +216,16 @@ internal sealed class FollowerSignal : IValueTaskSource
     private long _due = long.MaxValue;
     private int _state;
 
-    /// <summary>When the follower is woken even if nothing happens, as a timestamp of the hub's clock.</summary>
+    /// <summary>
+    /// The time when the follower is woken even if nothing happens, as a timestamp of the hub's clock.
+    /// </summary>
     public long Due
     {
         get => Volatile.Read(ref _due);
         set => Volatile.Write(ref _due, value);
     }
 
-    /// <summary>To be awaited before it is called again.</summary>
+    /// <summary>Await the result before calling this again.</summary>
     public ValueTask WaitAsync()
     {
         _core.Reset();
@@ -236,7 +238,9 @@ internal sealed class FollowerSignal : IValueTaskSource
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>True if somebody waited: the caller must <see cref="Complete"/>, and nobody else will.</summary>
+    /// <summary>
+    /// True if somebody was waiting. The caller must then call <see cref="Complete"/>, because nobody else will.
+    /// </summary>
     /// <remarks>
     /// A follower that begins to wait between the two steps is woken as well, and checks once more than necessary.
     /// </remarks>
