@@ -10,12 +10,15 @@ internal sealed class StreamBudget
 {
     /// <summary>
     /// Enough for three full states of the largest size with their decrypted copies, or for a thousand usual ones.
+    /// Anybody who reaches the port can use it up, so it is smaller where memory is small.
     /// </summary>
-    public const long BytesMax = 128 << 20;
+    public static readonly long BytesMax = BytesFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     private long _taken;
 
     public long Taken => Volatile.Read(ref _taken);
+
+    public static long BytesFor(long memoryBytes) => Math.Clamp(memoryBytes / 8, 8 << 20, 128 << 20);
 
     public Share Open() => new(this);
 

@@ -63,6 +63,12 @@ public sealed class PortFuzzTests(ITestOutputHelper output)
         folder.Delete(recursive: true);
     }
 
+    [Theory]
+    [InlineData(192L << 20, 24L << 20)]
+    [InlineData(8L << 30, 128L << 20)]
+    public void The_memory_for_streams_follows_that_of_the_process(long memoryBytes, long streamBytes) =>
+        Assert.Equal(streamBytes, StreamBudget.BytesFor(memoryBytes));
+
     [Fact]
     public async Task Hostile_streams_end_and_hold_nothing()
     {
