@@ -159,10 +159,13 @@ public sealed class KeySpaceView
     }
 
     /// <summary>The previous version of a changed key, or null if there was none or it was compacted.</summary>
-    public KeyVersion? Before(KeyVersion change)
+    public KeyVersion? Before(KeyVersion change) => Before(change, CompactedRevision);
+
+    /// <summary>The same for a view with this <see cref="CompactedRevision"/>.</summary>
+    public static KeyVersion? Before(KeyVersion change, long compactedRevision)
     {
         // At or below the compaction, the link may already be cut. The answer must not depend on that.
-        var previous = change.ModRevision > CompactedRevision ? change.Previous : null;
+        var previous = change.ModRevision > compactedRevision ? change.Previous : null;
         return previous is { IsTombstone: false } ? previous : null;
     }
 

@@ -120,7 +120,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
     {
         var view = await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
         using var stream = store.Raw.Watches.OpenStream();
-        stream.Create(new WatchOptions(queue.Range, view.Revision + 1));
+        stream.Create(new WatchOptions(queue.Range, view.Revision + 1) { WithViews = true });
         var sent = 0L;
         while (true)
         {
@@ -145,12 +145,12 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
             switch (await notice.ConfigureAwait(false))
             {
                 case WatchNotice.Events events:
-                    view = events.View;
+                    view = events.View!;
                     break;
                 case WatchNotice.Canceled:
                     // A compaction has removed history that was not read yet, so this continues with the present state.
                     view = store.View;
-                    stream.Create(new WatchOptions(queue.Range, view.Revision + 1));
+                    stream.Create(new WatchOptions(queue.Range, view.Revision + 1) { WithViews = true });
                     break;
             }
         }

@@ -90,7 +90,7 @@ internal static class StoredSecrets
         MustHide(auth, caller, events.Changes)
             ? events with
             {
-                Changes = [.. events.Changes.Select(change => Clean(change, events.View.Before(change)))],
+                Changes = [.. events.Changes.Select(change => Clean(change, events.Before(change)))],
             }
             : events;
 

@@ -10,7 +10,7 @@ internal static class WatchAnswers
 {
     /// <summary>Makes each event when it is read, because one revision can have millions.</summary>
     public static IEnumerable<Event> ToEvents(WatchNotice.Events events, bool previousPairs) =>
-        events.Changes.Select(change => ToEvent(change, previousPairs ? events.View.Before(change) : null));
+        events.Changes.Select(change => ToEvent(change, previousPairs ? events.Before(change) : null));
 
     /// <summary>A deletion has only the key and its revision.</summary>
     private static Event ToEvent(KeyVersion change, KeyVersion? previous) =>

@@ -161,7 +161,7 @@ internal sealed class WatchOutput(PipeWriter body)
     private static KeyVersion?[] PreviousOf(WatchNotice.Events events) =>
         [
             .. events.Changes.Select(change =>
-                events.View.Before(change) is { IsTombstone: false } previous ? previous : null
+                events.Before(change) is { IsTombstone: false } previous ? previous : null
             ),
         ];
 

@@ -212,10 +212,9 @@ internal sealed class WatchSession(
         while (true)
         {
             var change = store.Raw.AuthChange;
-            var view = store.View;
             foreach (var (watchId, grant) in _grants)
             {
-                IsAllowed(watchId, grant, view);
+                IsAllowed(watchId, grant, store.View);
             }
 
             await change.WaitAsync(cancellation).ConfigureAwait(false);

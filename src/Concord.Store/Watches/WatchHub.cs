@@ -547,10 +547,17 @@ public sealed class WatchHub : IDisposable
             var events = 0L;
             foreach (var (group, changes) in _groups.TakeCollected())
             {
+                var bytes = 0L;
+                for (var i = 0; i < changes.Count; i++)
+                {
+                    bytes += changes[i].KeySpan.Length + changes[i].ValueSpan.Length;
+                }
+
                 var shares = group.Shares;
                 for (var i = shares.Count - 1; i >= 0; i--)
                 {
-                    events += (long)shares[i].Stream.Offer(shares[i], revision, changes, view, _left) * changes.Count;
+                    var taken = shares[i].Stream.Offer(shares[i], revision, changes, bytes, view, _left);
+                    events += (long)taken * changes.Count;
                     _left.ForEach(_groups.Leave);
                     _left.Clear();
                 }

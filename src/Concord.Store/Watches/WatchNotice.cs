@@ -18,12 +18,18 @@ public abstract record WatchNotice(long WatchId, long Revision)
     /// </summary>
     /// <param name="Changes">Watches with the same range and filters get the same list object. So a result that was
     /// computed from it can be reused for all of them.</param>
-    /// <param name="View">The view that has the previous versions (<see cref="KeySpaceView.Before"/>).</param>
-    public sealed record Events(long WatchId, long Revision, IReadOnlyList<KeyVersion> Changes, KeySpaceView View)
+    /// <param name="CompactedRevision">That of the view that the changes were read from.</param>
+    public sealed record Events(long WatchId, long Revision, IReadOnlyList<KeyVersion> Changes, long CompactedRevision)
         : WatchNotice(WatchId, Revision)
     {
         /// <summary>The caller's object from <see cref="WatchOptions.State"/>.</summary>
         public object? State { get; init; }
+
+        /// <summary>The view of the changes. Null without <see cref="WatchOptions.WithViews"/>.</summary>
+        public KeySpaceView? View { get; init; }
+
+        /// <inheritdoc cref="KeySpaceView.Before(KeyVersion)"/>
+        public KeyVersion? Before(KeyVersion change) => KeySpaceView.Before(change, CompactedRevision);
     }
 
     /// <summary>Every event up to <see cref="WatchNotice.Revision"/> was delivered.</summary>

@@ -14,4 +14,9 @@ public sealed record WatchOptions(
 {
     /// <summary>Any object of the caller. The events of this watch have it too.</summary>
     public object? State { get; init; }
+
+    /// <summary>
+    /// The events have their view. Each keeps a whole state of the store in memory while it waits for a slow reader.
+    /// </summary>
+    public bool WithViews { get; init; }
 }

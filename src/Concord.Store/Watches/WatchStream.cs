@@ -32,6 +32,11 @@ public sealed class WatchStream : IDisposable
     /// </summary>
     private const long HistoryBytesMax = 512 << 10;
 
+    /// <summary>
+    /// The keys and values of the events that may wait. They stay in memory even after a compaction has dropped them.
+    /// </summary>
+    private const long WaitingBytesMax = 4 << 20;
+
     private readonly WatchHub _hub;
     private readonly Lock _gate = new();
     private readonly Queue<WatchNotice> _waiting = new();
@@ -41,6 +46,9 @@ public sealed class WatchStream : IDisposable
     private readonly WakeSignal _room;
     private Func<Exception>? _closed;
     private long _taken;
+
+    /// <summary>The bytes of the events that were queued since the queue was last empty.</summary>
+    private long _queuedBytes;
     private int _burst;
     private bool _owesProgress;
     private long _lowestFree;
@@ -248,12 +256,14 @@ public sealed class WatchStream : IDisposable
     /// Queues the events of one revision for the watches of a group. If the queue has no room for a watch's events, the
     /// watch is behind from now on.
     /// </summary>
+    /// <param name="bytes">The size of the changes.</param>
     /// <param name="behind">Gets the watches that fell behind. They must leave their group.</param>
     /// <returns>The number of watches that got the events.</returns>
     internal int Offer(
         WatchShare share,
         long revision,
         IReadOnlyList<KeyVersion> changes,
+        long bytes,
         KeySpaceView view,
         List<Watch> behind
     )
@@ -261,6 +271,7 @@ public sealed class WatchStream : IDisposable
         var taken = 0;
         lock (_gate)
         {
+            _queuedBytes = _waiting.Count == 0 ? 0 : _queuedBytes;
             foreach (var watch in share.Watches)
             {
                 if (watch.Next > revision)
@@ -269,7 +280,7 @@ public sealed class WatchStream : IDisposable
                     continue;
                 }
 
-                if (IsFull)
+                if (IsFull || _queuedBytes >= WaitingBytesMax)
                 {
                     // The watch got all earlier events, so its history starts here.
                     watch.Next = revision;
@@ -280,14 +291,13 @@ public sealed class WatchStream : IDisposable
 
                 watch.Next = revision + 1;
                 watch.HadEvents = true;
-                _waiting.Enqueue(
-                    new WatchNotice.Events(watch.Id, revision, changes, view) { State = watch.Options.State }
-                );
+                _waiting.Enqueue(EventsOf(watch, revision, changes, view));
                 taken++;
             }
 
             if (taken > 0)
             {
+                _queuedBytes += bytes;
                 WakeReader();
             }
         }
@@ -549,8 +559,20 @@ public sealed class WatchStream : IDisposable
             RequestProgress();
         }
 
-        return changes.Count > 0 ? new(watch.Id, view.Revision, changes, view) { State = watch.Options.State } : null;
+        return changes.Count > 0 ? EventsOf(watch, view.Revision, changes, view) : null;
     }
+
+    private static WatchNotice.Events EventsOf(
+        Watch watch,
+        long revision,
+        IReadOnlyList<KeyVersion> changes,
+        KeySpaceView view
+    ) =>
+        new(watch.Id, revision, changes, view.CompactedRevision)
+        {
+            State = watch.Options.State,
+            View = watch.Options.WithViews ? view : null,
+        };
 
     private long LowestFree()
     {

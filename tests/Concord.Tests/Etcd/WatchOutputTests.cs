@@ -35,7 +35,7 @@ public sealed class WatchOutputTests
         {
             foreach (var watchId in (long[])[0, 1, 127, 128, 1L << 40])
             {
-                var events = new WatchNotice.Events(watchId, view.Revision, one, view);
+                var events = new WatchNotice.Events(watchId, view.Revision, one, view.CompactedRevision);
                 output.Add(header, events, previousPairs);
                 expected.Add(ToAnswer(header, events, previousPairs).ToByteArray());
             }
@@ -81,7 +81,7 @@ public sealed class WatchOutputTests
             var changes = new List<KeyVersion>();
             view.ReadChanges(KeyRange.All, 3, 100, changes);
             var header = new ResponseHeader { Revision = 3 };
-            var events = new WatchNotice.Events(1, 3, changes, view);
+            var events = new WatchNotice.Events(1, 3, changes, view.CompactedRevision);
             var whole = ToAnswer(header, events, previousPairs: true);
             Assert.NotNull(Assert.Single(whole.Events).PrevKv);
             space.Apply(new CompactCommand(3));
@@ -121,7 +121,10 @@ public sealed class WatchOutputTests
         var view = _space.Publish();
         var changes = new List<KeyVersion>();
         view.ReadChanges(KeyRange.All, view.Revision, 1000, changes);
-        var (header, events) = (new ResponseHeader(), new WatchNotice.Events(1, view.Revision, changes, view));
+        var (header, events) = (
+            new ResponseHeader(),
+            new WatchNotice.Events(1, view.Revision, changes, view.CompactedRevision)
+        );
         var pipe = new Pipe();
         var output = new WatchOutput(pipe.Writer);
 

@@ -159,7 +159,7 @@ public sealed class ListeningTests
         }
 
         using var late = new RedisNotifier(store, server.Server.Services.GetRequiredService<RedisPort>());
-        late.Take(new WatchNotice.Events(0, store.View().Revision, heads[1..], store.View()));
+        late.Take(new WatchNotice.Events(0, store.View().Revision, heads[1..], 0));
 
         Assert.EndsWith("hset\r\n", await client.ReadAsync(), StringComparison.Ordinal);
         Assert.EndsWith("hset\r\n", await client.ReadAsync(), StringComparison.Ordinal);

@@ -1,5 +1,6 @@
 using Concord.Mvcc;
 using Concord.Store;
+using Concord.Tests.Client;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Replica;
@@ -29,6 +30,44 @@ public sealed class WatchHubTests : IDisposable
         Assert.Equal([2L], await EventsAsync(stream));
         Assert.Equal([4L], await EventsAsync(stream));
         Assert.False(stream.TryRead(out _));
+    }
+
+    [Fact]
+    public async Task Few_large_values_wait_for_a_slow_reader_and_the_others_come_from_the_history()
+    {
+        using var stream = _hub.OpenStream();
+        stream.Create(new(KeyRange.All));
+        for (var i = 0; i < 20; i++)
+        {
+            _space.Apply(new WriteCommand(new PutOperation("a"u8.ToArray(), new byte[1 << 20])));
+        }
+
+        Put("a");
+        await Wait.UntilAsync(() => stream.State.Behind == 1, "the watch is behind");
+        Assert.InRange(stream.State.Waiting, 2, 5);
+
+        Assert.IsType<WatchNotice.Created>(await stream.ReadAsync(Patience));
+        var revisions = new List<long>();
+        while (revisions.Count < 21)
+        {
+            revisions.AddRange(await EventsAsync(stream));
+        }
+
+        Assert.Equal(Enumerable.Range(2, 21).Select(static i => (long)i), revisions);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Events_keep_their_state_of_the_store_only_if_the_watch_asks_for_it(bool withViews)
+    {
+        using var stream = _hub.OpenStream();
+        stream.Create(new(KeyRange.All) { WithViews = withViews });
+        Put("a");
+
+        await stream.ReadAsync(Patience);
+
+        Assert.Equal(withViews, Assert.IsType<WatchNotice.Events>(await stream.ReadAsync(Patience)).View is not null);
     }
 
     [Fact]
