@@ -1,3 +1,4 @@
+using System.Collections;
 using Concord.Resp;
 
 namespace Concord.Server.Redis;
@@ -10,7 +11,7 @@ internal static class HashCommands
         // Each command has a name, an arity and a handler.
         new("hgetall", 2, static (session, arguments, reply) =>
         {
-            if (!session.TryFind(arguments[1], reply, out var hash))
+            if (!session.TryRead(arguments[1], reply, out var hash))
             {
                 return default;
             }
@@ -20,7 +21,7 @@ internal static class HashCommands
         }),
         new("hget", 3, static (session, arguments, reply) =>
         {
-            if (!session.TryFind(arguments[1], reply, out var hash))
+            if (!session.TryRead(arguments[1], reply, out var hash))
             {
                 return default;
             }
@@ -36,7 +37,7 @@ internal static class HashCommands
         }),
         new("hmget", -3, static (session, arguments, reply) =>
         {
-            if (!session.TryFind(arguments[1], reply, out var hash))
+            if (!session.TryRead(arguments[1], reply, out var hash))
             {
                 return default;
             }
@@ -97,7 +98,7 @@ internal static class HashCommands
         Func<EncodedHash, int, ReadOnlyMemory<byte>> part
     )
     {
-        if (!session.TryFind(key, reply, out var hash))
+        if (!session.TryRead(key, reply, out var hash))
         {
             return default;
         }
@@ -105,7 +106,7 @@ internal static class HashCommands
         reply.Array(hash?.Count ?? 0);
         return hash is null
             ? default
-            : session.WriteAsync(reply, [.. Enumerable.Range(0, hash.Count).Select(index => part(hash, index))]);
+            : session.WriteAsync(reply, Enumerable.Range(0, hash.Count).Select(index => part(hash, index)));
     }
 
     /// <summary>
@@ -120,21 +121,20 @@ internal static class HashCommands
             return default;
         }
 
-        if (!session.TryFind(arguments[1], reply, out var hash))
+        if (!session.TryRead(arguments[1], reply, out var hash))
         {
             return default;
         }
 
-        var found = new List<ReadOnlyMemory<byte>>();
-        for (var i = 0; i < hash?.Count && options.IsFirst; i++)
+        // This stays in memory while the client reads, so it has only a bit for each field.
+        var matches = new BitArray(options.IsFirst ? hash?.Count ?? 0 : 0);
+        for (var i = 0; i < matches.Length; i++)
         {
-            if (options.Matches(hash.FieldAt(i)))
-            {
-                found.Add(hash.EncodedPair(i));
-            }
+            matches[i] = options.Matches(hash!.FieldAt(i));
         }
 
-        ScanOptions.WriteEnd(reply, 2 * found.Count);
-        return session.WriteAsync(reply, found);
+        var found = Enumerable.Range(0, matches.Length).Where(matches.Get);
+        ScanOptions.WriteEnd(reply, 2 * found.Count());
+        return session.WriteAsync(reply, found.Select(index => hash!.EncodedPair(index)));
     }
 }

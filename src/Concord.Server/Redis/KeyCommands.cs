@@ -50,11 +50,8 @@ internal static class KeyCommands
                 return default;
             }
 
-            return WriteAsync(
-                session,
-                List(session, new ScanOptions(IsFirst: true, arguments[1].ToArray(), null)),
-                reply
-            );
+            var keys = List(session, new ScanOptions(IsFirst: true, arguments[1].ToArray(), null));
+            return session.TryHold(keys, reply) ? WriteAsync(session, keys, reply) : default;
         }),
         new("scan", -2, static (session, arguments, reply) =>
         {
@@ -65,6 +62,11 @@ internal static class KeyCommands
             }
 
             var keys = options.IsFirst && options.Type is null or Hash ? List(session, options) : [];
+            if (!session.TryHold(keys, reply))
+            {
+                return default;
+            }
+
             reply.Array(2);
             reply.Bulk("0"u8);
             return WriteAsync(session, keys, reply);

@@ -5,7 +5,19 @@ namespace Concord.Server.Redis;
 /// <summary>A message that the server pushes to a client.</summary>
 internal abstract record Notice
 {
+    /// <summary>An object and its place in a list.</summary>
+    private const int ObjectBytes = 64;
+
     private Notice() { }
+
+    /// <summary>Its memory while it waits, roughly. Patterns and keys are shared with others.</summary>
+    public long Bytes =>
+        this switch
+        {
+            PatternMessage message => ObjectBytes + message.Channel.Length,
+            Invalidation { Keys: { } keys } => ObjectBytes + keys.Sum(static key => (long)ObjectBytes + key.Length),
+            _ => ObjectBytes,
+        };
 
     public abstract void Write(ReplyWriter reply);
 

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Concord.Resp;
+using Concord.Server.Calls;
 
 namespace Concord.Server.Redis;
 
@@ -7,7 +8,8 @@ namespace Concord.Server.Redis;
 /// The output to one client. The connection itself writes the answers. Messages about releases wait here until it has
 /// finished its commands. So the message that a copy is old never arrives before the answer that the copy is made from.
 /// </summary>
-internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider time)
+/// <param name="memory">Counts the notices. Null where memory is not counted.</param>
+internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider time, KeptMemory? memory = null)
 {
     /// <summary>
     /// Notices that may wait for a client. If a thousand applications import some settings in five environments, their
@@ -34,6 +36,9 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
     private readonly Lock _lock = new();
     private long _turnBegan = time.GetTimestamp();
     private List<Notice> _waiting = [];
+
+    /// <summary>The memory of the notices that wait or are being written.</summary>
+    private long _noticeBytes;
     private bool _isOver;
 
     /// <summary>The clock for the time limits.</summary>
@@ -52,14 +57,14 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
     {
         lock (_lock)
         {
-            if (_waiting.Count + notices.Count > WaitingMax)
-            {
-                _isOver = true;
-                _waiting = [];
-            }
-            else if (!_isOver)
+            if (!_isOver && _waiting.Count + notices.Count <= WaitingMax && TryCount(BytesOf(notices)))
             {
                 _waiting.AddRange(notices);
+            }
+            else
+            {
+                TryCount(-BytesOf(_waiting));
+                (_isOver, _waiting) = (true, []);
             }
         }
 
@@ -73,6 +78,16 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
         input.CancelPendingRead();
     }
 
+    /// <summary>The connection has ended. Its notices no longer count.</summary>
+    public void Drop()
+    {
+        lock (_lock)
+        {
+            TryCount(-_noticeBytes);
+            (_isOver, _waiting) = (true, []);
+        }
+    }
+
     /// <summary>Writes the queued notices.</summary>
     public async ValueTask WriteNoticesAsync(ReplyWriter reply, bool isSubscribed)
     {
@@ -82,17 +97,35 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
             (notices, _waiting) = (_waiting, []);
         }
 
-        if (!reply.IsVersion3 && !isSubscribed)
+        // In version 2 a client without channels would mistake a notice for the answer to its next command.
+        if (reply.IsVersion3 || isSubscribed)
         {
-            // In version 2 a client without channels would mistake a notice for the answer to its next command.
-            return;
+            foreach (var notice in notices)
+            {
+                notice.Write(reply);
+                await MakeRoomAsync().ConfigureAwait(false);
+            }
         }
 
-        foreach (var notice in notices)
+        lock (_lock)
         {
-            notice.Write(reply);
-            await MakeRoomAsync().ConfigureAwait(false);
+            TryCount(-BytesOf(notices));
         }
+    }
+
+    private static long BytesOf(IReadOnlyList<Notice> notices) => notices.Sum(static notice => notice.Bytes);
+
+    /// <summary>A few notices are part of the fixed cost of a connection. Requires the lock.</summary>
+    private bool TryCount(long more)
+    {
+        var bytes = _noticeBytes + more;
+        if (memory?.TryResize(bytes > CallMemory.BytesPerCall ? bytes : 0) == false)
+        {
+            return false;
+        }
+
+        _noticeBytes = bytes;
+        return true;
     }
 
     /// <summary>Call this when there was nothing to do for a while.</summary>

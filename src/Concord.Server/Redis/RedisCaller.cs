@@ -26,6 +26,8 @@ internal sealed class RedisCaller(CallerAuthenticator authenticator, string addr
     private ConfigRights? _rights;
     private StoreError _error;
 
+    public string Address => address;
+
     /// <summary>Other threads may read it. All other members belong to the connection's thread.</summary>
     public Caller? Current => _caller;
 

@@ -45,8 +45,8 @@ internal sealed class RedisConnection : IDisposable
     private RedisConnection(ConnectionContext connection, RedisPort redisPort)
     {
         (_connection, _redisPort, _input) = (connection, redisPort, connection.Transport.Input);
-        _outbox = new(_input, connection.Transport.Output, redisPort.Time);
         var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        _outbox = new(_input, connection.Transport.Output, redisPort.Time, new(redisPort.Memory, address));
         var caller = new RedisCaller(
             redisPort.Callers,
             address,
@@ -89,7 +89,12 @@ internal sealed class RedisConnection : IDisposable
         }
     }
 
-    public void Dispose() => _share.Dispose();
+    public void Dispose()
+    {
+        _session.EndAnswer();
+        _outbox.Drop();
+        _share.Dispose();
+    }
 
     private async Task RunAsync()
     {
@@ -144,7 +149,7 @@ internal sealed class RedisConnection : IDisposable
                         _redisPort.Memory.Taken,
                         _redisPort.Memory.Most
                     );
-                    _session.Reply.Error($"ERR {CallGate.Message} Try again after a pause, or ask another member.");
+                    _session.Reply.Error(RedisSession.NoMemory);
                     return false;
                 }
             }
@@ -166,6 +171,7 @@ internal sealed class RedisConnection : IDisposable
             await answer.ConfigureAwait(false);
         }
 
+        _session.EndAnswer();
         var isWelcome = _session.Refusal is null;
         commands.Limits = isWelcome ? CommandLimits.Readers : CommandLimits.BeforeSignIn;
         if (isWelcome && !_isKnown)

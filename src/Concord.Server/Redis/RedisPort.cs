@@ -40,6 +40,8 @@ internal sealed class RedisPort(
     /// <summary>The memory limit for open calls of all kinds.</summary>
     public CallMemory Memory => memory;
 
+    public HashesInUse InUse { get; } = new(memory);
+
     public TimeProvider Time => time;
 
     public RedisLog Log { get; } = new(logger);

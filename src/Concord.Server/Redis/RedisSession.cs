@@ -3,6 +3,7 @@ using System.Text;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Resp;
+using Concord.Server.Calls;
 using Concord.Server.Errors;
 
 namespace Concord.Server.Redis;
@@ -19,11 +20,19 @@ internal sealed class RedisSession(
     CancellationToken closed
 )
 {
+    public const string NoMemory = $"ERR {CallGate.Message} Try again after a pause, or ask another member.";
+
     /// <summary>The state that a transaction reads. Null outside of a transaction.</summary>
     private KeySpaceView? _pinned;
 
     /// <summary>The client was allowed to read before.</summary>
     private bool _wasWelcome;
+
+    /// <summary>The large hash that the present answer is written from.</summary>
+    private EncodedHash? _inUse;
+
+    /// <summary>The counted size of the list that the present answer is written from.</summary>
+    private long _listBytes;
 
     public RedisPort Port => redisPort;
 
@@ -211,6 +220,66 @@ internal sealed class RedisSession(
         return isAllowed;
     }
 
+    /// <summary>As <see cref="TryFind"/>, for an answer that may have to wait for the client.</summary>
+    public bool TryRead(ReadOnlySpan<byte> key, ReplyWriter reply, out EncodedHash? hash)
+    {
+        EndAnswer();
+        if (!TryFind(key, reply, out hash))
+        {
+            return false;
+        }
+
+        if (hash is { Bytes: > Outbox.UnflushedMax })
+        {
+            if (!redisPort.InUse.TryEnter(hash, caller.Address))
+            {
+                reply.Error(NoMemory);
+                return false;
+            }
+
+            _inUse = hash;
+        }
+
+        return true;
+    }
+
+    /// <summary>Counts the keys of an answer. If there is no room, it writes the refusal and returns false.</summary>
+    public bool TryHold(List<byte[]> keys, ReplyWriter reply)
+    {
+        const int ArrayBytes = 40;
+        EndAnswer();
+        var bytes = keys.Sum(static key => (long)ArrayBytes + key.Length);
+        if (bytes <= CallMemory.BytesPerCall)
+        {
+            return true;
+        }
+
+        if (!redisPort.Memory.TryTake(caller.Address, bytes))
+        {
+            reply.Error(NoMemory);
+            return false;
+        }
+
+        _listBytes = bytes;
+        return true;
+    }
+
+    /// <summary>The answer is written, or the connection has ended.</summary>
+    public void EndAnswer()
+    {
+        if (_listBytes > 0)
+        {
+            redisPort.Memory.Give(caller.Address, _listBytes);
+            _listBytes = 0;
+        }
+
+        if (_inUse is { } hash)
+        {
+            _inUse = null;
+            redisPort.InUse.Leave(hash);
+        }
+    }
+
     /// <summary>
     /// Writes a part of a hash, and waits for the client whenever much is unread. One command may ask for a large value
     /// twenty thousand times, and thousands of connections may each ask for a large hash.
@@ -228,7 +297,7 @@ internal sealed class RedisSession(
 
     /// <param name="parts">An empty part stands for null.</param>
     /// <inheritdoc cref="WriteAsync(ReplyWriter, ReadOnlyMemory{byte})"/>
-    public async ValueTask WriteAsync(ReplyWriter reply, IReadOnlyList<ReadOnlyMemory<byte>> parts)
+    public async ValueTask WriteAsync(ReplyWriter reply, IEnumerable<ReadOnlyMemory<byte>> parts)
     {
         foreach (var part in parts)
         {

@@ -149,8 +149,51 @@ public sealed class BoundTests
         Assert.False(answer.IsCompleted);
         Assert.True(toClient.Reader.TryRead(out var made));
         Assert.InRange(made.Buffer.Length, 1, 200_000);
+        Assert.InRange(redisPort.Memory.Taken, 360_000, 400_000);
         await toClient.Reader.CompleteAsync();
         await answer;
+        session.EndAnswer();
+        Assert.Equal(0, redisPort.Memory.Taken);
+    }
+
+    [Theory]
+    [InlineData("KEYS *")]
+    [InlineData("SCAN 0")]
+    public async Task A_long_list_of_keys_is_refused_if_there_is_no_room_for_it(string command)
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        var name = new string('x', 60);
+        for (var i = 0; i < 80; i++)
+        {
+            await server.ReleaseAsync($"{name}/{name}{i}/{name}{name}", "a=1");
+        }
+
+        using var client = await server.ConnectAsync();
+        Assert.StartsWith("*", await client.AskAsync(command), StringComparison.Ordinal);
+        await client.AskAsync("PING");
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        Assert.Equal(CallMemory.BytesPerCall, memory.Taken);
+        memory.Give("others", (3 * CallMemory.BytesPerCall) - memory.Most);
+
+        Assert.StartsWith($"-{RedisSession.NoMemory}", await client.AskAsync(command), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Messages_count_until_they_are_written_and_a_client_without_room_for_them_is_disconnected()
+    {
+        var (pipe, memory) = (new Pipe(new(pauseWriterThreshold: 0)), new CallMemory(150_000));
+        var outbox = new Outbox(pipe.Reader, pipe.Writer, TimeProvider.System, new(memory, "here"));
+        Notice[] notices = [.. Enumerable.Repeat(new Notice.Message([1], [2]), 1000)];
+
+        outbox.Post(notices);
+        Assert.NotEqual(0, memory.Taken);
+        await outbox.WriteNoticesAsync(new(pipe.Writer, isVersion3: true), isSubscribed: true);
+        Assert.Equal(0, memory.Taken);
+
+        outbox.Post(notices);
+        Assert.False(outbox.IsOver);
+        outbox.Post(notices);
+        Assert.Equal((true, 0L), (outbox.IsOver, memory.Taken));
     }
 
     [Fact]
