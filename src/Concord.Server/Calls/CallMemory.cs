@@ -16,18 +16,41 @@ internal sealed class CallMemory(long most)
     private readonly Lock _lock = new();
     private readonly Dictionary<string, long> _ofAddress = [];
     private long _taken;
+    private long _spare;
 
     public long Most { get; } = most;
 
     public long Taken => Interlocked.Read(ref _taken);
 
     /// <summary>False if there was no room and nothing was counted.</summary>
-    public bool TryTake(string address, long bytes)
+    public bool TryTake(string address, long bytes) => TryTake(address, bytes, Most);
+
+    /// <summary>
+    /// For something that exists already and grows without a request. It may go beyond the limit by half, because a
+    /// refusal would end the calls that use it.
+    /// </summary>
+    public bool TryGrow(string address, long bytes) => TryTake(address, bytes, Most + (Most / 2));
+
+    /// <summary>
+    /// Counts a change of the memory that only saves work, such as earlier versions of a view. It has a limit of its
+    /// own, so that no call is refused because of it. False if it would grow and there is no room.
+    /// </summary>
+    public bool TryChangeSpare(long bytes)
+    {
+        lock (_lock)
+        {
+            var hasRoom = _spare + bytes <= Most / 4;
+            _spare += hasRoom ? bytes : 0;
+            return hasRoom;
+        }
+    }
+
+    private bool TryTake(string address, long bytes, long limit)
     {
         lock (_lock)
         {
             var own = _ofAddress.GetValueOrDefault(address);
-            if (own + bytes > Most - _taken)
+            if (own + bytes > limit - _taken)
             {
                 return false;
             }

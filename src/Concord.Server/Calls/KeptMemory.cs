@@ -10,6 +10,14 @@ namespace Concord.Server.Calls;
 internal sealed class KeptMemory(CallMemory memory, string address)
 {
     private long _taken;
+    private long _spare;
+
+    public static StoreException NoRoom() =>
+        new(
+            StoreFailure.TooManyRequests,
+            "The followed views use too much memory, so this server accepts no more views. "
+                + "Follow fewer different views, or ask another member."
+        );
 
     /// <summary>Creates the counter for the object that replaces this one.</summary>
     public KeptMemory Another() => new(memory, address);
@@ -19,23 +27,44 @@ internal sealed class KeptMemory(CallMemory memory, string address)
     {
         if (!memory.TryTake(address, bytes))
         {
-            throw new StoreException(
-                StoreFailure.TooManyRequests,
-                "The followed views use too much memory, so this server accepts no more views. "
-                    + "Follow fewer different views, or ask another member."
-            );
+            throw NoRoom();
         }
 
         _taken = bytes;
     }
 
     /// <summary>
-    /// Changes the size. Memory that is already in use is never refused. New calls are refused until there is room.
+    /// Changes the size after a change of the store (<see cref="CallMemory.TryGrow"/>). If this returns false, the
+    /// object must be given up.
     /// </summary>
-    public void Resize(long bytes)
+    public bool TryFollow(long bytes)
     {
-        memory.Give(address, _taken - bytes);
-        _taken = bytes;
+        if (bytes > _taken && memory.TryGrow(address, bytes - _taken))
+        {
+            _taken = bytes;
+        }
+
+        return bytes <= _taken && TryResize(bytes);
+    }
+
+    /// <summary>
+    /// Returns the earlier versions that there is room for, and counts them: all, the newest, or none.
+    /// </summary>
+    /// <param name="versions">The newest one is the last.</param>
+    public IReadOnlyList<T> KeepSpare<T>(IReadOnlyList<T> versions, Func<T, long> bytesOf)
+    {
+        if (TrySetSpare(versions.Sum(bytesOf)))
+        {
+            return versions;
+        }
+
+        if (TrySetSpare(bytesOf(versions[^1])))
+        {
+            return [versions[^1]];
+        }
+
+        TrySetSpare(0);
+        return [];
     }
 
     /// <summary>Changes the size. False if it would grow and there is not enough memory.</summary>
@@ -43,7 +72,8 @@ internal sealed class KeptMemory(CallMemory memory, string address)
     {
         if (bytes <= _taken)
         {
-            Resize(bytes);
+            memory.Give(address, _taken - bytes);
+            _taken = bytes;
         }
         else if (memory.TryTake(address, bytes - _taken))
         {
@@ -53,5 +83,16 @@ internal sealed class KeptMemory(CallMemory memory, string address)
         return _taken == bytes;
     }
 
-    public void End() => Resize(0);
+    public void End()
+    {
+        TryResize(0);
+        TrySetSpare(0);
+    }
+
+    private bool TrySetSpare(long bytes)
+    {
+        var hasRoom = memory.TryChangeSpare(bytes - _spare);
+        _spare = hasRoom ? bytes : _spare;
+        return hasRoom;
+    }
 }

@@ -157,6 +157,48 @@ public sealed class RegistryHubTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_view_that_grows_beyond_the_memory_of_calls_ends()
+    {
+        var memory = new CallMemory(50_000);
+        var store = _centre.Store.For(null, new(memory, "here"));
+        using var following = await InstancesFollowing.StartAsync(
+            _centre.Hub,
+            store,
+            RegistryCentre.Query("orders"),
+            0,
+            Patience
+        );
+        await _centre.FillAsync("orders", 200);
+
+        _centre.Hub.Refresh(null, _centre.View.Revision);
+
+        await Assert.ThrowsAsync<StoreException>(() => following.NextAsync().AsTask());
+        Assert.Equal((0L, 0), (memory.Taken, _centre.Hub.ViewCount));
+    }
+
+    [Fact]
+    public async Task The_differences_that_are_kept_take_no_more_than_their_view()
+    {
+        var first = _centre.View.Revision;
+        for (var i = 0; i < 60; i++)
+        {
+            await _centre.RegisterAsync("orders", $"{i:D2}{new string('x', 200)}");
+        }
+
+        var published = PublishedInstances.First(_centre.Resolve(RegistryCentre.Query("orders")));
+
+        var kept = Enumerable
+            .Range(1, 50)
+            .Select(i => (First: From(first + i), Second: From(first + i)))
+            .Where(static pair => pair.First.Equals(pair.Second))
+            .Sum(static pair => pair.First.Length);
+
+        Assert.InRange(kept, 1, InstancesEntry.BytesOf(published.View));
+
+        ReadOnlyMemory<byte> From(long revision) => published.From(revision, _centre.Hub.History)!.Value;
+    }
+
+    [Fact]
     public async Task Changes_within_the_window_come_as_one()
     {
         await _centre.StartHubAsync();

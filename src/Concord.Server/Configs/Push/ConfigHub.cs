@@ -292,6 +292,9 @@ internal sealed class ConfigHub : IDisposable
             subscription.Connection.Remove(subscription);
             Leave(subscription);
         }
+
+        // A writer in the middle of the list may have missed the subscription that has moved up.
+        Signal(subscription.Connection);
     }
 
     /// <summary>Ends a connection; completes when nothing is written to it any more.</summary>
@@ -446,6 +449,11 @@ internal sealed class ConfigHub : IDisposable
                 if (family.Failure is { } reason)
                 {
                     failed.Add((family.Key, reason));
+                }
+
+                if (family.IsEmpty)
+                {
+                    _families.Remove(family.Key.Text);
                 }
             }
         }

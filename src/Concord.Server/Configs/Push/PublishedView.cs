@@ -1,3 +1,4 @@
+using Concord.Server.Calls;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Views;
 
@@ -37,14 +38,15 @@ internal sealed class PublishedView
     public static PublishedView First(ResolvedView view, long storeRevision) => new(view, storeRevision, []);
 
     /// <summary>The view after a change. Its settings may be the same as before.</summary>
-    public PublishedView Next(ResolvedView view, long storeRevision) =>
-        view.Version == Version
-            ? new(view, storeRevision, _recent)
-            : new(
-                view,
-                storeRevision,
-                [.. _recent.Where(recent => recent.Version != view.Version).TakeLast(RecentMax - 1), View]
-            );
+    /// <param name="memory">Limits the recent versions. Null where memory is not counted.</param>
+    public PublishedView Next(ResolvedView view, long storeRevision, KeptMemory? memory)
+    {
+        var recent =
+            view.Version == Version
+                ? _recent
+                : [.. _recent.Where(one => one.Version != view.Version).TakeLast(RecentMax - 1), View];
+        return new(view, storeRevision, memory?.KeepSpare(recent, static one => one.HeldBytes) ?? recent);
+    }
 
     /// <summary>
     /// The message that brings a client from <paramref name="version"/> (null: nothing) to this version. A version is

@@ -12,13 +12,15 @@ namespace Concord.Server.Configs.Push;
 internal sealed class ViewAuthorization(ConfigStore store)
 {
     private AuthState? _auth;
-    private ResolvedView? _view;
+
+    /// <summary>They stand for the view, which must not stay in memory for a slow client.</summary>
+    private ViewLayers? _layers;
 
     /// <summary>The reason if the subscriber may not see the view; otherwise null.</summary>
     public ConfigError? Refusal(ResolvedView view)
     {
         var state = store.View();
-        if (ReferenceEquals(_auth, state.Auth) && ReferenceEquals(_view, view))
+        if (ReferenceEquals(_auth, state.Auth) && ReferenceEquals(_layers, view.Layers))
         {
             return null;
         }
@@ -32,7 +34,7 @@ internal sealed class ViewAuthorization(ConfigStore store)
             return refusal.Error;
         }
 
-        (_auth, _view) = (state.Auth, view);
+        (_auth, _layers) = (state.Auth, view.Layers);
         return null;
     }
 }

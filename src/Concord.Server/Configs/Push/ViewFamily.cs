@@ -74,7 +74,8 @@ internal sealed class ViewFamily
 
     /// <summary>
     /// Resolves every view again, and returns the subscribers that need an update. If overlays ask for other labels
-    /// than before, the subscribers are divided again. A view that cannot be resolved stays as it was.
+    /// than before, the subscribers are divided again. A view that cannot be resolved stays as it was. If there is no
+    /// memory for a view any more, the connections of its subscribers are closed.
     /// </summary>
     public List<ViewSubscription> Refresh(ConfigState state)
     {
@@ -107,11 +108,18 @@ internal sealed class ViewFamily
         }
 
         var behind = new List<ViewSubscription>();
-        foreach (var entry in _entries.Values)
+        foreach (var entry in _entries.Values.ToList())
         {
             try
             {
-                if (entry.Refresh(state))
+                var before = entry.Published.Version;
+                if (!entry.TryRefresh(state))
+                {
+                    _entries.Remove(entry.Key.Labels);
+                    entry.Memory?.End();
+                    entry.Subscribers.ToList().ForEach(Dismiss);
+                }
+                else if (entry.Published.Version != before)
                 {
                     behind.AddRange(entry.Subscribers);
                 }
@@ -129,12 +137,21 @@ internal sealed class ViewFamily
     {
         var before = _entries.ToList();
         var subscriptions = before.SelectMany(static entry => entry.Value.Subscribers).ToList();
+        HashSet<Labels> refused = [];
         _entries.Clear();
         try
         {
             foreach (var subscription in subscriptions)
             {
-                Succeed(subscription, state);
+                var reduced = subscription.Labels.Only(_askedLabels);
+                if (
+                    !_entries.ContainsKey(reduced)
+                    && !refused.Contains(reduced)
+                    && !TrySucceed(subscription, reduced, state)
+                )
+                {
+                    refused.Add(reduced);
+                }
             }
         }
         catch
@@ -151,28 +168,45 @@ internal sealed class ViewFamily
 
         foreach (var subscription in subscriptions)
         {
-            subscription.Entry = _entries[subscription.Labels.Only(_askedLabels)];
-            subscription.Entry.Subscribers.Add(subscription);
+            if (_entries.TryGetValue(subscription.Labels.Only(_askedLabels), out var entry))
+            {
+                subscription.Entry = entry;
+                entry.Subscribers.Add(subscription);
+            }
+            else
+            {
+                Dismiss(subscription);
+            }
         }
 
         before.ForEach(static one => one.Value.Memory?.End());
-        return subscriptions;
+        return [.. _entries.Values.SelectMany(static entry => entry.Subscribers)];
+    }
+
+    /// <summary>The client keeps its settings, and connects again until there is room.</summary>
+    private static void Dismiss(ViewSubscription subscription)
+    {
+        subscription.Entry.Subscribers.Remove(subscription);
+        subscription.End();
+        subscription.Connection.Remove(subscription);
+        subscription.Connection.CloseForMemory();
     }
 
     /// <summary>
     /// Makes the new view of a subscriber. The history of the view that the first subscriber had is kept, so others can
-    /// get changes instead of the full view.
+    /// get changes instead of the full view. False if there is no memory for it.
     /// </summary>
-    private void Succeed(ViewSubscription subscription, ConfigState state)
+    private bool TrySucceed(ViewSubscription subscription, Labels reduced, ConfigState state)
     {
-        var reduced = subscription.Labels.Only(_askedLabels);
-        if (!_entries.ContainsKey(reduced))
+        var view = ResolvedView.Of(state, Key.With(reduced));
+        var memory = subscription.Entry.Memory?.Another();
+        if (memory?.TryFollow(view.HeldBytes) == false)
         {
-            var view = ResolvedView.Of(state, Key.With(reduced));
-            var memory = subscription.Entry.Memory?.Another();
-            memory?.Resize(view.HeldBytes);
-            Add(subscription.Entry.Published.Next(view, state.Store.Revision), memory);
+            return false;
         }
+
+        Add(subscription.Entry.Published.Next(view, state.Store.Revision, memory), memory);
+        return true;
     }
 
     private ViewEntry Add(PublishedView published, KeptMemory? memory)
@@ -212,17 +246,22 @@ internal sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView pu
     /// <summary>Guarded by the hub's lock.</summary>
     public HashSet<ViewSubscription> Subscribers { get; } = [];
 
-    /// <summary>Resolves the view again. True if its settings have changed.</summary>
-    public bool Refresh(ConfigState state)
+    /// <summary>Resolves the view again. False if there is no memory for the new one.</summary>
+    public bool TryRefresh(ConfigState state)
     {
         var before = _published;
         if (state.Store.Revision <= before.StoreRevision)
         {
+            return true;
+        }
+
+        var view = ResolvedView.Of(state, key);
+        if (memory?.TryFollow(view.HeldBytes) == false)
+        {
             return false;
         }
 
-        _published = before.Next(ResolvedView.Of(state, key), state.Store.Revision);
-        memory?.Resize(_published.View.HeldBytes);
-        return _published.Version != before.Version;
+        _published = before.Next(view, state.Store.Revision, memory);
+        return true;
     }
 }

@@ -21,6 +21,12 @@ internal sealed class ViewSubscription(
     long connectedUnixMs
 )
 {
+    /// <summary>The objects of a subscription and its places in the tables, without texts.</summary>
+    private const int EmptyBytes = 512;
+
+    /// <summary>A label is kept as name and value, and in one text.</summary>
+    private const int LabelBytes = 64;
+
     private volatile ViewEntry? _entry;
     private volatile string? _sentVersion;
     private volatile bool _isAnswered;
@@ -40,6 +46,15 @@ internal sealed class ViewSubscription(
 
     /// <summary>Its place in the list of instances.</summary>
     public string Place => $"{Entry.Key.Text} {instance?.Id} {connectedUnixMs:D15} {number}";
+
+    /// <summary>The memory of the subscription without its view, roughly. The client chooses its texts.</summary>
+    public long HeldBytes =>
+        EmptyBytes
+        + (LabelBytes * labels.Count)
+        + (sizeof(char) * ((2L * labels.Text.Length) + (_sentVersion?.Length ?? 0)))
+        + (instance is null ? 0 : sizeof(char) * (instance.Id.Length + instance.Host.Length + instance.Client.Length))
+        + BytesOf(_report)
+        + BytesOf(_lastApplied);
 
     public long ConnectedUnixMs => connectedUnixMs;
 
@@ -120,4 +135,7 @@ internal sealed class ViewSubscription(
         SentRelease = published.View.Release;
         return next;
     }
+
+    private static long BytesOf(ApplyReport? report) =>
+        report is null ? 0 : sizeof(char) * (report.Version.Length + report.Reason.Length);
 }

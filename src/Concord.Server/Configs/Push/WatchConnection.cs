@@ -26,6 +26,9 @@ internal abstract class WatchConnection
     /// </summary>
     public Task Completion => _closed.Task;
 
+    /// <summary>It was closed because one of its views has grown, and there was no room for that.</summary>
+    public bool LacksMemory { get; private set; }
+
     public IReadOnlyList<ViewSubscription> Subscriptions => _subscriptions;
 
     /// <summary>When something was written last, as a timestamp of the hub's clock.</summary>
@@ -127,10 +130,29 @@ internal abstract class WatchConnection
         }
     }
 
+    public void CloseForMemory()
+    {
+        LacksMemory = true;
+        Close();
+    }
+
+    /// <summary>It must not keep the event while it waits for the client, because the event keeps its view.</summary>
     protected abstract ValueTask WriteAsync(int subscription, WatchEvent next);
 
     /// <summary>An answer that belongs to no view, such as a refusal; or null.</summary>
     protected virtual (int Subscription, WatchEvent Event)? TakeExtra() => null;
+
+    /// <summary>
+    /// Null if nothing is due. The caller keeps no subscription while it waits: the client may end it meanwhile, and
+    /// its view is then no longer counted.
+    /// </summary>
+    private (Task Write, long Changed)? BeginWrite(int index)
+    {
+        var all = _subscriptions;
+        return index < all.Length && all[index].Next() is { } next
+            ? (WriteAsync(all[index].Number, next).AsTask(), all[index].TakeChanged())
+            : null;
+    }
 
     private async ValueTask WritePendingAsync(TimeProvider time)
     {
@@ -141,13 +163,13 @@ internal abstract class WatchConnection
             wrote = true;
         }
 
-        foreach (var subscription in _subscriptions)
+        for (var i = 0; i < _subscriptions.Length; i++)
         {
-            if (subscription.Next() is { } next)
+            if (BeginWrite(i) is var (write, changed))
             {
-                await WriteAsync(subscription.Number, next);
+                await write;
                 wrote = true;
-                if (subscription.TakeChanged() is not 0 and var changed)
+                if (changed != 0)
                 {
                     _pushes.Pushed(time.GetElapsedTime(changed));
                 }
@@ -156,9 +178,14 @@ internal abstract class WatchConnection
 
         if (Interlocked.Exchange(ref _heartbeat, null) is { } heartbeat && !wrote)
         {
-            foreach (var subscription in _subscriptions.Where(static one => !one.IsRefused))
+            foreach (
+                var number in _subscriptions
+                    .Where(static one => !one.IsRefused)
+                    .Select(static one => one.Number)
+                    .ToList()
+            )
             {
-                await WriteAsync(subscription.Number, heartbeat);
+                await WriteAsync(number, heartbeat);
             }
 
             wrote = true;

@@ -8,7 +8,7 @@ internal sealed class SseConnection(PipeWriter output, CancellationToken aborted
 {
     private string _version = "";
 
-    protected override async ValueTask WriteAsync(int subscription, WatchEvent next)
+    protected override ValueTask WriteAsync(int subscription, WatchEvent next)
     {
         _version = next switch
         {
@@ -16,16 +16,21 @@ internal sealed class SseConnection(PipeWriter output, CancellationToken aborted
             WatchEvent.Delta delta => delta.View.Version,
             _ => _version,
         };
-        var result = await output.WriteAsync(
+        return WriteAsync(
             next is WatchEvent.Heartbeat heartbeat ? WatchEventText.Heartbeat(heartbeat, _version) : next.ServerSent,
-            aborted
+            isLast: next is WatchEvent.Refusal
         );
+    }
+
+    private async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, bool isLast)
+    {
+        var result = await output.WriteAsync(bytes, aborted);
         if (result.IsCompleted)
         {
             throw new OperationCanceledException("The client has closed the response.");
         }
 
-        if (next is WatchEvent.Refusal)
+        if (isLast)
         {
             // The response has only this view, so it ends.
             Close();

@@ -330,7 +330,9 @@ internal sealed class ConfigsService(
         if (!context.CancellationToken.IsCancellationRequested)
         {
             await connection.Completion;
-            throw new RpcException(new Status(StatusCode.Unavailable, "The server is stopping; use another member."));
+            throw connection.LacksMemory
+                ? GrpcWatchConnection.NoMemory()
+                : new RpcException(new Status(StatusCode.Unavailable, "The server is stopping; use another member."));
         }
     }
 

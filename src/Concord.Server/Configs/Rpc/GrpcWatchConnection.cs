@@ -2,11 +2,13 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Concord.Protocol.V1;
+using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Push;
 using Concord.Server.Http.Grpc;
 using Concord.Store;
 using Google.Protobuf;
+using Grpc.Core;
 
 namespace Concord.Server.Configs.Rpc;
 
@@ -48,15 +50,24 @@ internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, Time
                     )
                 );
         }
+
+        if (store.Call?.TryHoldList(Subscriptions.Sum(static one => one.HeldBytes)) == false)
+        {
+            throw NoMemory();
+        }
     }
 
-    protected override async ValueTask WriteAsync(int subscription, WatchEvent next)
+    public static RpcException NoMemory() =>
+        RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, CallGate.Message));
+
+    protected override ValueTask WriteAsync(int subscription, WatchEvent next)
     {
         WatchFrame.Write(output, subscription, next.Proto.Span);
-
-        // If the client is gone, the token of the call says so.
-        await output.FlushAsync();
+        return FlushAsync();
     }
+
+    /// <summary>If the client is gone, the token of the call says so.</summary>
+    private async ValueTask FlushAsync() => await output.FlushAsync();
 
     protected override (int Subscription, WatchEvent Event)? TakeExtra()
     {
@@ -93,7 +104,7 @@ internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, Time
                 store,
                 subscribe.Subscription,
                 key,
-                new(subscribe.KnownRevision, subscribe.KnownVersion),
+                new(subscribe.KnownRevision, Cut(subscribe.KnownVersion, ConfigLimits.LabelCharacters)),
                 Identity(subscribe.Instance),
                 cancellation
             );

@@ -25,6 +25,12 @@ internal sealed class ResolvedView
     /// <summary>Memory for one group or setting in addition to its text, in the tree and in the list.</summary>
     private const int NodeBytes = 256;
 
+    /// <summary>Memory of a followed view without settings: its lists, and its places in the hub.</summary>
+    private const int EmptyBytes = 4096;
+
+    /// <summary>The key is kept in its parts and in several texts.</summary>
+    private const int BytesPerKeyCharacter = 8;
+
     /// <summary>How many copies of the text are in memory: as strings, and encoded for followers.</summary>
     private const int CopiesOfText = 4;
 
@@ -43,7 +49,12 @@ internal sealed class ResolvedView
         Settings = settings;
         Problems = problems;
         Version = VersionOf(settings);
-        HeldBytes = (NodeBytes * tree.Nodes) + (CopiesOfText * textBytes);
+        var parts = layers.Layers.Count + layers.Scopes.Count + layers.AskedLabels.Count + layers.Selectors.Count;
+        HeldBytes =
+            EmptyBytes
+            + (BytesPerKeyCharacter * key.Text.Length)
+            + (NodeBytes * ((long)tree.Nodes + parts + (2 * problems.Count)))
+            + (CopiesOfText * textBytes);
     }
 
     public ViewKey Key { get; }

@@ -20,6 +20,9 @@ internal sealed record RegistryInstance(
     string? Maintenance
 )
 {
+    /// <summary>The size of the record in the store. A message about the instance is about as long.</summary>
+    public int StoredBytes { get; init; }
+
     public InstanceState State => Maintenance is null ? Record.State : InstanceState.Maintenance;
 
     public string Reason => Maintenance ?? Record.Reason;

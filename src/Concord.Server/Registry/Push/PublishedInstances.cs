@@ -25,15 +25,24 @@ internal sealed class PublishedInstances
     /// <summary>How many differences are kept for distinct revisions, while this version is the newest.</summary>
     private const int DeltasMax = 64;
 
+    /// <summary>An instance in a recent version. Its record is shared with the other versions.</summary>
+    private const long RecentInstanceBytes = 256;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<long, ReadOnlyMemory<byte>?> _deltas = [];
     private readonly IReadOnlyList<ResolvedInstances> _recent;
     private readonly Lazy<ReadOnlyMemory<byte>> _full;
 
+    /// <summary>
+    /// The bytes that further differences may take. Each can be as long as the whole view, and followers choose them.
+    /// </summary>
+    private long _deltaRoom;
+
     private PublishedInstances(ResolvedInstances view, IReadOnlyList<ResolvedInstances> recent)
     {
         View = view;
         _recent = recent;
+        _deltaRoom = InstancesEntry.BytesOf(view);
         _full = new(() => WatchFrames.Full(view));
     }
 
@@ -45,8 +54,20 @@ internal sealed class PublishedInstances
     public static PublishedInstances First(ResolvedInstances view) => new(view, []);
 
     /// <summary>The next version; this one if the view looks the same.</summary>
-    public PublishedInstances Follow(ResolvedInstances view) =>
-        InstancesDelta.Of(View, view).IsEmpty ? this : new(view, [.. _recent.TakeLast(RecentMax - 1), View]);
+    /// <param name="memory">Limits the recent versions. Null where memory is not counted.</param>
+    public PublishedInstances Follow(ResolvedInstances view, KeptMemory? memory)
+    {
+        if (InstancesDelta.Of(View, view).IsEmpty)
+        {
+            return this;
+        }
+
+        IReadOnlyList<ResolvedInstances> recent = [.. _recent.TakeLast(RecentMax - 1), View];
+        return new(
+            view,
+            memory?.KeepSpare(recent, static one => RecentInstanceBytes * (1 + one.Instances.Count)) ?? recent
+        );
+    }
 
     /// <summary>
     /// The message that brings a follower from a revision (0: none) to this version; null if its view looks the same.
@@ -74,8 +95,10 @@ internal sealed class PublishedInstances
                     message = delta is null ? _full.Value : WatchFrames.Delta(delta with { FromRevision = revision });
                 }
 
-                if (_deltas.Count < DeltasMax)
+                var bytes = delta is null ? 0 : (message?.Length ?? 0);
+                if (_deltas.Count < DeltasMax && bytes <= _deltaRoom)
                 {
+                    _deltaRoom -= bytes;
                     _deltas.Add(revision, message);
                 }
             }
@@ -119,7 +142,7 @@ internal sealed class PublishedInstances
 /// <param name="memory">Counts the memory of the view. Null where memory is not counted.</param>
 internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances first, KeptMemory? memory)
 {
-    /// <summary>The estimated size of an instance: its texts, and its encoding for the followers.</summary>
+    /// <summary>The estimated size of a usual instance: its texts, and its encoding for the followers.</summary>
     private const long InstanceBytes = 1024;
 
     private volatile PublishedInstances _published = first;
@@ -154,19 +177,29 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
     }
 
     /// <summary>The estimated memory of a view.</summary>
-    public static long BytesOf(ResolvedInstances view) => InstanceBytes * (1 + view.Instances.Count);
+    public static long BytesOf(ResolvedInstances view) =>
+        InstanceBytes
+        + view.Instances.Sum(static one =>
+            Math.Max(InstanceBytes, 2L * (one.StoredBytes + (one.Maintenance?.Length ?? 0)))
+        );
 
     /// <summary>Called when the last follower is gone.</summary>
     public void End() => memory?.End();
 
     /// <summary>True if the view has changed, so that its followers must be woken.</summary>
+    /// <exception cref="StoreException">The view has grown, and there is no memory for that.</exception>
     public bool Refresh(RegistryState state)
     {
         var before = _published;
-        var after = before.Follow(ResolvedInstances.Of(state, query));
+        var view = ResolvedInstances.Of(state, query);
+        if (memory?.TryFollow(BytesOf(view)) == false)
+        {
+            throw KeptMemory.NoRoom();
+        }
+
+        var after = before.Follow(view, memory);
         _published = after;
         Checked = state.Revision;
-        memory?.Resize(BytesOf(after.View));
         return !ReferenceEquals(before, after);
     }
 }

@@ -191,6 +191,9 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
                 beat?.Lease.Value ?? 0,
                 maintenance ?? ZoneReason(record.Zone)
             )
+            {
+                StoredBytes = item.KeySpan.Length + item.ValueSpan.Length,
+            }
             : null;
 
     private sealed record Chosen(string Service, string Prefix, IReadOnlyList<RegistryInstance> Instances);

@@ -1,0 +1,168 @@
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+using Concord.Protocol.V1;
+using Concord.Server.Calls;
+using Concord.Server.Configs.Push;
+using Concord.Server.Configs.Rpc;
+using Concord.Tests.Client;
+using Grpc.Core;
+
+namespace Concord.Tests.Configs;
+
+/// <summary>
+/// The defaults of an application serve any environment. So a user who may read them can follow any number of views.
+/// </summary>
+public sealed class FollowedMemoryTests : IAsyncDisposable
+{
+    private readonly ConfigCentre _centre = new();
+    private readonly CallMemory _memory = new(1_000_000);
+    private readonly List<CallShare> _calls = [];
+
+    public ValueTask DisposeAsync() => _centre.DisposeAsync();
+
+    [Fact]
+    public async Task Small_views_count_with_their_fixed_cost()
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        var connection = Connect("here");
+
+        for (var i = 0; i < 60; i++)
+        {
+            await SubscribeAsync(connection, i, $"e{i}");
+        }
+
+        Assert.InRange(_memory.Taken, 60 * 4096, _memory.Most);
+    }
+
+    [Fact]
+    public async Task The_texts_of_subscriptions_count()
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        var connection = Connect("here");
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(async () =>
+        {
+            for (var i = 0; i < 64; i++)
+            {
+                await SubscribeAsync(connection, i, "prod");
+                var report = new WatchConfigRequest.Types.Report
+                {
+                    Subscription = i,
+                    Outcome = WatchConfigRequest.Types.Outcome.Applied,
+                    Reason = new('x', 2000),
+                };
+                await connection.TakeAsync(new() { Report = report }, CancellationToken.None);
+            }
+        });
+
+        Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("orders/default")]
+    [InlineData("orders/default@zone=eu")]
+    public async Task Views_that_grow_beyond_the_limit_end_only_the_connections_of_their_address(string path)
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        var (modest, greedy) = (Connect("there"), Connect("here"));
+        for (var i = 0; i < 40; i++)
+        {
+            await SubscribeAsync(greedy, i, $"e{i}");
+        }
+
+        await SubscribeAsync(modest, 0, "prod");
+
+        await ReleaseAsync(path, new string('x', 20_000));
+
+        Assert.InRange(_memory.Taken, 1, _memory.Most);
+        Assert.True(greedy.LacksMemory && greedy.Completion.IsCompleted);
+        Assert.False(modest.Completion.IsCompleted);
+        Assert.Equal(20_000, Assert.Single(modest.Subscriptions).Entry.Published.View.Settings[0].Value.Length);
+        await _centre.Hub.RemoveAsync(greedy);
+        await _centre.Hub.RemoveAsync(modest);
+        _calls.ForEach(static call => call.Dispose());
+        Assert.Equal((0L, 0), (_memory.Taken, _centre.Hub.ViewCount));
+        Assert.True(_memory.TryChangeSpare(_memory.Most / 4));
+    }
+
+    [Fact]
+    public async Task Earlier_versions_are_kept_only_while_there_is_room()
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        var connection = Connect("here");
+        await SubscribeAsync(connection, 0, "prod");
+        var entry = connection.Subscriptions[0].Entry;
+        var versions = new List<string>();
+
+        foreach (var letter in "abcd")
+        {
+            await ReleaseAsync("orders/default", new string(letter, 40_000));
+            versions.Add(entry.Published.Version);
+        }
+
+        Assert.IsType<WatchEvent.Delta>(entry.Published.From(versions[^2]));
+        Assert.IsType<WatchEvent.Full>(entry.Published.From(versions[^3]));
+    }
+
+    [Fact]
+    public async Task A_write_that_waits_for_its_client_keeps_no_view()
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        var pipe = new Pipe(new(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+        var connection = Connect("here", pipe);
+        await SubscribeAsync(connection, 0, "prod");
+        var view = ViewOf(connection);
+        var writing = connection.WriteAllAsync(TimeProvider.System);
+
+        await connection.TakeAsync(new() { Unsubscribe = new() }, CancellationToken.None);
+
+        await Wait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                return !view.IsAlive;
+            },
+            "the view has left the memory"
+        );
+        Assert.False(writing.IsCompleted);
+        await pipe.Reader.CompleteAsync();
+        await writing;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference ViewOf(WatchConnection connection) =>
+        new(connection.Subscriptions[0].Entry.Published.View);
+
+    private static ValueTask SubscribeAsync(GrpcWatchConnection connection, int number, string environment) =>
+        connection.TakeAsync(
+            new()
+            {
+                Subscribe = new()
+                {
+                    Subscription = number,
+                    View = new()
+                    {
+                        Application = "orders",
+                        Environment = environment,
+                        Labels = { ["zone"] = "eu" },
+                    },
+                },
+            },
+            CancellationToken.None
+        );
+
+    private async Task ReleaseAsync(string path, string value)
+    {
+        await _centre.ReleaseAsync(path, $"a={value}\n");
+        _centre.Hub.Refresh(null, _centre.Revision);
+    }
+
+    private GrpcWatchConnection Connect(string address, Pipe? pipe = null)
+    {
+        _calls.Add(new(_memory, address));
+        var store = _centre.Store.For(null, _calls[^1]);
+        var connection = new GrpcWatchConnection(_centre.Hub, store, TimeProvider.System, (pipe ?? new()).Writer);
+        _centre.Hub.Add(connection);
+        return connection;
+    }
+}
