@@ -2,7 +2,10 @@ using Concord.Protocol.V1;
 using Concord.Server.Errors;
 using Concord.Server.Http;
 using Concord.Server.Http.Grpc;
+using Concord.Server.Http.Http2;
 using Concord.Server.Http.InProcess;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Concord.Server.Calls;
 
@@ -30,6 +33,34 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// </summary>
     private readonly CallMemory _ofOperators = new(OperatorBytes);
 
+    /// <summary>
+    /// The streams of HTTP/2 have a limit of their own, which is enough for twice as many as there may be calls. So a
+    /// client has its calls refused long before it loses its connection.
+    /// </summary>
+    public CallMemory OfStreams { get; } = new(memory.Most);
+
+    /// <summary>The first middleware. It tells <see cref="HeldStreams"/> what the stream of a call keeps.</summary>
+    public static RequestDelegate WeighStream(RequestDelegate next) =>
+        http => http.Features.Get<Bypass>() is { } bypass ? WeighAsync(http, next, bypass.Streams) : next(http);
+
+    private static async Task WeighAsync(HttpContext http, RequestDelegate next, HeldStreams streams)
+    {
+        // The target is also kept as path and query.
+        var stream = http.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId;
+        var target = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+        streams.Weigh(stream, HeaderBytes(http.Request) + (2L * sizeof(char) * target.Length));
+        await next(http).ConfigureAwait(false);
+        switch (http.Response.BodyWriter)
+        {
+            case CountedAnswer answer:
+                streams.WeighAnswer(stream, answer.WrittenBytes, answer.LastPartBytes);
+                break;
+            case { CanGetUnflushedBytes: true, UnflushedBytes: var bytes }:
+                streams.WeighAnswer(stream, bytes, bytes);
+                break;
+        }
+    }
+
     /// <summary>The middleware. It runs after routing.</summary>
     public RequestDelegate Guard(RequestDelegate next) =>
         http =>
@@ -52,8 +83,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         }
 
         // The share is disposed when the service has ended and the client has read a long answer. Over HTTP/2, a short
-        // answer can still wait for its client after that. It is not counted, because the web server does not report
-        // when it is read. The web server closes connections that read nothing for some seconds.
+        // answer can still wait for its client after that. It then counts with its stream.
         http.Response.RegisterForDispose(share);
         share.Count(http, isGrpc);
         http.Features.Set(share);
@@ -91,17 +121,22 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// Returns a function that counts what waits for the client of one connection. It returns false if there is no
     /// room.
     /// </summary>
-    public Func<long, bool> CountWaiting(string address)
+    public Func<long, bool> CountWaiting(string address) => Counter(memory, address, _log.AnswerRefused);
+
+    /// <summary>The same for the streams of one connection.</summary>
+    public Func<long, bool> CountStreams(string address) => Counter(OfStreams, address, _log.StreamsRefused);
+
+    private static Func<long, bool> Counter(CallMemory room, string address, Action<string, long, long> refused)
     {
-        var waiting = new KeptMemory(memory, address);
+        var kept = new KeptMemory(room, address);
         return bytes =>
         {
-            if (waiting.TryResize(bytes))
+            if (kept.TryResize(bytes))
             {
                 return true;
             }
 
-            _log.AnswerRefused(address, memory.Taken, memory.Most);
+            refused(address, room.Taken, room.Most);
             return false;
         };
     }

@@ -41,4 +41,12 @@ internal sealed partial class ConnectionsLog(ILogger logger)
             + "Check which client reads so slowly"
     )]
     public partial void AnswerRefused(string address, long taken, long most);
+
+    [LoggerMessage(
+        1115,
+        LogLevel.Warning,
+        "Closed a connection from {Address} that began too many calls and did not end them: "
+            + "the HTTP/2 streams use {Taken} of {Most} bytes. Check which client opens so many"
+    )]
+    public partial void StreamsRefused(string address, long taken, long most);
 }

@@ -17,6 +17,7 @@ internal sealed class CountedAnswer(HttpContext http, IHttpResponseBodyFeature i
     private readonly PipeWriter _output = inner.Writer;
     private Stream? _stream;
     private long _unflushed;
+    private long _flushed;
 
     /// <summary>Counts everything that is written to a call from now on.</summary>
     public static CountedAnswer Begin(HttpContext http, CallShare share, Action refused)
@@ -39,6 +40,11 @@ internal sealed class CountedAnswer(HttpContext http, IHttpResponseBodyFeature i
 
     public override long UnflushedBytes => _unflushed;
 
+    public long WrittenBytes { get; private set; }
+
+    /// <summary>The bytes of the last flush and those after it.</summary>
+    public long LastPartBytes => _flushed + _unflushed;
+
     /// <summary>
     /// Call this when the service has finished the call. Otherwise the rest of the answer would wait without being
     /// counted.
@@ -48,6 +54,7 @@ internal sealed class CountedAnswer(HttpContext http, IHttpResponseBodyFeature i
     public override void Advance(int bytes)
     {
         _unflushed += bytes;
+        WrittenBytes += bytes;
         _output.Advance(bytes);
     }
 
@@ -58,7 +65,7 @@ internal sealed class CountedAnswer(HttpContext http, IHttpResponseBodyFeature i
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
         var bytes = _unflushed;
-        _unflushed = 0;
+        (_unflushed, _flushed) = (0, bytes > 0 ? bytes : _flushed);
         return bytes > LeanCall.SmallBytes
             ? FlushAsync(bytes, cancellationToken)
             : _output.FlushAsync(cancellationToken);

@@ -96,7 +96,8 @@ internal static class ClientPort
         }
 
         var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
-        var output = new BypassOutput(connection, gate.CountWaiting(address));
+        var streams = new HeldStreams(gate.CountStreams(address), TimeProvider.System);
+        var output = new BypassOutput(connection, gate.CountWaiting(address), streams);
         var input = new Bypass(new AuthorityRepair(connection.Transport.Input), output, TimeProvider.System);
         connection.Features.Set(input);
         connection.Transport = new Http2Transport(input, output);

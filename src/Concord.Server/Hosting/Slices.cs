@@ -62,6 +62,7 @@ internal static class Slices
 
     public static void Map(WebApplication app)
     {
+        app.Use(CallGate.WeighStream);
         app.Use(app.Services.GetRequiredService<KvFastPath>().Answer);
         var calls = app.Services.GetRequiredService<CallGate>();
         var refusals = new WebRefusals(app.Services.GetRequiredService<ServerTelemetry>().Meter);

@@ -291,7 +291,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     [Fact]
     public async Task Long_answers_that_wait_are_counted_and_one_without_room_ends_only_its_stream()
     {
-        var wire = new Wire { Room = 50_000 };
+        var wire = new Wire { Room = 100_000 };
         wire.Output.ApplySettings(streamWindow: 0);
         wire.Call(1);
         wire.Bypass.Learn(1, wire);
@@ -301,13 +301,51 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         var answer = new PutRequest { Value = ByteString.CopyFrom(new byte[100_000]) };
         wire.Output.Answer<PutRequest, MessageWriter<PutRequest>>(3, answer, answer.CalculateSize());
         wire.Output.Answer<PutRequest, MessageWriter<PutRequest>>(5, answer, answer.CalculateSize());
-        Assert.Equal(Framed(answer).Length - 65_536, wire.Held);
+        Assert.Equal(131_072 - 65_536, wire.Held);
         wire.Output.Cancel(3);
         Assert.Equal(0, wire.Held);
 
         await wire.Output.EndAsync(Patience);
         Assert.True(wire.ToClient.Reader.TryRead(out var sent));
         Assert.Equal([0, 0, 4, (byte)FrameType.Reset, 0, .. Number(5), .. Number(2)], sent.Buffer.ToArray()[^13..]);
+    }
+
+    [Fact]
+    public async Task Short_answers_that_wait_count_with_their_buffers()
+    {
+        var wire = new Wire { Room = long.MaxValue };
+        wire.Output.ApplySettings(streamWindow: 0);
+        wire.Call(1);
+        wire.Bypass.Learn(1, wire);
+        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        var streams = Enumerable.Range(1, 100).Select(static i => (2 * i) + 1).ToList();
+        Assert.All(streams, stream => Assert.False(wire.Call(stream)));
+
+        streams.ForEach(stream => wire.Output.Answer<PutResponse, MessageWriter<PutResponse>>(stream, new(), 0));
+
+        Assert.Equal((100 * 4096) - 65_536, wire.Held);
+    }
+
+    [Fact]
+    public void Kestrel_gets_a_burst_of_calls_in_turns()
+    {
+        var wire = new Wire();
+        var frames = new PooledBytes();
+        for (var i = 0; i < 100; i++)
+        {
+            Frame.Write(frames, FrameType.Headers, FrameOptions.EndHeaders, (2 * i) + 1, Range);
+        }
+
+        wire.Send(frames);
+
+        var turns = new List<long>();
+        while (wire.Bypass.TryRead(out var read))
+        {
+            turns.Add(read.Buffer.Length / (Frame.HeaderBytes + Range.Length));
+            wire.Bypass.AdvanceTo(read.Buffer.End);
+        }
+
+        Assert.Equal([32L, 32, 32, 4], turns);
     }
 
     /// <summary>Kestrel closes a connection on which it sees no requests.</summary>
@@ -377,8 +415,10 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
 
         public Wire()
         {
-            Output = new(new DefaultConnectionContext { Transport = this }, bytes =>
-                bytes <= Room && (Held = bytes) >= 0
+            Output = new(
+                new DefaultConnectionContext { Transport = this },
+                bytes => bytes <= Room && (Held = bytes) >= 0,
+                new(static _ => true, Time)
             );
             Bypass = new(_fromClient.Reader, Output, Time);
             _fromClient.Writer.Write(new byte[Frame.PrefaceBytes]);
@@ -406,7 +446,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
             var frames = new PooledBytes();
             Frame.Write(frames, FrameType.Headers, FrameOptions.EndHeaders, stream, Range);
             Frame.Write(frames, FrameType.Data, FrameOptions.EndStream, stream, Framed(Get("a")));
-            Assert.True(_fromClient.Writer.WriteAsync(frames.Memory).AsTask().IsCompleted);
+            Send(frames);
             if (!Bypass.TryRead(out var read))
             {
                 return false;
@@ -415,6 +455,9 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
             Bypass.AdvanceTo(read.Buffer.End);
             return true;
         }
+
+        public void Send(PooledBytes frames) =>
+            Assert.True(_fromClient.Writer.WriteAsync(frames.Memory).AsTask().IsCompleted);
 
         public bool TryBegin(ReadOnlySpan<byte> message, BypassOutput output, int stream) => output.TryOpen(stream);
     }

@@ -73,6 +73,11 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     private ReadOnlySequence<byte> _shown;
     private bool _isExamined = true;
 
+    /// <summary>Frames wait for the next turn. Nothing more is read until they are sorted.</summary>
+    private bool _isPaused;
+
+    public HeldStreams Streams => output.Streams;
+
     /// <summary>
     /// From now on, calls with the same header block as this stream go to <paramref name="method"/>. May be called on
     /// any thread.
@@ -91,7 +96,8 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     public override bool TryRead(out ReadResult result)
     {
         result = default;
-        return (!_isExamined || (input.TryRead(out result) && Take(result))) && Show(ref result);
+        return (!_isExamined || (_isPaused ? SortNext() : input.TryRead(out result) && Take(ref result)))
+            && Show(ref result);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -100,8 +106,21 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         ReadResult result = default;
         while (_isExamined)
         {
+            if (_isPaused)
+            {
+                // Kestrel makes streams faster than their calls can run. The thread pool takes its work in order, so
+                // these calls have begun when this continues.
+                await Task.Yield();
+                if (SortNext())
+                {
+                    break;
+                }
+
+                continue;
+            }
+
             result = await input.ReadAsync(cancellationToken).ConfigureAwait(false);
-            if (Take(result))
+            if (Take(ref result))
             {
                 break;
             }
@@ -132,7 +151,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     }
 
     /// <summary>Sorts the frames that have arrived. True if there is something new for Kestrel.</summary>
-    private bool Take(in ReadResult result)
+    private bool Take(ref ReadResult result)
     {
         foreach (var segment in result.Buffer)
         {
@@ -140,25 +159,56 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         }
 
         input.AdvanceTo(result.Buffer.End);
-        var before = _passed.Length;
-        _now = time.GetTimestamp();
-        _unsorted.Remove(Sort(_unsorted.Span));
-        output.EndBatch();
-        if (result.IsCompleted)
+        Streams.Expire();
+        var hasPassed = SortNext();
+        if (_isPaused)
+        {
+            // The next read from the client reports the end again.
+            result = new(default, result.IsCanceled, isCompleted: false);
+        }
+        else if (result.IsCompleted)
         {
             _passed.Add(_unsorted.Span);
             _unsorted.Clear();
         }
 
-        return _passed.Length > before || result.IsCanceled || result.IsCompleted;
+        return hasPassed || result.IsCanceled || result.IsCompleted;
     }
 
-    /// <summary>Returns the number of bytes that were used. The rest is the beginning of a frame.</summary>
+    /// <summary>Sorts frames until the turn is over. True if Kestrel gets some of them.</summary>
+    private bool SortNext()
+    {
+        if (_isPaused)
+        {
+            _isPaused = false;
+            Streams.BeginTurn();
+        }
+
+        var before = _passed.Length;
+        _now = time.GetTimestamp();
+        _unsorted.Remove(Sort(_unsorted.Span));
+        output.EndBatch();
+        return _passed.Length > before;
+    }
+
+    /// <summary>Returns the number of bytes that were used. The rest must wait.</summary>
     private int Sort(ReadOnlySpan<byte> bytes)
     {
         var rest = bytes;
         while (true)
         {
+            if (Streams.IsRefused)
+            {
+                output.Abort("The streams of the clients take too much memory.");
+                return bytes.Length;
+            }
+
+            if (Streams.IsTurnOver)
+            {
+                _isPaused = true;
+                break;
+            }
+
             var skipped = (int)Math.Min(_skip, rest.Length);
             _passed.Add(rest[..skipped]);
             _skip -= skipped;
@@ -184,6 +234,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
             if (!Keeps(frame, rest[Frame.HeaderBytes..frame.Size]))
             {
                 _passed.Add(rest[..frame.Size]);
+                Streams.Received(frame);
             }
 
             rest = rest[frame.Size..];
@@ -337,6 +388,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         foreach (var call in _begun)
         {
             Frame.Write(_passed, FrameType.Headers, FrameOptions.EndHeaders, call.Stream, call.Block);
+            Streams.Received(new(call.Block.Length, FrameType.Headers, FrameOptions.EndHeaders, call.Stream));
             if (call.Data is not null)
             {
                 Frame.Write(_passed, FrameType.Data, FrameOptions.None, call.Stream, call.Data);

@@ -70,11 +70,13 @@ internal sealed class BypassOutput : PipeWriter
     /// A callback that gets how many bytes wait for the client's windows. It returns false if there is no room for
     /// them.
     /// </param>
-    public BypassOutput(ConnectionContext connection, Func<long, bool> hold)
+    public BypassOutput(ConnectionContext connection, Func<long, bool> hold, HeldStreams streams)
     {
-        (_connection, _hold) = (connection, hold);
+        (_connection, _hold, Streams) = (connection, hold, streams);
         _sender = new(connection.Transport.Output, _lock, WriteWaiting);
     }
+
+    public HeldStreams Streams { get; }
 
     public override bool CanGetUnflushedBytes => true;
 
@@ -136,7 +138,7 @@ internal sealed class BypassOutput : PipeWriter
                     GrpcFrames.WriteTrailers(Outgoing, stream);
                     (_window, _debt) = (_window - length, _debt + length);
                 }
-                else if (TryHold(_held + length))
+                else if (TryHold(_held + PooledBytes.CapacityFor(length)))
                 {
                     var rest = new PooledBytes();
                     GrpcFrames.WriteHeaders(Outgoing, stream);
@@ -259,6 +261,7 @@ internal sealed class BypassOutput : PipeWriter
         lock (_lock)
         {
             _isClosing = true;
+            Streams.End();
             _allAnswered = new(TaskCreationOptions.RunContinuationsAsynchronously);
             answered = _open == 0 ? Task.CompletedTask : _allAnswered.Task;
         }
@@ -371,11 +374,13 @@ internal sealed class BypassOutput : PipeWriter
         }
 
         WriteKestrels(_heldBack);
-        var held = (long)_heldBack.Length;
+
+        // The buffers count as a whole, because a client may read all of an answer but its last byte.
+        var held = (long)_heldBack.Capacity;
         foreach (var (stream, rest) in _waiting)
         {
             WriteRest(stream, rest);
-            held += rest.Length;
+            held += rest.Capacity;
         }
 
         _waiting.RemoveAll(static answer => answer.Unsent.IsEmpty);
@@ -466,6 +471,7 @@ internal sealed class BypassOutput : PipeWriter
                 frame.Stream,
                 bytes.Slice(Frame.HeaderBytes, part)
             );
+            Streams.Sent(new(part, FrameType.Data, FrameOptions.None, frame.Stream));
             (frame with { Length = frame.Length - part }).WriteTo(bytes[part..]);
             _window = 0;
         }
@@ -475,6 +481,7 @@ internal sealed class BypassOutput : PipeWriter
 
     private void Note(Frame frame, Span<byte> payload)
     {
+        Streams.Sent(frame);
         switch (frame.Type)
         {
             case FrameType.Data:

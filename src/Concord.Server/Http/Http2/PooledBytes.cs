@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Numerics;
 
 namespace Concord.Server.Http.Http2;
 
@@ -16,11 +17,17 @@ internal sealed class PooledBytes : IBufferWriter<byte>
 
     public int Length => _end - _start;
 
+    /// <summary>The memory that is borrowed.</summary>
+    public int Capacity => _array.Length;
+
     public bool IsEmpty => _end == _start;
 
     public Memory<byte> Memory => _array.AsMemory(_start, Length);
 
     public Span<byte> Span => _array.AsSpan(_start, Length);
+
+    /// <summary>The memory that an empty queue borrows for so many bytes.</summary>
+    public static long CapacityFor(int count) => BitOperations.RoundUpToPowerOf2((uint)Math.Max(BytesMin, count));
 
     public void Advance(int count) => _end += count;
 

@@ -1,0 +1,237 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
+namespace Concord.Server.Http.Http2;
+
+/// <summary>Counts the memory of the streams that Kestrel keeps for one connection. Thread-safe.</summary>
+/// <remarks>
+/// Kestrel keeps a stream longer than its call: before a thread begins the call, while the end of an answer waits for
+/// the client's window, and for some seconds after an answer if the client has not ended its side. It reports none of
+/// this, so this class follows the frames.
+/// </remarks>
+/// <param name="hold">A callback that gets the bytes. It returns false if there is no room for them.</param>
+internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
+{
+    /// <summary>A stream with the usual headers and a short answer.</summary>
+    public const int StreamBytes = 8 << 10;
+
+    /// <summary>So many streams may begin before the connection lets their calls run.</summary>
+    public const int StreamsPerTurn = 32;
+
+    /// <summary>The part of <see cref="StreamBytes"/> that is for the headers, and that for the answer.</summary>
+    private const int UsualTextBytes = 2 << 10;
+
+    /// <summary>A stream with the longest headers that Kestrel accepts, as strings.</summary>
+    private const int StreamBytesMax = 80 << 10;
+
+    /// <summary>Memory is counted in these steps, so a connection with few streams counts for nothing.</summary>
+    private const int StepBytes = 64 << 10;
+
+    /// <summary>Smaller tables keep their size.</summary>
+    private const int TableMin = 1024;
+
+    /// <summary>Kestrel waits this long for the end of a request that it has answered.</summary>
+    private static readonly TimeSpan Drain = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<int, Held> _streams = [];
+    private readonly Queue<(int Stream, long Since)> _draining = new();
+    private long _bytes;
+    private long _counted;
+    private int _lastStream;
+    private int _begunInTurn;
+
+    /// <summary>The bytes of streams that the client has reset and that may still wait for a thread.</summary>
+    private long _resetBytes;
+    private bool _isOver;
+
+    /// <summary>The connection must give its thread back before it reads more. Only for its reader.</summary>
+    public bool IsTurnOver => _begunInTurn >= StreamsPerTurn || _resetBytes >= StepBytes;
+
+    /// <summary>There was no room, so the connection must end.</summary>
+    public bool IsRefused { get; private set; }
+
+    /// <summary>A frame of the client goes to Kestrel.</summary>
+    public void Received(Frame frame)
+    {
+        lock (_lock)
+        {
+            if (frame.Type == FrameType.Headers && frame.Stream > _lastStream)
+            {
+                (_lastStream, _begunInTurn) = (frame.Stream, _begunInTurn + 1);
+                Set(frame.Stream, default, new(StreamBytes));
+            }
+
+            if (!Ends(frame) || !_streams.TryGetValue(frame.Stream, out var held))
+            {
+                return;
+            }
+
+            if (frame.Type == FrameType.Reset && !held.IsWeighed)
+            {
+                _resetBytes += held.Bytes;
+            }
+
+            var isGone = frame.Type == FrameType.Reset || held.IsAnswered;
+            Set(frame.Stream, held, isGone ? default : held with { IsAsked = true });
+        }
+    }
+
+    /// <summary>A frame of Kestrel goes to the client.</summary>
+    public void Sent(Frame frame)
+    {
+        if (frame.Type != FrameType.Data && !Ends(frame))
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            ref var known = ref CollectionsMarshal.GetValueRefOrNullRef(_streams, frame.Stream);
+            if (Unsafe.IsNullRef(ref known) || known.IsAnswered)
+            {
+                return;
+            }
+
+            if (!Ends(frame))
+            {
+                known = known with { SentBytes = known.SentBytes + frame.Length };
+            }
+            else if (known.IsAsked)
+            {
+                Set(frame.Stream, known, default);
+            }
+            else
+            {
+                // If Kestrel has refused the request itself, nobody has seen its headers.
+                var bytes = known.IsWeighed ? known.Bytes : StreamBytesMax;
+                _draining.Enqueue((frame.Stream, time.GetTimestamp()));
+                Set(frame.Stream, known, new(bytes, IsWeighed: true, IsAnswered: true));
+            }
+        }
+    }
+
+    /// <summary>The call of a stream has begun, so the size of its headers is known.</summary>
+    public void Weigh(int stream, long headerBytes)
+    {
+        lock (_lock)
+        {
+            if (_streams.TryGetValue(stream, out var held))
+            {
+                var bytes = StreamBytes + Math.Max(0, headerBytes - UsualTextBytes);
+                Set(stream, held, held with { Bytes = bytes, IsWeighed = true });
+            }
+        }
+    }
+
+    /// <summary>The call of a stream has ended. The rest of its answer counts until all of it is sent.</summary>
+    /// <param name="writtenBytes">The size of the whole answer.</param>
+    /// <param name="lastPartBytes">The last part may be one buffer, which stays until its last byte is sent.</param>
+    public void WeighAnswer(int stream, long writtenBytes, long lastPartBytes)
+    {
+        if (writtenBytes <= UsualTextBytes)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            if (_streams.TryGetValue(stream, out var held) && !held.IsAnswered && held.SentBytes < writtenBytes)
+            {
+                Set(stream, held, held with { AnswerBytes = Math.Max(writtenBytes - held.SentBytes, lastPartBytes) });
+            }
+        }
+    }
+
+    /// <summary>The calls of all earlier streams have got a thread.</summary>
+    public void BeginTurn()
+    {
+        lock (_lock)
+        {
+            (_begunInTurn, _resetBytes) = (0, 0);
+            Count();
+        }
+    }
+
+    /// <summary>Forgets the streams that Kestrel no longer waits for. Kestrel reads at least once a second.</summary>
+    public void Expire()
+    {
+        lock (_lock)
+        {
+            while (_draining.TryPeek(out var first) && time.GetElapsedTime(first.Since) > Drain)
+            {
+                Set(first.Stream, _streams.GetValueOrDefault(first.Stream), default);
+                _draining.Dequeue();
+            }
+
+            if (_streams.Capacity > Math.Max(TableMin, 8 * _streams.Count))
+            {
+                _streams.TrimExcess(2 * _streams.Count);
+            }
+
+            if (_draining.Count == 0 && _draining.Capacity > TableMin)
+            {
+                _draining.TrimExcess();
+            }
+        }
+    }
+
+    /// <summary>The connection has ended. Nothing counts any more.</summary>
+    public void End()
+    {
+        lock (_lock)
+        {
+            _isOver = true;
+            Count();
+        }
+    }
+
+    private static bool Ends(Frame frame) =>
+        frame.Type == FrameType.Reset
+        || (frame.Type is FrameType.Headers or FrameType.Data && frame.Flags.HasFlag(FrameOptions.EndStream));
+
+    private void Set(int stream, Held before, Held after)
+    {
+        if (after == default)
+        {
+            _streams.Remove(stream);
+        }
+        else
+        {
+            _streams[stream] = after;
+        }
+
+        _bytes += after.Bytes + after.AnswerBytes - before.Bytes - before.AnswerBytes;
+        Count();
+    }
+
+    private void Count()
+    {
+        var bytes = _isOver ? 0 : (_bytes + _resetBytes) / StepBytes * StepBytes;
+        if (bytes == _counted || (IsRefused && bytes > _counted))
+        {
+            return;
+        }
+
+        if (hold(bytes))
+        {
+            _counted = bytes;
+        }
+        else
+        {
+            IsRefused = true;
+        }
+    }
+
+    /// <param name="IsWeighed">Its call has begun, so the size of its headers is known.</param>
+    /// <param name="IsAsked">The client has ended its side.</param>
+    /// <param name="IsAnswered">Kestrel has ended its side.</param>
+    private readonly record struct Held(
+        long Bytes,
+        bool IsWeighed = false,
+        bool IsAsked = false,
+        bool IsAnswered = false,
+        long SentBytes = 0,
+        long AnswerBytes = 0
+    );
+}
