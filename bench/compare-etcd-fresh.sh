@@ -63,7 +63,7 @@ for name in "${NAMES[@]}"; do
   "$BENCH" start --endpoint "127.0.0.1:${PORTS[$name]}" --label "$name" --out "$RESULTS" --name start \
     --times "$ROUNDS" -- "${line[@]}" >/dev/null
   start "$name" "$WORK/$name" "${PORTS[$name]}" "$(free_port)"
-  # .NET compiles the code of the start a second time.
+  # .NET compiles the startup code a second time.
   sleep 5
   "$BENCH" idle --seconds 5 --server-pid "$PID" --label "$name" --out "$RESULTS" --name idle >/dev/null
   stop "$PID"

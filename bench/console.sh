@@ -5,8 +5,8 @@
 #   bench/console.sh
 #   OTHER=/path/to/another/concord-server bench/console.sh     also measures another server whose console is never opened
 #
-# Variables: ROUNDS (20), SECONDS_EACH (5), APPLICATIONS (1000), INSTANCES (5000), PAGES (200), OUT, SKIP_BUILD, CONCORD, OTHER. Needs curl and jq. Takes some
-# three minutes beside the build.
+# Variables: ROUNDS (20), SECONDS_EACH (5), APPLICATIONS (1000), INSTANCES (5000), PAGES (200), OUT, SKIP_BUILD, CONCORD,
+# OTHER. Needs curl and jq. Takes about three minutes, plus the build.
 . "$(dirname "$0")/lib.sh"
 
 ROUNDS="${ROUNDS:-20}"
@@ -16,7 +16,7 @@ INSTANCES="${INSTANCES:-5000}"
 PAGES="${PAGES:-200}"
 OUT="${OUT:-$ROOT/bench/results/console}"
 
-# What a page may take at most: milliseconds in the median, and KB.
+# The limits for a page: the median time in milliseconds, and the size in KB.
 PAGE_MS=300
 SEARCH_MS=500
 PAGE_KB=200
@@ -28,15 +28,15 @@ done
 
 mebibytes() { awk '/^VmRSS/ {printf "%.0f", $2 / 1024}' "/proc/$1/status"; }
 
-# end PID: also if the process has ended already.
+# end PID: ends a process. It also works if the process has ended already.
 end() { kill -0 "$1" 2>/dev/null && stop "$1" || true; }
 
-# put APP/ENV: a draft from standard input.
+# put APP/ENV: stores a draft from standard input.
 put() {
   curl -sSf -X PUT -H 'Content-Type: application/yaml' --data-binary @- "http://127.0.0.1:$PORT/v1/apps/$1/configurations/application/draft" >/dev/null
 }
 
-# publish APP/ENV…: one release.
+# publish APP/ENV…: publishes them as one release.
 publish() {
   printf '%s\n' "$@" | jq -Rc '{application: split("/")[0], environment: split("/")[1]}' | jq -sc '{targets: ., author: "bench", message: "measurement"}' |
     curl -sSf -X POST -H 'Content-Type: application/json' -d @- "http://127.0.0.1:$PORT/v1/releases" >/dev/null
@@ -55,7 +55,7 @@ page() {
     }'
 }
 
-# unopened NAME PROGRAM: time to the first answer, memory at rest, requests a second.
+# unopened NAME PROGRAM: measures the time to the first answer, idle memory, and requests per second.
 unopened() {
   local port start rate times=() i file="$WORK/rate.jsonl"
   for i in 1 2 3 4 5; do

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Compares Concord on a store of the fleet (--engine) with that store alone, and with Concord on its own disk: puts and reads
-# per second of 64 clients, memory, and the time from an empty disk to the first answer with many keys. Everything is
-# flushed. Writes bench/results/engines.md and .jsonl. Takes about 2 minutes for each store, times ROUNDS, plus the build.
+# Compares Concord on an external store (--engine) with that store alone, and with Concord on its own disk: puts and
+# reads per second of 64 clients, memory, and the time from an empty disk to the first answer with many keys. Everything
+# is flushed. Writes bench/results/engines.md and .jsonl. Takes about 2 minutes per store and round, plus the build.
 #
 #   bench/engines.sh
 #   ROUNDS=1 SECONDS_EACH=2 STORES=redis bench/engines.sh     a quick look
@@ -18,7 +18,7 @@ read -ra STORES <<<"${STORES:-redis etcd zookeeper}"
 OUT="${OUT:-$ROOT/bench/results/engines}"
 RESULTS="$WORK/results.jsonl"
 
-# alone STORE PORT: the store without Concord.
+# alone STORE PORT: measures the store without Concord.
 alone() {
   local kind name
   case "$1" in

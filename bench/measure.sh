@@ -1,5 +1,5 @@
 #!/bin/bash
-# Concord's own figures on this machine: start, idle cost, durable puts and reads, configuration push to many clients,
+# Measures Concord on this machine: start, idle cost, durable puts and reads, configuration push to many clients,
 # memory and restart with many keys. Writes bench/results/concord.md and .jsonl.
 #
 #   bench/measure.sh
@@ -29,7 +29,7 @@ mapfile -t LINE < <(concord_line "$DIR" "$PORT" "$PEER")
 say "start, and idle"
 "$BENCH" start "${COMMON[@]}" --name start --times 5 -- "${LINE[@]}"
 start concord "$DIR" "$PORT" "$PEER"
-sleep 30 # the compiler still works on what starting up used
+sleep 30 # the compiler is still optimising the startup code
 "$BENCH" idle --server-pid "$PID" --label concord --out "$RESULTS"
 
 say "load"
@@ -41,7 +41,7 @@ rm -rf "$DIR"
 say "configuration push"
 start concord "$DIR" "$PORT" "$PEER"
 "$BENCH" config-push "${COMMON[@]}" --server-pid "$PID" --watchers "${WATCHERS[@]}" --publishes "$PUBLISHES" --connections "$CONNECTIONS"
-sleep 15 # so many connections take some seconds to clear away
+sleep 15 # closing so many connections takes some seconds
 "$BENCH" idle --server-pid "$PID" --label concord --out "$RESULTS" --name idle-after-push
 stop "$PID"
 rm -rf "$DIR"

@@ -20,13 +20,15 @@ redis_line() {
   printf '%s\n' redis-server --port "$2" --bind 127.0.0.1 --dir "$1" --save "" --appendonly no
 }
 
-# processor PID: its processor time since it started, in hundredths of a second.
+# processor PID: prints its processor time since it started, in hundredths of a second.
 processor() { awk '{print $14 + $15}' "/proc/$1/stat"; }
 
-# load PORT PIPELINE REQUESTS: the last line of redis-benchmark: test, requests a second, then milliseconds: average, least, half, 95 %, 99 %, greatest.
+# load PORT PIPELINE REQUESTS: prints the last line of redis-benchmark. It has the test, the requests per second,
+# and latencies in milliseconds: average, minimum, median, 95 %, 99 % and maximum.
 load() { redis-benchmark -p "$1" -c "$CLIENTS" -n "$3" -P "$2" --csv HGETALL orders 2>/dev/null | tail -1 | tr -d '"'; }
 
-# measure NAME PORT PID PIPELINE: one row of the table. A short run says how many requests fill the time; it also warms up.
+# measure NAME PORT PID PIPELINE: prints one row of the table. A short run first finds out how many requests
+# fill the time. It also warms up the server.
 measure() {
   local before after line requests
   requests="$(load "$2" "$4" 20000 | awk -F, -v seconds="$SECONDS_EACH" '{printf "%.0f", $(NF-6) * seconds + 1}')"
@@ -38,7 +40,7 @@ measure() {
     '{printf "| %s | %s | %.0f | %s | %s | %.1f |\n", name, pipeline, $(NF-6), $(NF-3), $(NF-1), ticks * 10000 / requests}'
 }
 
-# median NAME PIPELINE: of what was answered in a second.
+# median NAME PIPELINE: prints the median of the answers per second.
 median() { sort -n "$WORK/$1.$2" | awk '{rate[NR] = $1} END {printf "%.0f", (rate[int((NR + 1) / 2)] + rate[int(NR / 2) + 1]) / 2}'; }
 
 # summary PIPELINE

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Measures values that three regions share (docs/regions.md), beside one etcd that is stretched over the same regions. What
-# goes between two regions takes DELAY milliseconds in each direction. Each region asks its own server. In the last round, one
-# region is lost. Writes bench/results/regions.md. Takes about two minutes, plus the build.
+# Measures values that three regions share (docs/regions.md), and one etcd cluster that spans the same regions.
+# Traffic between regions takes DELAY milliseconds in each direction. Each region asks its own server. In the last
+# round, one region is lost. Writes bench/results/regions.md. Takes about two minutes, plus the build.
 #
 #   bench/regions.sh
 #
@@ -22,7 +22,7 @@ background() {
   SERVERS+=("$PID")
 }
 
-# far REGION PORT: what the other regions use to reach this port.
+# far REGION PORT: the address at which the other regions reach this port.
 far() {
   FAR[$1]="$(free_port)"
   background "$BENCH" delay --listen "${FAR[$1]}" --endpoint "127.0.0.1:$2" --milliseconds "$DELAY"
@@ -82,7 +82,7 @@ sleep 3
 for region in "${REGIONS[@]}"; do measure "etcd" "$region" put range; done
 stop "${PID_OF[eu]}"
 PID_OF[eu]=""
-# Time for an election.
+# Waits for an election.
 sleep 3
 for region in us asia; do measure "etcd without eu" "$region" put range; done
 end_all

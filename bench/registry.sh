@@ -1,7 +1,7 @@
 #!/bin/bash
-# The registry's figures on this machine, three members: registrations, renewals and heartbeats, many instances held, a change to
-# many followers, and a restart of all members at once. Writes bench/results/registry.md and .jsonl. All members share the processors
-# and the disk with the load generator.
+# Measures the registry with three members on this machine: registrations, renewals and heartbeats, many live instances,
+# a change that goes to many followers, and a restart of all members at once. Writes bench/results/registry.md and
+# .jsonl. All members share the processors and the disk with the load generator.
 #
 #   bench/registry.sh
 #   SECONDS_EACH=2 INSTANCES=10000 WATCHERS=1000 bench/registry.sh     a quick look
@@ -30,7 +30,8 @@ member() {
   SERVERS+=("$!")
 }
 
-# states: how many instances are in each state, as the first member sees it. One answer holds 50,000; names begin with ten digits.
+# states: how many instances are in each state, as the first member sees it. One answer holds only 50,000
+# instances, so it asks for each of the ten digits with which names begin.
 states() {
   local digit try
   for digit in $(seq 0 9); do

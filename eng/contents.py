@@ -1,4 +1,4 @@
-"""Adds the parts of .NET that a program carries, and no project names, to the list of what is in it.
+"""Adds to a program's list of components the parts of .NET that it contains but that no project names.
 
 contents.py LIST VERSION PACKAGE…
 """

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes the Debian package of the server and the command line, and prints its name.
 #   eng/debian.sh VERSION ARCHITECTURE SERVER COMMAND_LINE FOLDER
-# ARCHITECTURE is Debian's word: amd64 or arm64. SERVER and COMMAND_LINE are executables that need no .NET on the host.
+# ARCHITECTURE is Debian's name: amd64 or arm64. SERVER and COMMAND_LINE are executables that need no .NET on the host.
 set -euo pipefail
 [ $# -eq 5 ] || { sed -n '2,4s/^# *//p' "$0" >&2; exit 1; }
 version=$1 architecture=$2 server=$3 command_line=$4 folder=$5
@@ -20,7 +20,7 @@ install -m 0755 "$repository"/deploy/debian/{postinst,prerm,postrm} "$root/DEBIA
 echo /etc/concord/server.yaml > "$root/DEBIAN/conffiles"
 # A native program needs the C library of the machine that linked it. .NET itself needs 2.27.
 libc=$(echo GLIBC_2.27 | grep -aoh 'GLIBC_2\.[0-9][0-9]*' - "$server" "$command_line" | sort -V | tail -n 1)
-# .NET loads OpenSSL when it first needs it, for each hash too, so the programs do not name it.
+# .NET loads OpenSSL when it first needs it, even for a hash, so the programs do not list it as a dependency.
 # Debian sorts 1.0.0-rc.1 after 1.0.0, but 1.0.0~rc.1 before it.
 cat > "$root/DEBIAN/control" <<CONTROL
 Package: concord

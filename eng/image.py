@@ -28,7 +28,7 @@ with tarfile.open(archive) as old, tarfile.open(f"{archive}.new", "w") as new:
         if entry.name in replaced:
             entry.name, content = replaced[entry.name]
             entry.size = len(content)
-            # They would win over the new name and size.
+            # They would override the new name and size.
             entry.pax_headers = {}
             new.addfile(entry, io.BytesIO(content))
         else:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds concord-server and concord from this checkout and installs them as .NET tools.
-#   eng/install.sh [FOLDER]     FOLDER: where to; the user's own tools if not set
+#   eng/install.sh [FOLDER]     FOLDER: the target; by default the user's global tools
 set -euo pipefail
 repository=$(cd "$(dirname "$0")/.." && pwd)
 packages=$repository/artifacts/package/release

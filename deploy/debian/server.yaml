@@ -1,11 +1,11 @@
-# Settings of the Concord server on this host. Every flag of `concord-server --help` can stand here, without its dashes.
+# Settings of the Concord server on this host. You can use every flag of `concord-server --help`, without its dashes.
 # After a change: systemctl restart concord-server
 data-dir: /var/lib/concord-server
 
-# Only this host reaches the server until these name an address of the network. Read docs/security.md before you change them.
+# Only this host can reach the server until you set a network address here. Read docs/security.md before you do.
 listen-client-urls: http://127.0.0.1:2379
 
-# A cluster of three: the same list on every host, and the host's own name and addresses.
+# For a cluster of three, use the same list on every host, and set the host's own name and addresses.
 #name: n1
 #listen-client-urls: http://10.0.0.1:2379
 #advertise-client-urls: http://10.0.0.1:2379

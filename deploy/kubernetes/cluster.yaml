@@ -1,4 +1,4 @@
-# Three Concord servers that go on when one is lost: kubectl apply -f cluster.yaml
+# Three Concord servers that keep working when one is lost: kubectl apply -f cluster.yaml
 # Services of the same namespace reach them at http://concord:2379. docs/install.md says what to change before production.
 apiVersion: v1
 kind: Service
@@ -10,7 +10,7 @@ spec:
   ports:
     - { name: client, port: 2379, targetPort: client }
 ---
-# Gives each member a name of its own, also before it is ready: they need each other to become ready.
+# Gives each member its own name, even before it is ready, because the members need each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -32,7 +32,7 @@ metadata:
 spec:
   serviceName: concord-members
   replicas: 3
-  # All at once: the first one alone is no majority and would never be ready.
+  # Starts all members at once. The first one alone is not a majority and would never be ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app.kubernetes.io/name: concord }
@@ -63,7 +63,7 @@ spec:
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector:
                   matchLabels: { app.kubernetes.io/name: concord }
-      # A leader hands its work over before it stops.
+      # A leader transfers its leadership before it stops.
       terminationGracePeriodSeconds: 30
       containers:
         - name: concord
@@ -74,7 +74,7 @@ spec:
           env:
             - name: CONCORD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # A folder of its own: the root of a volume may hold what is the file system's.
+            # The data has its own folder, because the root of a volume may contain files of the file system.
             - { name: CONCORD_DATA_DIR, value: /app/data/server }
             - { name: CONCORD_LISTEN_CLIENT_URLS, value: "http://0.0.0.0:2379" }
             - { name: CONCORD_ADVERTISE_CLIENT_URLS, value: "http://$(CONCORD_NAME).concord-members:2379" }
@@ -85,7 +85,7 @@ spec:
           startupProbe:
             httpGet: { path: /livez, port: client }
             periodSeconds: 2
-            # Ten minutes: a member that was away for long reads its data first.
+            # Allows ten minutes, because a member that was down for a long time reads its data first.
             failureThreshold: 300
           livenessProbe:
             httpGet: { path: /livez, port: client }
@@ -125,7 +125,7 @@ spec:
   selector:
     matchLabels: { app.kubernetes.io/name: concord }
 ---
-# Whoever reaches the members' port can pose as a member. Only members may.
+# Anybody who reaches the members' port can pretend to be a member. So only members may reach it.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
 # One Concord server, for trying things and for development: kubectl apply -f single.yaml
-# Services of the same namespace reach it at http://concord:2379. A loss of its volume is a loss of the data.
+# Services of the same namespace reach it at http://concord:2379. If its volume is lost, the data is lost.
 apiVersion: v1
 kind: Service
 metadata:
@@ -41,7 +41,7 @@ spec:
           ports:
             - { name: client, containerPort: 2379 }
           env:
-            # A folder of its own: the root of a volume may hold what is the file system's.
+            # The data has its own folder, because the root of a volume may contain files of the file system.
             - { name: CONCORD_DATA_DIR, value: /app/data/server }
             - { name: CONCORD_LISTEN_CLIENT_URLS, value: "http://0.0.0.0:2379" }
             - { name: CONCORD_ADVERTISE_CLIENT_URLS, value: "http://concord:2379" }

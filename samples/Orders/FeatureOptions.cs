@@ -5,6 +5,6 @@ public sealed class FeatureOptions
 {
     public const string Section = "Features";
 
-    /// <summary>Ship every order without charge, and say so.</summary>
+    /// <summary>Ship every order without charge, and tell the customer.</summary>
     public bool FreeShipping { get; set; }
 }

@@ -7,8 +7,8 @@ using Microsoft.Playwright;
 namespace Concord.BrowserTests;
 
 /// <summary>
-/// Everybody can use every page: with weak eyes, with a keyboard, with a screen reader, on a telephone. If CONCORD_TOUR
-/// names a folder, pictures of all pages are put there, for people who change how the pages look.
+/// Checks that every page works with poor eyesight, a keyboard, a screen reader and a small screen. If CONCORD_TOUR
+/// names a folder, the test saves a screenshot of each page there, for people who change the design.
 /// </summary>
 public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<CompanyFixture>
 {
@@ -32,7 +32,7 @@ public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<C
     [InlineData(320, ColorScheme.Dark)]
     public async Task Axe_finds_nothing_and_nothing_is_wider_than_the_screen(int width, ColorScheme scheme)
     {
-        // Colours and widths do not depend on each other, so two of the four combinations find nearly everything.
+        // Colours and widths do not depend on each other, so two of the four combinations find nearly all problems.
         var isFirst = width == 1280 && scheme == ColorScheme.Light;
         Assert.SkipUnless(
             isFirst || (width == 320 && scheme == ColorScheme.Dark) || IsLong,
@@ -73,7 +73,9 @@ public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<C
         Assert.Equal("", found.ToString());
     }
 
-    /// <summary>For pages that only a form or a lack of rights leads to. The journeys come by them.</summary>
+    /// <summary>
+    /// Checks a page that appears only after a form or a missing permission. The journey tests call this.
+    /// </summary>
     internal static async Task CheckAsync(IPage page, string name)
     {
         foreach (var (width, scheme) in new[] { (320, ColorScheme.Dark), (1280, ColorScheme.Light) })

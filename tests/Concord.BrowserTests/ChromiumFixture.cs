@@ -2,10 +2,10 @@ using Microsoft.Playwright;
 
 namespace Concord.BrowserTests;
 
-/// <summary>The installed Chromium, or no test at all where there is none.</summary>
+/// <summary>Starts the installed Chromium. If it is not installed, the tests are skipped.</summary>
 public sealed class ChromiumFixture : IAsyncLifetime
 {
-    /// <summary>Only a test that fails waits so long. Machines that do much else are slow.</summary>
+    /// <summary>Only a failing test waits this long. The limit is high because busy machines are slow.</summary>
     private const float PatienceMs = 60_000;
 
     private static readonly string[] Names =
@@ -52,7 +52,7 @@ public sealed class ChromiumFixture : IAsyncLifetime
         }
     }
 
-    /// <summary>A window of somebody with cookies of their own.</summary>
+    /// <summary>Opens a browser window that has its own cookies.</summary>
     public async Task<IPage> OpenAsync(string address, int width = 1280, ColorScheme scheme = ColorScheme.Light)
     {
         Assert.SkipWhen(_browser is null, "There is no Chromium: install it, or set CONCORD_CHROMIUM to its path.");

@@ -10,7 +10,7 @@ internal static class Company
 {
     private const string LongName = "invoicing-and-payment-reconciliation-service-emea";
 
-    /// <summary>One page of each kind, and those that have nothing to show.</summary>
+    /// <summary>One page of each kind, and the pages that are empty.</summary>
     public static readonly string[] Places =
     [
         "",

@@ -3,7 +3,7 @@ using Concord.Server.Settings;
 
 namespace Concord.BrowserTests;
 
-/// <summary>A server that a company has worked with for a while, and the browser.</summary>
+/// <summary>A server with the data of a company, and the browser.</summary>
 public sealed class CompanyFixture : IAsyncLifetime
 {
     private ConcordServer? _server;

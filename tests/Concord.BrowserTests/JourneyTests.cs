@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Concord.BrowserTests;
 
-/// <summary>What people come to the console for, in a real browser.</summary>
+/// <summary>Tests the usual tasks of a console user in a real browser.</summary>
 public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<ConsoleFixture>
 {
     [Fact]
@@ -20,7 +20,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await Expect(page.Locator("#instances .good")).ToContainTextAsync("1 instance up to date");
         await shop.GetsAsync(0.25);
 
-        // Its own validation allows at most 0.9. The page says so without being asked again.
+        // The validation of the service allows at most 0.9. The page shows the refusal without a reload.
         await page.GotoAsync("apps/orders/dev/key?key=Pricing:Discount");
         await SetAsync(page, "7", "A slip of the pen");
         await Expect(page.Locator("#instances .reason")).ToContainTextAsync("Discount");
@@ -47,7 +47,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await page.Locator("#value").FillAsync("0.4");
         await page.GetByRole(AriaRole.Button, new() { Name = "Save draft" }).ClickAsync();
 
-        // A new environment is announced first, because its name may be a slip.
+        // A new environment is announced first, because its name may be a typing error.
         await Expect(page.Locator("main")).ToContainTextAsync("'stage' is a new environment");
         await AccessibilityTests.CheckAsync(page, "saved");
         await page.GetByRole(AriaRole.Link, new() { Name = "Review and publish" }).ClickAsync();
@@ -133,8 +133,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await Expect(page.Locator("#text")).ToHaveValueAsync("{ \"half\": ");
     }
 
-    /// <summary>The text is kept with the version that its writer had read, so it cannot undo what came
-    /// later.</summary>
+    /// <summary>The text is saved with the version that its writer had read, so it cannot undo later changes.</summary>
     [Fact]
     public async Task Text_typed_before_a_reload_is_merged_with_later_changes_by_others()
     {
@@ -177,7 +176,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await page.GetByRole(AriaRole.Button, new() { Name = "Save draft" }).ClickAsync();
         await Expect(page.Locator("main")).ToContainTextAsync("Saved as a draft");
 
-        // The server has it now, so nothing is offered any more.
+        // The server has the text now, so the page no longer offers to restore it.
         await page.GotoAsync(Place);
         await Expect(page.Locator("#text")).ToHaveValueAsync("a: 1\n");
         await Expect(page.Locator(".offer")).ToHaveCountAsync(0);
@@ -208,7 +207,9 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await Expect(page.Locator("main")).ToBeFocusedAsync();
     }
 
-    /// <summary>On a slow line to a busy cluster, the next change always comes before the page.</summary>
+    /// <summary>
+    /// With a slow connection to a busy cluster, the next change always arrives before the page does.
+    /// </summary>
     [Fact]
     public async Task A_page_is_updated_although_changes_come_faster_than_pages()
     {
@@ -246,7 +247,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await Expect(page.Locator("#checked")).ToHaveTextAsync("");
     }
 
-    /// <summary>Goes on with the Tab key until something has this name, and presses Enter there.</summary>
+    /// <summary>Presses Tab until an element with this name has the focus, and then presses Enter.</summary>
     private static async Task PressAsync(IPage page, string name)
     {
         const int StepsMax = 80;

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Options;
 
 namespace Concord.BrowserTests;
 
-/// <summary>A service that lives on its configuration, and refuses what its own validation refuses.</summary>
+/// <summary>A service that gets its settings from Concord, and refuses releases that fail its validation.</summary>
 internal sealed class Shop : IAsyncDisposable
 {
     private readonly IHost _host;

@@ -8,7 +8,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Concord.BrowserTests;
 
-/// <summary>People who have to sign in, and what happens to their work when their session ends.</summary>
+/// <summary>Tests signing in, and what happens to a user's work when the session ends.</summary>
 public sealed partial class SignInTests : IAsyncLifetime
 {
     private const string Editor = "apps/orders/prod/documents/application/edit";

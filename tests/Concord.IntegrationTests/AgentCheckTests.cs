@@ -66,7 +66,7 @@ public sealed class AgentCheckTests : IAsyncDisposable
         _target.Status = 200;
         Assert.Equal("", (await UntilAsync(watch, InstanceState.Passing)).Reason);
 
-        // The agent is gone for good. The servers take the check over, but they are not allowed to run it.
+        // The agent does not come back. The servers take the check over, but they are not allowed to run it.
         await agent.Process.TerminateAsync();
         await agent.DisposeAsync();
         Assert.Contains(

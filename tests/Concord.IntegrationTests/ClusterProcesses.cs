@@ -4,7 +4,7 @@ using Grpc.Core;
 
 namespace Concord.IntegrationTests;
 
-/// <summary>Several concord-server processes that form one cluster, on loopback unless told otherwise.</summary>
+/// <summary>Several concord-server processes that form one cluster, on loopback by default.</summary>
 internal sealed class ClusterProcesses : IAsyncDisposable
 {
     /// <summary>

@@ -189,8 +189,8 @@ public sealed class ClusterTests(ITestOutputHelper output)
         await members.MemberRemoveAsync(new MemberRemoveRequest { ID = presentId });
         await cluster.EndAsync(present, 7, "has been permanently removed from the cluster");
 
-        // A member that was away is told by the others. They have been restarted, so they know it only from their
-        // disks.
+        // A member that was down learns of its removal from the others. They have been restarted, so they know it only
+        // from their disks.
         foreach (var index in new[] { leader, others[2] })
         {
             await cluster.KillAsync(index);

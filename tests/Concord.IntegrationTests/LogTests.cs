@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Concord.IntegrationTests;
 
-/// <summary>The log as an operator finds it.</summary>
+/// <summary>Tests the log output that an operator sees.</summary>
 public sealed partial class LogTests
 {
     [Fact]

@@ -77,7 +77,7 @@ public sealed class ProcessLimitTests
     }
 
     /// <summary>
-    /// A request that asks for much fails alone, or is refused: as JSON, an answer is there several times.
+    /// A very large request fails or is refused without affecting others. A JSON answer exists several times in memory.
     /// </summary>
     [Fact]
     public async Task Many_large_answers_in_json_do_not_end_it()
@@ -108,7 +108,7 @@ public sealed class ProcessLimitTests
 
         async Task ReadAllAsync()
         {
-            // "\0" to "\0" is everything.
+            // The range from "\0" to "\0" contains all keys.
             using var answer = await http.PostAsync(
                 new Uri("/v3/kv/range", UriKind.Relative),
                 new StringContent("""{"key":"AA==","range_end":"AA=="}"""),

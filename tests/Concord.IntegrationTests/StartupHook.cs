@@ -10,7 +10,7 @@ internal static class StartupHook
     {
         if (Console.ReadLine() == "memory")
         {
-            // More than any array may have.
+            // This is larger than any array may be.
             GC.KeepAlive(new byte[int.MaxValue]);
         }
 

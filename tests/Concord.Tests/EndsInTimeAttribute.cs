@@ -15,7 +15,8 @@ namespace Concord.Tests;
 internal sealed class EndsInTimeAttribute : BeforeAfterTestAttribute
 {
     /// <summary>
-    /// Several times as long as the slowest test takes on a busy machine. Those that are asked for may take hours.
+    /// Several times as long as the slowest test takes on a busy machine. The long tests, which run only on request,
+    /// may take hours.
     /// </summary>
     private static readonly TimeSpan Patience = IsLongAskedFor ? TimeSpan.FromHours(12) : TimeSpan.FromMinutes(30);
 

@@ -11,7 +11,7 @@ internal static class TranscriptFile
     /// <summary>The folder of this project's sources.</summary>
     public static string Tests { get; } = Find();
 
-    /// <param name="area">Folder of the tests that has a folder Transcripts.</param>
+    /// <param name="area">The test folder that contains the folder Transcripts.</param>
     public static IEnumerable<string> Names(string area) =>
         Directory
             .GetFiles(Folder(area), "*.txt")

@@ -64,7 +64,7 @@ internal static class DelayCommand
         }
         catch (SocketException)
         {
-            // The server is away. The client sees its connection end.
+            // The server is not reachable. The client sees that its connection ends.
         }
     }
 
@@ -107,7 +107,7 @@ internal static class DelayCommand
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
-            // As above.
+            // One side has ended, so the other one ends too.
         }
     }
 }

@@ -17,7 +17,9 @@ internal sealed class DeliveryMeter(int watchers, int lanes)
     private Round _round = new([], watchers, long.MaxValue);
     private long _surplus;
 
-    /// <summary>Wrong deliveries: of another change than the present one, or of the same change again.</summary>
+    /// <summary>
+    /// The number of wrong deliveries: a change other than the current one, or the same change again.
+    /// </summary>
     public long Surplus => Interlocked.Read(ref _surplus);
 
     public LatencyHistogram Last => _last;

@@ -95,7 +95,7 @@ internal sealed class HeldInstances(DnsEndPoint endpoint, int instances, int ser
         return session;
     }
 
-    /// <summary>Sends the heartbeats of all streams, three within the time to live, at equal distances.</summary>
+    /// <summary>Sends the heartbeats of all streams, three within the time to live, at equal intervals.</summary>
     private async Task KeepAsync(RegistrySession[] sessions, TimeSpan time, CancellationToken cancellation)
     {
         var interval = TimeSpan.FromSeconds(ttlSeconds) / 3;

@@ -6,12 +6,14 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Concord.IntegrationTests.Chaos;
 
 /// <summary>
-/// Callers of the service that never stop: some choose the instance themselves, as the documentation shows it, and some
-/// go through the gateway and do nothing about failures.
+/// Callers that call the service all the time. Some choose the instance themselves, as the documentation shows. Others
+/// go through the gateway and do not handle failures.
 /// </summary>
 internal sealed class Callers : IAsyncDisposable
 {
-    /// <summary>In the usual run few, because they share a small machine with twelve other processes.</summary>
+    /// <summary>
+    /// The usual run has few callers, because they share a small machine with twelve other processes.
+    /// </summary>
     private static readonly int OfEachKind = Built.Long ? 4 : 2;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
 
@@ -58,7 +60,7 @@ internal sealed class Callers : IAsyncDisposable
     /// <summary>The longest that anybody waited for an answer.</summary>
     public TimeSpan Worst => TimeSpan.FromTicks(Interlocked.Read(ref _worstTicks));
 
-    /// <summary>What is happening, for the failures of that time.</summary>
+    /// <summary>Describes the current fault. It is recorded with each failure.</summary>
     public string Meanwhile { get; set; } = "nothing";
 
     /// <summary>Waits for more answers.</summary>

@@ -4,10 +4,10 @@ namespace Concord.IntegrationTests.Chaos;
 
 internal static class Chaos
 {
-    /// <summary>Far above what anything here takes on a busy machine.</summary>
+    /// <summary>This limit is much longer than any step takes on a busy machine.</summary>
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(150);
 
-    /// <returns>How long it took.</returns>
+    /// <returns>Waits for the condition, and returns how long that took.</returns>
     public static async Task<TimeSpan> UntilAsync(Func<Task<bool>> holds, string what)
     {
         var started = Stopwatch.GetTimestamp();

@@ -1,6 +1,6 @@
 namespace Concord.IntegrationTests.Chaos;
 
-/// <summary>A host of its own: an agent, and behind it a process that is several instances of the service.</summary>
+/// <summary>A separate host with an agent and one process. The process runs several instances of the service.</summary>
 internal sealed class ChaosHost(MemberSite site, string folder, string name, IEnumerable<string> servers)
     : IAsyncDisposable
 {
@@ -14,7 +14,7 @@ internal sealed class ChaosHost(MemberSite site, string folder, string name, IEn
 
     public IEnumerable<TestProcess> Processes => new[] { _agent?.Process, _service }.OfType<TestProcess>();
 
-    /// <summary>Where one of its instances answers.</summary>
+    /// <summary>The address of one of its instances.</summary>
     public Uri Service { get; private set; } = new("http://localhost");
 
     public async Task StartAsync()
@@ -30,14 +30,17 @@ internal sealed class ChaosHost(MemberSite site, string folder, string name, IEn
         Service = new(line.Split(' ')[2]);
     }
 
-    /// <summary>Looks like a power loss to the others: no process announces its end.</summary>
+    /// <summary>
+    /// Kills all processes of the host. To the others this looks like a power loss, because no process announces its
+    /// end.
+    /// </summary>
     public async Task KillAsync()
     {
         await Task.WhenAll(Processes.Select(process => process.KillAsync()));
         await DisposeAsync();
     }
 
-    /// <summary>The agent alone ends, and another one takes its place.</summary>
+    /// <summary>Ends only the agent, and starts a new one.</summary>
     public async Task RestartAgentAsync(bool kills)
     {
         await (kills ? _agent!.Process.KillAsync() : _agent!.Process.TerminateAsync());
@@ -45,7 +48,7 @@ internal sealed class ChaosHost(MemberSite site, string folder, string name, IEn
         await StartAgentAsync();
     }
 
-    /// <summary>The process of the instances is replaced, as a deployment does.</summary>
+    /// <summary>Replaces the process of the instances, as a deployment does.</summary>
     public async Task DeployAsync()
     {
         await _service!.TerminateAsync();

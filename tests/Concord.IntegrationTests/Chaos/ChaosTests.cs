@@ -5,9 +5,9 @@ using Concord.IntegrationTests.Faults;
 namespace Concord.IntegrationTests.Chaos;
 
 /// <summary>
-/// Services keep working: while servers and hosts are killed, frozen, cut off, restarted and replaced, no call fails,
-/// and every reachable instance has the newest release. A few faults in the usual run; with CONCORD_LONG=1 all of them
-/// in a random order for ten minutes, and then nothing may have grown.
+/// Checks that services keep working while servers and hosts are killed, frozen, cut off, restarted and replaced. No
+/// call may fail, and every reachable instance must have the newest release. The usual run has a few faults. With
+/// CONCORD_LONG=1, all faults occur in a random order for ten minutes, and the use of resources must not grow.
 /// </summary>
 public sealed class ChaosTests(ITestOutputHelper output)
 {
@@ -15,7 +15,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         double.Parse(Environment.GetEnvironmentVariable("CONCORD_CHAOS_MINUTES") ?? "10", CultureInfo.InvariantCulture)
     );
 
-    /// <summary>Long enough for a caller of the failing process to notice.</summary>
+    /// <summary>This many calls are enough for a caller to notice the failing process.</summary>
     private const int CallsWithin = 200;
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         var random = new Random(seed);
         output.WriteLine($"seed {seed}");
 
-        // The long form compares the last round with the first one, so it needs two of them on a slow machine too.
+        // The long run compares the last round with the first one, so it needs two of them on a slow machine too.
         var (begun, rounds) = (Stopwatch.GetTimestamp(), 0);
         do
         {

@@ -16,7 +16,9 @@ internal sealed partial class ChaosWorld : IAsyncDisposable
     public const int Servers = 3;
     public const int Hosts = 4;
 
-    /// <summary>All clients sign in as this user from the start. Whether the servers require it changes.</summary>
+    /// <summary>
+    /// All clients sign in as this user from the start. Access control is switched on and off during the test.
+    /// </summary>
     public const string User = "root:root";
 
     private const string Routes = """
@@ -43,14 +45,14 @@ internal sealed partial class ChaosWorld : IAsyncDisposable
 
     public IReadOnlyList<ChaosHost> AllHosts => _hosts;
 
-    /// <summary>Knows all servers.</summary>
+    /// <summary>A client that knows all servers.</summary>
     public ConcordClient Client { get; }
 
     public string Folder => _folder.Path;
 
     public string Gateway { get; private set; } = "";
 
-    /// <summary>What runs at present, by name.</summary>
+    /// <summary>The processes that are running now, with their names.</summary>
     public IEnumerable<(string Name, int Process)> Processes =>
         [
             .. Cluster.Running.Select((server, i) => ($"server {i}", server.Process.Id)),
@@ -60,7 +62,7 @@ internal sealed partial class ChaosWorld : IAsyncDisposable
             ("gateway", _gateway!.Id),
         ];
 
-    /// <summary>What everybody said, for a test that fails.</summary>
+    /// <summary>The output of all processes. A failing test shows it.</summary>
     public string Output =>
         string.Join(
             "\n",
@@ -109,7 +111,7 @@ internal sealed partial class ChaosWorld : IAsyncDisposable
             }
         );
 
-    /// <summary>Every server shows all instances as healthy, and no others.</summary>
+    /// <summary>Whether every server shows all instances as healthy, and no other instances.</summary>
     public async Task<bool> IsWholeAsync()
     {
         foreach (var client in _each)
@@ -127,7 +129,7 @@ internal sealed partial class ChaosWorld : IAsyncDisposable
         return true;
     }
 
-    /// <summary>The instances of a host that calls go to.</summary>
+    /// <summary>The number of instances of a host that receive calls.</summary>
     public async Task<int?> CallableAsync(ChaosHost host) =>
         (await TryListAsync(Client))?.Instances.Count(one =>
             one.State == InstanceState.Passing && one.Id.StartsWith(host.Name + "-", StringComparison.Ordinal)
@@ -140,7 +142,7 @@ internal sealed partial class ChaosWorld : IAsyncDisposable
         {
             try
             {
-                // The same draft twice is the same draft.
+                // It does no harm if the same draft is written twice.
                 await Client.Configs.PutDraftAsync(
                     configuration,
                     new ConfigurationDocument(DocumentFormat.Yaml, yaml),
@@ -159,7 +161,7 @@ internal sealed partial class ChaosWorld : IAsyncDisposable
             }
             catch (ConcordServerException error) when (error.Code == "nothing_to_publish")
             {
-                // The one before has gone through.
+                // The previous attempt has succeeded.
                 return;
             }
         }

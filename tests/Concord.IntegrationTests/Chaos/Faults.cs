@@ -7,12 +7,12 @@ namespace Concord.IntegrationTests.Chaos;
 /// <param name="BeginAsync">Returns the host that cannot get updates meanwhile, if there is one.</param>
 internal sealed record Fault(string Name, Func<Random, Task<ChaosHost?>> BeginAsync, Func<Task> EndAsync)
 {
-    /// <summary>Something can be published meanwhile.</summary>
+    /// <summary>Whether a release can be published during the fault.</summary>
     public bool TakesReleases { get; init; } = true;
 }
 
 /// <summary>
-/// What happens to servers and hosts. One thing at a time, so there is always somebody who could do the work.
+/// The faults of servers and hosts. Only one occurs at a time, so another process can always do the work.
 /// </summary>
 internal sealed class Faults(ChaosWorld world, Releases releases)
 {
@@ -47,8 +47,8 @@ internal sealed class Faults(ChaosWorld world, Releases releases)
         ];
 
     /// <summary>
-    /// Ends a long round, so that what servers have can be compared: a log that was full a moment ago costs memory
-    /// when they start, and these have none.
+    /// The last fault of a long round. It makes the resources of the servers comparable: a log that was recently full
+    /// costs memory at the start, and the new servers have no log.
     /// </summary>
     public Fault Last =>
         new(
@@ -61,7 +61,7 @@ internal sealed class Faults(ChaosWorld world, Releases releases)
             () => Task.CompletedTask
         );
 
-    /// <summary>All but the last one, in no order.</summary>
+    /// <summary>All faults except the last one. Their order has no meaning.</summary>
     public IReadOnlyList<Fault> All =>
         [
             .. Some,
@@ -129,7 +129,8 @@ internal sealed class Faults(ChaosWorld world, Releases releases)
                     await PatientAsync(AddRootAsync);
                     await PatientAsync(() => world.Client.Users.EnableAsync());
 
-                    // Whoever has this release has a token. A change of the password makes all tokens void.
+                    // Every client that has received this release has a token. A password change makes all tokens
+                    // invalid.
                     await releases.PublishAsync();
                     await PatientAsync(() => world.Client.Users.ChangePasswordAsync("root", "root"));
                     return null;
@@ -141,9 +142,10 @@ internal sealed class Faults(ChaosWorld world, Releases releases)
     private Task OnAllAsync(Func<int, Task> act) => Task.WhenAll(Enumerable.Range(0, _cluster.Count).Select(act));
 
     /// <summary>
-    /// A copy, then new servers from it in the place of the old ones: another cluster, at the same addresses.
+    /// Saves a backup, and replaces the servers by new ones restored from it. They form another cluster at the same
+    /// addresses.
     /// </summary>
-    /// <param name="meanwhile">Happens after the copy, so that the new servers know nothing of it.</param>
+    /// <param name="meanwhile">Runs after the backup, so the new servers do not have its changes.</param>
     private async Task RestoreAsync(Func<Task>? meanwhile = null)
     {
         var copy = Path.Combine(world.Folder, $"{_restored}.snapshot");
@@ -169,7 +171,7 @@ internal sealed class Faults(ChaosWorld world, Releases releases)
         await OnAllAsync(_cluster.StartAsync);
     }
 
-    /// <summary>Until the quota is reached.</summary>
+    /// <summary>Writes until the quota is reached.</summary>
     private async Task FillAsync()
     {
         for (var number = 0; ; number++)
@@ -185,7 +187,7 @@ internal sealed class Faults(ChaosWorld world, Releases releases)
             }
             catch (ConcordException error) when (error.IsTransient)
             {
-                // The next one will do.
+                // The next attempt will succeed.
             }
         }
     }

@@ -25,12 +25,14 @@ internal sealed class Releases(ChaosWorld world) : IAsyncDisposable
 
     private int _number;
 
-    /// <summary>The longest that a follower which could have it waited for the newest release.</summary>
+    /// <summary>The longest time that a reachable follower waited for the newest release.</summary>
     public TimeSpan Worst { get; private set; }
 
     public int Count => _number;
 
-    /// <summary>Publishes, and waits until all have it but one host that cannot.</summary>
+    /// <summary>
+    /// Publishes a release and waits until all followers have it, except for one host that cannot get it.
+    /// </summary>
     public async Task PublishAsync(ChaosHost? without = null)
     {
         _number++;
@@ -38,7 +40,7 @@ internal sealed class Releases(ChaosWorld world) : IAsyncDisposable
         await HaveAsync(without);
     }
 
-    /// <summary>Waits until all have the newest release.</summary>
+    /// <summary>Waits until all followers have the newest release.</summary>
     public async Task HaveAsync(ChaosHost? without = null)
     {
         var newest = _number.ToString(CultureInfo.InvariantCulture);

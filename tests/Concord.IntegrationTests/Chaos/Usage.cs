@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Concord.IntegrationTests.Chaos;
 
-/// <summary>What a process has at a moment, as the system counts it.</summary>
+/// <summary>The resources of a process at one moment, as the operating system counts them.</summary>
 internal sealed record Usage(double MemoryMiB, int Threads, int Descriptors)
 {
     public static Usage Of(int process)

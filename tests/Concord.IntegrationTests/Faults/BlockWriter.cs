@@ -5,7 +5,7 @@ using Grpc.Net.Client;
 
 namespace Concord.IntegrationTests.Faults;
 
-/// <summary>Writes large values, at whatever member takes them, to use up room.</summary>
+/// <summary>Writes large values to any member that accepts them, in order to use up disk space.</summary>
 internal sealed class BlockWriter(string[] addresses)
 {
     private static readonly ByteString Block = ByteString.CopyFrom(new byte[512 << 10]);

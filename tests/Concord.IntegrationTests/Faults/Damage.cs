@@ -1,9 +1,9 @@
 namespace Concord.IntegrationTests.Faults;
 
-/// <summary>Changes what a member that does not run has on its disk.</summary>
+/// <summary>Changes the files of a stopped member.</summary>
 internal static class Damage
 {
-    /// <summary>One bit in the middle of what the log holds.</summary>
+    /// <summary>Flips one bit in the middle of the log's data.</summary>
     public static void FlipInLog(string data)
     {
         var log = Directory.GetFiles(Path.Combine(data, "log"), "*.log").MaxBy(UsedBytes)!;
@@ -15,6 +15,6 @@ internal static class Damage
         RandomAccess.Write(file, one, middle);
     }
 
-    /// <summary>Segments are preallocated: what follows the last record is zeros.</summary>
+    /// <summary>Segments are preallocated, so the last record is followed by zeros.</summary>
     private static int UsedBytes(string file) => File.ReadAllBytes(file).AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
 }

@@ -6,8 +6,8 @@ using Grpc.Net.Client;
 namespace Concord.IntegrationTests.Faults;
 
 /// <summary>
-/// Watches everything, at one member after the other: when a stream ends or falls silent it goes on elsewhere, after
-/// the last revision that it has seen whole.
+/// Watches all keys. When a stream ends or falls silent, it continues at the next member, after the last revision that
+/// it has received completely.
 /// </summary>
 internal sealed class EventWatcher : IAsyncDisposable
 {
@@ -45,7 +45,7 @@ internal sealed class EventWatcher : IAsyncDisposable
         return events;
     }
 
-    /// <summary>Waits until everything up to a revision was seen, and gives it.</summary>
+    /// <summary>Waits until all events up to a revision have arrived, and returns them.</summary>
     public async Task<List<string>> UpToAsync(long revision)
     {
         var deadline = DateTime.UtcNow.AddSeconds(60);

@@ -3,8 +3,8 @@ using Concord.Protocol.Etcd;
 namespace Concord.IntegrationTests.Faults;
 
 /// <summary>
-/// Clients and watchers of a cluster while something is done to it, and the verdict: histories are linearizable,
-/// nothing acknowledged is lost, all members hold the same state, and watchers saw every event once and in order.
+/// Runs clients and watchers while a cluster suffers faults, and then checks the result: histories are linearizable, no
+/// acknowledged write is lost, all members have the same state, and watchers saw every event once and in order.
 /// </summary>
 internal sealed class FaultyTime : IAsyncDisposable
 {
@@ -36,10 +36,10 @@ internal sealed class FaultyTime : IAsyncDisposable
 
     public RegisterClients Clients { get; }
 
-    /// <summary>Some calls more, after whatever was done last: the cluster serves.</summary>
+    /// <summary>Waits for more answered calls. This shows that the cluster serves after the last fault.</summary>
     public Task ServesAsync() => Clients.MoreAsync(100);
 
-    /// <returns>Figures.</returns>
+    /// <returns>Ends the run and returns its figures.</returns>
     public async Task<string> EndAsync()
     {
         await _cluster.LeaderAsync();

@@ -1,6 +1,6 @@
 namespace Concord.IntegrationTests.Faults;
 
-/// <summary>Real processes in networks of their own, which are cut while clients work.</summary>
+/// <summary>Tests real processes in separate networks. The test cuts the networks while clients work.</summary>
 public sealed class NetworkFaultTests(ITestOutputHelper output)
 {
     private static readonly int Rounds = Built.Long ? 10 : 1;

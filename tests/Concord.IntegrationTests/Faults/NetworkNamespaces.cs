@@ -3,14 +3,13 @@ using System.Globalization;
 namespace Concord.IntegrationTests.Faults;
 
 /// <summary>
-/// A network of its own for each member, joined by a bridge in one more namespace, which this process is connected to
-/// as well. Cutting is one way and between two members, and silent: the sender is made to believe in an address of the
-/// link layer that nobody has, so that packets leave and never arrive, in connections that exist as in new ones.
-/// Clients reach everybody all the time.
+/// Gives each member its own network. A bridge in one more namespace joins them, and this process is connected to it
+/// too. A cut affects one direction between two members, and causes no error: the sender gets a link-layer address that
+/// nobody has. So its packets never arrive, in existing and in new connections. Clients can always reach all members.
 /// </summary>
 /// <remarks>
-/// Needs root and iproute2, nothing else of the kernel than namespaces, veth and a bridge. All names carry this
-/// process's id; what a killed run left behind goes when the next one begins.
+/// Needs root and iproute2. The kernel must support only namespaces, veth and a bridge. All names contain the id of
+/// this process. The next run removes what a killed run has left behind.
 /// </remarks>
 internal sealed class NetworkNamespaces : IDisposable
 {

@@ -69,7 +69,7 @@ public sealed class ProcessFaultTests(ITestOutputHelper output)
     [Fact]
     public async Task Writes_go_on_while_the_disk_of_one_member_is_full()
     {
-        // A segment in use and one ahead, 64 MiB each, and some room for snapshots.
+        // The disk holds the current segment and the next one, 64 MiB each, and has some room for snapshots.
         var (disk, reason) = await SmallDisk.TryMakeAsync(megabytes: 160);
         Assert.SkipWhen(disk is null, reason ?? "");
         using (disk)

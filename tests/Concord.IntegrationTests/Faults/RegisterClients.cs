@@ -11,7 +11,8 @@ namespace Concord.IntegrationTests.Faults;
 
 /// <summary>
 /// Clients that write, read, and compare and set a few registers at the member to which they are connected. They record
-/// each request and answer with its time. The judge of the simulator then decides whether the history is linearizable.
+/// each request and answer with its time. The checker of the simulator then decides whether the history is
+/// linearizable.
 /// </summary>
 internal sealed class RegisterClients : IAsyncDisposable
 {
@@ -38,7 +39,7 @@ internal sealed class RegisterClients : IAsyncDisposable
     /// <summary>Calls that were answered.</summary>
     public int Done => Volatile.Read(ref _done);
 
-    /// <summary>Waits until so many more calls were answered.</summary>
+    /// <summary>Waits until this number of further calls is answered.</summary>
     public Task MoreAsync(int count) =>
         Task.Run(() =>
         {
@@ -68,7 +69,7 @@ internal sealed class RegisterClients : IAsyncDisposable
         await Task.WhenAll(_clients);
     }
 
-    /// <summary>The history of each key is linearizable.</summary>
+    /// <summary>Checks that the history of each key is linearizable.</summary>
     public string Check()
     {
         var unheard = 0;
@@ -159,7 +160,7 @@ internal sealed class RegisterClients : IAsyncDisposable
             }
             catch (RpcException error)
             {
-                // It may have been done, or be done later.
+                // The write may have been applied, or may be applied later.
                 if (kind < 55)
                 {
                     _history.Enqueue(

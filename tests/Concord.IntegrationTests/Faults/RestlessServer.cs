@@ -5,9 +5,9 @@ using Mono.Cecil.Rocks;
 namespace Concord.IntegrationTests.Faults;
 
 /// <summary>
-/// A copy of the built server whose threads give way at random before and after locks and atomic changes, half of the
-/// time for a millisecond: so they meet in orders that a fast and idle machine hardly ever shows. Nothing else is
-/// changed.
+/// A copy of the built server whose threads yield at random before and after locks and atomic changes. In half of the
+/// cases they pause for a millisecond. So they run in orders that are very rare on a fast and idle machine. Nothing
+/// else is changed.
 /// </summary>
 internal sealed class RestlessServer : IDisposable
 {
@@ -36,7 +36,7 @@ internal sealed class RestlessServer : IDisposable
 
     public string Program => _folder[Path.GetFileName(Built.Server)];
 
-    /// <summary>Where threads give way.</summary>
+    /// <summary>The number of places where threads yield.</summary>
     public int Places { get; }
 
     public void Dispose() => _folder.Dispose();
@@ -60,7 +60,7 @@ internal sealed class RestlessServer : IDisposable
                 continue;
             }
 
-            // Branches may become longer than their short forms reach.
+            // The added code may move the target of a branch too far away for the short form of the instruction.
             body.SimplifyMacros();
             var code = body.GetILProcessor();
             foreach (var call in calls)
@@ -80,7 +80,7 @@ internal sealed class RestlessServer : IDisposable
     private static bool Meets(Instruction instruction) =>
         instruction.Operand is MethodReference method && MeetingPlaces.Contains(method.DeclaringType.FullName);
 
-    /// <summary>One time in 64, the thread gives way for up to a millisecond.</summary>
+    /// <summary>One time in 64, the thread yields for up to a millisecond.</summary>
     private static MethodDefinition GiveWay(ModuleDefinition module)
     {
         var shared = module.ImportReference(typeof(Random).GetProperty(nameof(Random.Shared))!.GetMethod);

@@ -35,7 +35,7 @@ internal sealed class SmallDisk : IDisposable
         return (null, $"mounting is not permitted: {output.Trim()}");
     }
 
-    /// <summary>Something else takes all the room that is left.</summary>
+    /// <summary>Uses all remaining space, as another program might.</summary>
     public void Fill()
     {
         using var file = File.Create(Filler);
@@ -50,7 +50,7 @@ internal sealed class SmallDisk : IDisposable
         }
         catch (IOException)
         {
-            // Full, which was the aim.
+            // The disk is full, as intended.
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class SmallDisk : IDisposable
     {
         if (_isMounted)
         {
-            // Lazily: the process that had files there may be ending still.
+            // Unmounts lazily, because the process that had files there may not have ended yet.
             var (exitCode, output) = TestProcess.RunAsync("umount", ["--lazy", Path]).GetAwaiter().GetResult();
             Assert.True(exitCode == 0, output);
         }

@@ -8,8 +8,8 @@ using Microsoft.AspNetCore.Http;
 namespace Concord.IntegrationTests.Installing;
 
 /// <summary>
-/// A registry on loopback with one nearly empty image, in the place of the base image that the SDK takes from the
-/// network.
+/// A container registry on loopback with one nearly empty image. It replaces the base image that the SDK would
+/// download.
 /// </summary>
 internal sealed class BaseImageRegistry : IAsyncDisposable
 {

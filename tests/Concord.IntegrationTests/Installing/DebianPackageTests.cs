@@ -3,8 +3,8 @@ using Concord.Tests.Rules;
 namespace Concord.IntegrationTests.Installing;
 
 /// <summary>
-/// The Debian package on this machine, or rather on an overlay of it. The programs in it are the built ones: a release
-/// has single files in their place.
+/// Installs the Debian package on an overlay of this machine. The package contains the programs from the build output,
+/// where a release has single files.
 /// </summary>
 public sealed class DebianPackageTests
 {
@@ -58,7 +58,7 @@ public sealed class DebianPackageTests
         async Task<bool> ExistsAsync(string file) => (await machine.TryRunAsync("test", "-e", file)).ExitCode == 0;
     }
 
-    /// <summary>Otherwise the package installs where its programs cannot start.</summary>
+    /// <summary>Otherwise the package could be installed on systems where its programs cannot start.</summary>
     [Theory]
     [InlineData("", "2.27")]
     [InlineData("\0GLIBC_2.4\0GLIBC_2.38\0GLIBC_2.2.5\0", "2.38")]

@@ -1,21 +1,23 @@
 namespace Concord.IntegrationTests.Installing;
 
 /// <summary>
-/// A user who has the .NET SDK and nothing else: no settings, none of this process's environment, no packages.
+/// Simulates a user who has only the .NET SDK: no settings, no packages, and none of this process's environment.
 /// </summary>
 /// <param name="packages">A folder of packages to share instead.</param>
 internal sealed class EmptyHome(string? packages = null) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
-    /// <summary>Where this machine keeps packages: the build of these tests has put there what Concord needs.</summary>
+    /// <summary>
+    /// The package folder of this machine. The build of these tests has put Concord's dependencies there.
+    /// </summary>
     public static string MachinePackages =>
         Environment.GetEnvironmentVariable("NUGET_PACKAGES")
         ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
     public string this[string name] => _folder[name];
 
-    /// <summary>What a command is started with, so that it knows this home only.</summary>
+    /// <summary>The environment for a command, so that it uses only this home directory.</summary>
     public string[] Surroundings =>
         [
             "/usr/bin/env",
@@ -25,7 +27,7 @@ internal sealed class EmptyHome(string? packages = null) : IDisposable
             $"HOME={_folder.Path}",
             $"DOTNET_CLI_HOME={_folder.Path}",
             $"NUGET_PACKAGES={packages ?? _folder["packages"]}",
-            // Nothing here may ask the network, nor leave a process behind.
+            // No command may use the network or leave a process running.
             "DOTNET_CLI_TELEMETRY_OPTOUT=1",
             "DOTNET_NOLOGO=1",
             "DOTNET_NUGET_SIGNATURE_VERIFICATION=false",
@@ -35,13 +37,13 @@ internal sealed class EmptyHome(string? packages = null) : IDisposable
             .. Variables,
         ];
 
-    /// <summary>Variables beside those, as NAME=VALUE.</summary>
+    /// <summary>Additional environment variables, as NAME=VALUE.</summary>
     public IList<string> Variables { get; } = [];
 
     public TestProcess Start(string program, params string[] arguments) =>
         TestProcess.Start(Surroundings[0], [.. Surroundings[1..], program, .. arguments]);
 
-    /// <summary>Runs a command and returns what it said; fails the test if it fails.</summary>
+    /// <summary>Runs a command and returns its output. The test fails if the command fails.</summary>
     public async Task<string> RunAsync(string program, params string[] arguments)
     {
         await using var process = Start(program, arguments);

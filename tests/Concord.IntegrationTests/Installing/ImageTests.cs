@@ -5,8 +5,9 @@ using Concord.Tests.Rules;
 namespace Concord.IntegrationTests.Installing;
 
 /// <summary>
-/// The container image: its archive is opened, and what is in it runs as the image says, on an overlay of this machine
-/// in the place of an engine. The programs in it are the built ones: a release has single files in their place.
+/// Tests the container image without a container engine. The test unpacks the archive on an overlay of this machine,
+/// and runs its content as the image specifies. The image contains the programs from the build output, where a release
+/// has single files.
 /// </summary>
 public sealed class ImageTests
 {

@@ -17,8 +17,8 @@ internal sealed partial class PackageFeed(string folder)
             .Value;
 
     /// <summary>
-    /// Concord's own packages from this folder only, though the machine may have others of the same number; all others
-    /// from the machine.
+    /// Takes Concord's packages only from this folder, because the machine may have others with the same version. All
+    /// other packages come from the machine.
     /// </summary>
     public string Settings =>
         new XElement(

@@ -3,7 +3,7 @@ using Concord.Tests.Rules;
 
 namespace Concord.IntegrationTests.Installing;
 
-/// <summary>What a user gets who has only the packages.</summary>
+/// <summary>Tests Concord as a user who has only the packages.</summary>
 public sealed partial class PackageTests
 {
     private static readonly string[] Packages =
@@ -29,7 +29,7 @@ public sealed partial class PackageTests
         """;
 
     /// <summary>
-    /// The packages are made of what is built, installed into an empty home, and do there what Concord is for.
+    /// Packs the build output, installs the packages into an empty home directory, and uses them for the main tasks.
     /// </summary>
     [Fact]
     public async Task Tools_and_a_service_made_of_the_packages_alone_do_the_main_job()

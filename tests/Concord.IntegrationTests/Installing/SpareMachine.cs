@@ -1,13 +1,13 @@
 namespace Concord.IntegrationTests.Installing;
 
 /// <summary>
-/// This machine as it is, with a network of its own, on which packages can be installed and removed: whatever is
-/// written goes to memory and is gone with it. So the default addresses and ports are free, too.
+/// An overlay of this machine with its own network, on which packages can be installed and removed. All writes go to
+/// memory and are discarded at the end. The default addresses and ports are free there.
 /// </summary>
 /// <remarks>Needs root, and the kernel's overlay file system.</remarks>
 internal sealed class SpareMachine : IAsyncDisposable
 {
-    /// <summary>Where programs find what was built, whoever they run as.</summary>
+    /// <summary>The folder with the build output. Every user can read it.</summary>
     private const string BuiltPrograms = "/opt/built";
 
     private const string Mount = """
@@ -29,7 +29,7 @@ internal sealed class SpareMachine : IAsyncDisposable
 
     private SpareMachine(TemporaryFolder folder, TestProcess holder) => (_folder, _holder) = (folder, holder);
 
-    /// <summary>Makes it, or says why that is not possible here.</summary>
+    /// <summary>Creates the overlay, or returns the reason why that is not possible here.</summary>
     public static async Task<(SpareMachine? Made, string? Reason)> TryMakeAsync()
     {
         if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
@@ -54,16 +54,16 @@ internal sealed class SpareMachine : IAsyncDisposable
     }
 
     /// <summary>
-    /// A line of shell that calls a built program there, in the place of the single file that a release has.
+    /// A shell line that calls a built program in the overlay. It replaces the single file of a release.
     /// </summary>
     public static string Call(string program) =>
         $"#!/bin/sh\nexec {BuiltPrograms}/{Path.GetRelativePath(Built.Programs, program)} \"$@\"\n";
 
-    /// <summary>Starts a command there, as root.</summary>
+    /// <summary>Starts a command in the overlay, as root.</summary>
     public TestProcess Start(params string[] command) =>
         TestProcess.Start("nsenter", [.. Enter, "--net", "chroot", _folder["root"], .. command]);
 
-    /// <summary>Runs a command there and returns what it said; fails the test if it fails.</summary>
+    /// <summary>Runs a command in the overlay and returns its output. The test fails if the command fails.</summary>
     public async Task<string> RunAsync(params string[] command)
     {
         var (exitCode, output) = await TryRunAsync(command);
@@ -78,7 +78,7 @@ internal sealed class SpareMachine : IAsyncDisposable
         return (process.ExitCode, process.Output);
     }
 
-    /// <summary>Copies a file of this machine there.</summary>
+    /// <summary>Copies a file of this machine into the overlay.</summary>
     public async Task CopyAsync(string file, string to)
     {
         var (exitCode, output) = await TestProcess.RunAsync("nsenter", [.. Enter, "cp", file, _folder["root"] + to]);

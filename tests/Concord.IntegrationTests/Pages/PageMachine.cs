@@ -58,7 +58,7 @@ internal sealed class PageMachine : IDisposable
         var path = $"{_folder["bin"]}{Path.PathSeparator}{Environment.GetEnvironmentVariable("PATH")}";
         await using var process = TestProcess.Start(
             "unshare",
-            // What runs in the background of a shell ignores Ctrl-C, and so would all that it starts.
+            // A background command of a shell ignores Ctrl-C, and all processes that it starts would ignore it too.
             [.. Unshare, "env", "--default-signal=INT", "bash", _folder["boot.sh"], _folder.Path],
             new Dictionary<string, string> { ["PATH"] = path }
         );

@@ -1,10 +1,11 @@
-# What the commands of a page find on "their" machine. Read by every terminal that PageTests opens; $page is the page's folder.
+# The environment for the commands of a page. Every terminal that PageTests opens reads it. $page is the page's folder.
 # shellcheck shell=bash
 
 cd "$page/checkout" || exit
 export HOME=$page/home
 
-# The programs were built before the tests. "dotnet run" starts them as it does: with the project's folder and launch settings.
+# The programs were built before the tests. This "dotnet run" starts them as the real one does,
+# with the project's folder and launch settings.
 dotnet() {
   case "$1 $2" in
     'build -c' | 'build src/Concord.Cli' | 'tool install') ;;
@@ -32,14 +33,14 @@ dotnet() {
   esac
 }
 
-# An answer that says no fails the page. On a busy computer some things take longer than the page says.
+# An error answer fails the page. On a busy computer some things take longer than the page says.
 curl() { command curl -sS --fail-with-body --retry 9 --retry-all-errors --retry-delay 1 "$@"; }
 redis-cli() { command redis-cli -e "$@"; }
 
 # The pages name Debian's packages. Another Python, which does not have them, may come first.
 python3() { if [ -x /usr/bin/python3 ]; then /usr/bin/python3 "$@"; else command python3 "$@"; fi; }
 
-# A new terminal, for a program that stays. Goes on when the program has written the text.
+# Opens a new terminal for a program that keeps running. Returns when the program has written the text.
 terminals=()
 terminal() {
   local text=$1 block=$2
@@ -51,14 +52,14 @@ terminal() {
   shows "$text" "$block.log" $!
 }
 
-# Commands whose last one stays, in the reader's own terminal: Ctrl-C when it has written the text.
+# Runs commands in the reader's terminal. The last one keeps running, and gets Ctrl-C when it has written the text.
 stays() {
   eval "$(grep '^export ' "$2")"
   set -m
   (. "$2") >"$2.log" 2>&1 </dev/null &
   set +m
   shows "$1" "$2.log" $!
-  # Once more where the first one ended the command before.
+  # Sends Ctrl-C again, in case the first one ended only the previous command.
   for _ in {1..50}; do
     if ! kill -INT -- "-$!" 2>/dev/null; then break; fi
     sleep 0.2
@@ -80,13 +81,13 @@ shows() {
   return 1
 }
 
-# Ctrl-C in the terminal that was opened as the n-th.
+# Presses Ctrl-C in the n-th terminal that was opened.
 ctrl_c() {
   kill -INT -- "-${terminals[$1 - 1]}"
   wait "${terminals[$1 - 1]}" || true
 }
 
-# Commands whose last one is refused, with this text.
+# Runs commands. The last one must fail with this text.
 refused() {
   local text=$1 block=$2 output
   if output=$(. "$block" 2>&1); then
@@ -100,9 +101,9 @@ refused() {
   fi
 }
 
-# What comments in the pages do in the reader's place:
+# Comments in the pages call the following functions, to do what the reader would do.
 
-# starts a server in a new terminal, where the page says that one runs;
+# Starts a server in a new terminal, where the page says that one runs.
 serve() {
   local text='Serving clients on'
   if [[ " $* " == *' --dev '* ]]; then text='Stop with Ctrl+C'; fi
@@ -110,7 +111,7 @@ serve() {
   terminal "$text" "$page/serve-${#terminals[@]}"
 }
 
-# starts a member of a cluster on its own host, n2 on 10.0.0.2, with further flags;
+# Starts a member of a cluster on its own host, such as n2 on 10.0.0.2, with further flags.
 member() {
   local name=$1 host=http://10.0.0.${1#n}
   printf '%q ' concord-server --name "$name" --data-dir "/var/lib/concord-$name" \
@@ -121,7 +122,7 @@ member() {
 }
 three=n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380
 
-# starts a member that was added to the cluster, and waits until its status shows the text;
+# Starts a member that was added to the cluster, and waits until its status shows the text.
 joins() {
   local members
   members=$(concord cluster members -o json | jq -r --arg new "$1" '[.members[] | "\(.name // $new)=\(.peerUrls[0])"] | join(",")')
@@ -129,13 +130,13 @@ joins() {
   until_shown "$2" concord cluster status
 }
 
-# runs a command again and again while the block runs, for a block that shows changes;
+# Runs a command again and again while the block runs, for a block that shows changes.
 meanwhile() {
   (while sleep 0.5; do "$@"; done) >/dev/null 2>&1 &
   meanwhile=$!
 }
 
-# writes a value, or a command that prints it, in place of a word in capitals;
+# Writes a value, or a command that prints it, in place of a word in capitals.
 fill() {
   if [ -z "$2" ]; then echo "there is no value for $1"; return 1; fi
   local text
@@ -143,7 +144,7 @@ fill() {
   printf '%s\n' "${text//"$1"/"$2"}" >"$block"
 }
 
-# looks until a command shows the text, where something takes a moment;
+# Repeats a command until it shows the text, where something takes a moment.
 until_shown() {
   local text=$1 output
   shift
@@ -156,7 +157,7 @@ until_shown() {
   return 1
 }
 
-# is an etcd with some life behind it: twenty keys, a lease, history that was compacted;
+# Starts an etcd with some data: twenty keys, a lease, and a compacted history.
 etcd_to_move() {
   echo 'etcd --name e --data-dir etcd --initial-cluster e=http://10.0.0.1:2380 \
     --listen-client-urls http://127.0.0.1:2379,http://10.0.0.1:2379 --advertise-client-urls http://10.0.0.1:2379 \
@@ -168,7 +169,7 @@ etcd_to_move() {
   etcdctl compact 10
 }
 
-# are the other hosts of a cluster that is restored on the first, with the same copy and token; then all three are started.
+# Restores the other hosts of a cluster with the same backup and token as the first one. Then starts all three.
 other_hosts() {
   local copy=$1 token=$2 n host data
   for n in 1 2 3; do

@@ -39,11 +39,11 @@ internal static class EarlierVersion
         return folder;
     }
 
-    /// <summary>The same program in the earlier version, if CONCORD_REMEMBER_FROM names one.</summary>
+    /// <summary>The same program in the earlier version, if CONCORD_REMEMBER_FROM names such a version.</summary>
     public static string Of(string program) => ProgramsFolder is null ? program : In(ProgramsFolder, program);
 
     /// <summary>
-    /// The server of an earlier version: the one that CONCORD_REMEMBER_FROM names, or else it is built in the folder.
+    /// Returns the server of an earlier version. If CONCORD_REMEMBER_FROM does not name one, it is built in the folder.
     /// </summary>
     public static async Task<string> ServerAsync(string version, string folder)
     {

@@ -23,7 +23,7 @@ internal sealed partial class OrdersProcess : IAsyncDisposable
         return new OrdersProcess(TestProcess.Start(program, [], environment));
     }
 
-    /// <summary>The discount in the price that the service names.</summary>
+    /// <summary>The discount in the price that the service returns.</summary>
     public async Task<decimal> DiscountAsync()
     {
         var line = await Process.WaitForLineAsync(line => Listening().IsMatch(line));

@@ -4,8 +4,8 @@ using System.Text.Json.Nodes;
 namespace Concord.IntegrationTests.Upgrades;
 
 /// <summary>
-/// Records a version for the upgrade tests: a server's data (some in a snapshot, some in the log behind it), a copy of
-/// it, what an agent and a service save for outages, the answers of this version, and its commands.
+/// Records a version for the upgrade tests: a server's data (some in a snapshot, some in the log after it), a backup,
+/// the files that an agent and a service save for outages, the answers of this version, and its commands.
 /// </summary>
 public sealed class RecordingTests
 {

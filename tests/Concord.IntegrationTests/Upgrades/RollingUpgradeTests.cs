@@ -25,7 +25,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         );
         await using var load = new ClusterLoad(cluster.Addresses, 6);
         await load.MoreAsync(300);
-        // The first one goes back once: that must work as long as the others are not upgraded.
+        // The first member is downgraded once. That must work while the others are not upgraded yet.
         (int Member, string Server)[] steps =
         [
             (0, Built.Server),
@@ -42,7 +42,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
             await cluster.StartAsync(member);
             await cluster.LeaderAsync();
             await load.MoreAsync(300);
-            // Through the member that has just changed, whichever version leads.
+            // Writes through the member that has just changed its version, whichever version the leader has.
             await ConcordAsync(member, "config", "put", "orders/dev", $"Step={step}");
             await ConcordAsync(member, "config", "publish", "orders/dev", "-m", $"Step {step}");
         }

@@ -6,8 +6,7 @@ using System.Text.Json.Nodes;
 namespace Concord.IntegrationTests.Upgrades;
 
 /// <summary>
-/// Requests whose answers say what a server has stored, and the comparison of an answer with the one of an earlier
-/// version.
+/// Requests that show what a server has stored. Also compares an answer with that of an earlier version.
 /// </summary>
 internal static class StoredQuestions
 {
@@ -82,7 +81,7 @@ internal static class StoredQuestions
     }
 
     /// <summary>
-    /// Null if the answer holds all that is expected, else what it lacks. Later versions may say more.
+    /// Returns what is missing in the answer, or null if nothing is. Later versions may have more fields.
     /// </summary>
     public static string? Difference(JsonNode? before, JsonNode? now, string where = "")
     {
@@ -110,8 +109,8 @@ internal static class StoredQuestions
     }
 
     /// <summary>
-    /// An explained key named the newest release of its document at first. Now it names the release that changed the
-    /// key.
+    /// Earlier versions explained a key with the newest release of its document. Later ones name the release that
+    /// changed the key.
     /// </summary>
     private static bool IsMoreExact(string where, JsonNode? before, JsonNode? now) =>
         where.EndsWith("/source/release", StringComparison.Ordinal)

@@ -1,7 +1,8 @@
 namespace Concord.IntegrationTests.Upgrades;
 
 /// <summary>
-/// What each earlier version has stored still works. <see cref="RecordingTests"/> says what was recorded, and how.
+/// Checks that the data of each earlier version still works. <see cref="RecordingTests"/> says what was recorded, and
+/// how.
 /// </summary>
 public sealed class UpgradeTests
 {

@@ -83,7 +83,9 @@ internal sealed class RegisterHistory
         _operations.Add(operation);
     }
 
-    /// <param name="stepsMax">The most steps, to bound the time. Each step chooses a call or undoes a choice.</param>
+    /// <param name="stepsMax">
+    /// The largest number of steps, to limit the time. Each step chooses a call or undoes a choice.
+    /// </param>
     public Verdict Check(long stepsMax = 20_000_000)
     {
         var head = Build();

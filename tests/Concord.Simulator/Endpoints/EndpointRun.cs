@@ -44,7 +44,7 @@ internal sealed class EndpointRun
     /// <summary>The client of a watch that makes no calls, so that only the watch can notice a silent server.</summary>
     private readonly KvClient _listener;
 
-    /// <summary>A client that only follows instances, as one that calls them does.</summary>
+    /// <summary>A client that only follows instances, like a caller of a service.</summary>
     private readonly RegistryClient _services;
     private readonly LeaseStream _leases;
     private readonly RegistrationStream _registration;
@@ -113,7 +113,7 @@ internal sealed class EndpointRun
     /// </summary>
     public bool Step() => _events.TryStep(Length + Calm);
 
-    /// <returns>The broken promises.</returns>
+    /// <returns>Returns the guarantees that the run has broken.</returns>
     public IReadOnlyList<string> Judge()
     {
         _broken.AddRange(

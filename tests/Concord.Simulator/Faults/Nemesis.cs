@@ -110,8 +110,8 @@ internal sealed class Nemesis
     }
 
     /// <summary>
-    /// A snapshot is rare and short, so few faults would meet it by chance. Returns after how many of its frames the
-    /// connection breaks, or 0 if it does not.
+    /// A snapshot transfer is rare and short, so few faults would hit it by chance. Returns the number of frames after
+    /// which the connection breaks, or 0 if it does not break.
     /// </summary>
     public int FramesUntilBreak() => !IsHealed && _dice.Chance(300) ? _dice.Between(1, _dice.Pick([5, 30])) : 0;
 

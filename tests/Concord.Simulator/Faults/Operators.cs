@@ -242,7 +242,7 @@ internal sealed class Operators(Simulation world, Dice dice)
         return host;
     }
 
-    /// <summary>Stops all hosts that the committed configuration has removed, for good.</summary>
+    /// <summary>Permanently stops all hosts that the committed configuration has removed.</summary>
     private void Retire()
     {
         foreach (var host in world.Hosts)

@@ -126,7 +126,10 @@ internal sealed class HostProcess
     /// </summary>
     public void After(long delay, Action action) => World.Events.After(delay, () => Run(action));
 
-    /// <summary>The same for a pause of the server's code, which the clock of this machine measures.</summary>
+    /// <summary>
+    /// Like the other overload, but the clock of this machine measures the delay. It is for pauses in the server's
+    /// code.
+    /// </summary>
     public void After(TimeSpan delay, Action action) =>
         After(delay.Ticks / TimeSpan.TicksPerMicrosecond * 1000 / _clockPerMille, action);
 
@@ -249,8 +252,8 @@ internal sealed class HostProcess
 
     /// <summary>
     /// Stops the process in an orderly way, with the same steps and timeouts as the server
-    /// (<see cref="ReplicaEngine.Dispose"/>). It transfers leadership, waits for the farewell of the others, and waits
-    /// for calls in progress.
+    /// (<see cref="ReplicaEngine.Dispose"/>). It transfers leadership, waits until the others confirm that it leaves,
+    /// and waits for calls in progress.
     /// </summary>
     public void Stop()
     {
@@ -325,7 +328,7 @@ internal sealed class HostProcess
     private VoterStoreOptions OptionsOf(SharedStore store) =>
         new(store.Id, new StoreConnection(this, store, new(Host.NextSeed())), static membership => membership)
         {
-            // Few, so that runs have snapshots for this reason too.
+            // The limit is low, so that runs have snapshots for this reason too.
             Voter = options => Host.Rules.Store(options with { TermsMax = 5 }),
         };
 

@@ -8,7 +8,7 @@ using Concord.Storage;
 namespace Concord.Simulator.Hosts;
 
 /// <summary>
-/// The rules that the surroundings of the core must follow. This class follows them. A canary overrides one of them to
+/// The rules that the code around the core must follow. This class follows them. A canary overrides one of them to
 /// build in a fault, and the checks must find it.
 /// </summary>
 internal class HostRules
@@ -46,7 +46,7 @@ internal class HostRules
     /// <summary>Returns the changes that a watcher gets.</summary>
     public virtual IReadOnlyList<KeyVersion> Told(IReadOnlyList<KeyVersion> changes) => changes;
 
-    /// <summary>Returns what a member makes of a message or a snapshot that has arrived.</summary>
+    /// <summary>Returns the message or snapshot that a member sees in place of the one that has arrived.</summary>
     public virtual PeerMessage Received(HostProcess process, PeerMessage message) => message;
 
     /// <summary>Returns a release as its developers have built it.</summary>

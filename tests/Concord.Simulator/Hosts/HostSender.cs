@@ -4,7 +4,7 @@ using Concord.Simulator.Runs;
 
 namespace Concord.Simulator.Hosts;
 
-/// <summary>The real sender, with events in the place of its thread (see <see cref="SocketSender"/>).</summary>
+/// <summary>The real sender, with events in place of its thread (see <see cref="SocketSender"/>).</summary>
 internal sealed class HostSender : PeerSender
 {
     private readonly HostProcess _process;
@@ -12,7 +12,9 @@ internal sealed class HostSender : PeerSender
     private readonly Dice _dice;
     private HostConnection? _connection;
 
-    /// <summary>Why the connection has ended. A sender notices that only when it writes or has a suspicion.</summary>
+    /// <summary>
+    /// Why the connection has ended. A sender notices that only when it writes or suspects a failure.
+    /// </summary>
     private Exception? _unnoticed;
     private long _suspectUntil;
 
@@ -75,8 +77,8 @@ internal sealed class HostSender : PeerSender
     public override void DisposeSoon() => _process.After(_process.Host.TurnDelay(), Dispose);
 
     /// <summary>
-    /// Messages of a lost kind find no room, because a call must not vanish from a connection that stays open. The
-    /// limit of the queue is far too small, so it ends with the faults.
+    /// Messages of a lost kind are refused as if the queue were full, because a call must not vanish from a connection
+    /// that stays open. The limit of the queue is far too small, so it applies only until the faults end.
     /// </summary>
     protected override bool HasRoom(PeerMessage message, int bytes)
     {

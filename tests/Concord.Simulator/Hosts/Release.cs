@@ -32,7 +32,7 @@ internal sealed record Release(string Name, PeerVersions Peers, byte Writes, boo
     public static Release Next { get; } =
         new("the next release", Present.Peers with { Newest = Present.Peers.Newest + 1 }, Present.Writes, true);
 
-    /// <summary>It writes the new version, and so it no longer speaks with this release.</summary>
+    /// <summary>It writes the new version, and so it can no longer talk to this release.</summary>
     public static Release AfterNext { get; } =
         new("the release after the next", new(Next.Peers.Newest, Next.Peers.Newest + 1), NewVersion, true);
 

@@ -71,7 +71,7 @@ internal sealed class SimulatedHost
     /// <summary>The process is paused until this time.</summary>
     public long PausedUntil { get; set; }
 
-    /// <summary>True if the host has left the cluster for good. Its number is never used again.</summary>
+    /// <summary>True if the host has left the cluster permanently. Its number is never used again.</summary>
     public bool IsRetired { get; set; }
 
     /// <summary>
@@ -172,7 +172,7 @@ internal sealed class SimulatedHost
         Process.Begin();
     }
 
-    /// <summary>Ends the process. The kind decides about the disk's cache.</summary>
+    /// <summary>Ends the process. The kind of crash determines what happens to the disk's cache.</summary>
     public void Crash(CrashKind kind)
     {
         if (Process is not { } process)

@@ -7,7 +7,7 @@ using static Concord.Simulator.Checks.RunCheck;
 namespace Concord.Simulator.Runs;
 
 /// <summary>
-/// The last part of some runs: all members but one are lost for good, and the operator forces that one to continue
+/// The last part of some runs: all members but one are lost permanently, and the operator forces that one to continue
 /// alone. It must have all data of the cluster, take writes and accept a new member.
 /// </summary>
 internal sealed class ForcedRecovery(Simulation world)

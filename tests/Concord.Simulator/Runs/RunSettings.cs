@@ -134,7 +134,8 @@ internal sealed record RunSettings
             // The partitions of a run are short. With the server's two seconds, a repaired link would hardly be used.
             ConnectTimeout = TimeSpan.FromMilliseconds(50),
 
-            // Most snapshots have a few thousand bytes. They need several pieces and round trips to meet faults.
+            // Most snapshots have a few thousand bytes. They need several pieces and round trips so that faults can hit
+            // them.
             SnapshotPieceBytes = 256,
             SnapshotBytesPerSecond = 1024 * Second / Math.Min(Network.DelayMean, 5_000),
             Time = clock,

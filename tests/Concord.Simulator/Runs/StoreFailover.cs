@@ -6,8 +6,8 @@ using static Concord.Simulator.Checks.RunCheck;
 namespace Concord.Simulator.Runs;
 
 /// <summary>
-/// The last part of some runs with a store: a replica takes over there that lacks the last writes. The servers have
-/// them, and write them back.
+/// The last part of some runs with a store: the store fails over to a replica that lacks the last writes. The servers
+/// have these writes, and write them back.
 /// </summary>
 internal sealed class StoreFailover(Simulation world)
 {

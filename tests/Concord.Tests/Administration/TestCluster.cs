@@ -18,7 +18,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     private readonly List<Node> _nodes = [];
 
-    /// <summary>What the members have besides, such as more ports.</summary>
+    /// <summary>Adds further options of the members, such as more ports.</summary>
     public Func<ServerOptions, ServerOptions> Configure { get; init; } = static options => options;
 
     public GrpcChannel this[int index] =>
@@ -68,7 +68,7 @@ internal sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>A member that was not started yet.</summary>
+    /// <summary>Adds a member without starting it.</summary>
     public int Add()
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

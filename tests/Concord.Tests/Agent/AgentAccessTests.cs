@@ -103,7 +103,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
         await rights.LookAsync(Patience);
         store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
 
-        // More rights for this user and changes of other users cost no answer.
+        // The agent keeps its answers when this user gets more rights, or when other users change.
         await _root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix("more/")), Patience);
         await _root.Users.AddUserAsync("newcomer", "newcomer", Patience);
         await rights.LookAsync(Patience);

@@ -75,7 +75,7 @@ public sealed class AgentOutageTests : IDisposable
         );
         Assert.Equal(known.Version, remembered?.Version);
 
-        // The servers know that the client has something, in case that was removed.
+        // The client tells the servers that it has settings, because they may have been removed.
         await server.NextAsync(static request => request.Subscribe?.KnownVersion.Length > 0);
     }
 

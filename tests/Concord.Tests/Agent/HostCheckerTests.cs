@@ -78,7 +78,7 @@ public sealed class HostCheckerTests : IAsyncDisposable
         Assert.Equal("a", Assert.Single(_checker.Table.Due()).Id);
         Assert.Empty(_told);
 
-        // It is repeated from time to time, not after each check.
+        // The report is repeated from time to time, not after each check.
         var (tried, looks) = (_tried, _looks["a"]);
         await LooksAsync("a", 40, isTold: false);
         Assert.InRange(_tried - tried, 1, (_looks["a"] - looks) / 4);

@@ -158,7 +158,7 @@ public sealed class LostRightsTests : IAsyncLifetime
         );
         Assert.Equal(2, await CountAsync());
 
-        // The remains of deleted users do not delay anybody.
+        // What deleted users have left behind does not delay anybody.
         await locks.UnlockAsync(new() { Key = held.Key });
         await elections.ResignAsync(new() { Leader = led.Leader });
         await locks.LockAsync(new() { Name = Bytes("q/lock") }, cancellationToken: Cancellation);

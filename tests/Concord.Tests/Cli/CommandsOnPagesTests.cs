@@ -5,7 +5,7 @@ using Concord.Tests.Rules;
 namespace Concord.Tests.Cli;
 
 /// <summary>
-/// Each line with `concord` in a code block of a page is one that the command line accepts. Integration tests also run
+/// Each line with `concord` in a code block of a page must be accepted by the command line. Integration tests also run
 /// most of them, but not those that need a cluster of several hosts, for example.
 /// </summary>
 public sealed partial class CommandsOnPagesTests

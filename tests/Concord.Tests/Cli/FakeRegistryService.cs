@@ -92,7 +92,7 @@ internal sealed class FakeRegistryService : Protocol.V1.Registry.RegistryBase
         var full = View(request.Filter);
         if (request.KnownRevision > 42)
         {
-            // As a member without a leader does.
+            // A member without a leader answers in the same way.
             throw new RpcException(new Status(StatusCode.Unavailable, "This member is behind the client."));
         }
 

@@ -19,7 +19,7 @@ public sealed class HelpTests
         Assert.Contains("Description:\n  ", run.Out, StringComparison.Ordinal);
         // The parser prints this for a type that has no text.
         Assert.DoesNotContain(" { ", run.Out, StringComparison.Ordinal);
-        // And this for an enumeration: the names of its members, such as <None|Read>.
+        // The parser prints the names of the members for an enumeration, such as <None|Read>.
         Assert.DoesNotMatch(@"<[^>]*[A-Z][a-z]+\|", run.Out);
         Assert.Contains("Example", run.Out, StringComparison.Ordinal);
         Assert.Contains(

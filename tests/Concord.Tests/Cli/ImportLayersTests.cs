@@ -3,7 +3,7 @@ using static Concord.Tests.Cli.Messages;
 
 namespace Concord.Tests.Cli;
 
-/// <summary>Imports of several files that lie over each other in their framework.</summary>
+/// <summary>Imports of several files that override each other in their framework.</summary>
 public sealed class ImportLayersTests : CliTests
 {
     private IEnumerable<PutDraftRequest> Puts => Server.Configs.Requests.OfType<PutDraftRequest>();

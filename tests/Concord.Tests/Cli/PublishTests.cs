@@ -72,8 +72,8 @@ public sealed class PublishTests : CliTests
     }
 
     /// <summary>
-    /// Release 12 changed only orders. The newest release of billing is 9, and whoever knows release 12 knows that one
-    /// too.
+    /// Release 12 changed only orders. The newest release of billing is 9, and a user who knows release 12 also knows
+    /// release 9.
     /// </summary>
     [Fact]
     public async Task One_number_is_expected_of_targets_that_were_released_apart()

@@ -153,7 +153,7 @@ public sealed class SnapshotCommandTests : CliTests
         Assert.Equal(1_000_000_051, JsonDocument.Parse(run.Out).RootElement.GetProperty("revision").GetInt64());
     }
 
-    /// <summary>It does not know its newest promises, and the original may still run.</summary>
+    /// <summary>The restored cluster does not know its newest promises, and the original may still run.</summary>
     [Fact]
     public async Task A_restored_cluster_leaves_the_regions_and_keeps_the_shared_values()
     {

@@ -69,7 +69,9 @@ public sealed class ConfigCacheFileTests : IDisposable
         Assert.Equal([File().Path], Directory.GetFiles(_directory));
     }
 
-    /// <summary>A process that starts while another saves, or after one that ended in the middle of it.</summary>
+    /// <summary>
+    /// A process may start while another one saves the file, or after one has ended in the middle of saving.
+    /// </summary>
     [Fact]
     public async Task There_is_a_whole_file_at_every_moment()
     {

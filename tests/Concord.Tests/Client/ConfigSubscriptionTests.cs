@@ -266,7 +266,7 @@ public sealed class ConfigSubscriptionTests
         Assert.Equal("0.1", subscription.Current!.Settings["discount"]);
         Assert.Equal((2L, "too much"), (subscription.State.RejectedRelease, subscription.State.RejectedReason));
 
-        // It is no better under another number.
+        // The same settings are rejected again under another release number.
         server.Publish(("discount", "7"));
         report = await server.NextReportAsync();
         Assert.Equal((Outcome.Rejected, 3L, "too much"), (report.Outcome, report.Release, report.Reason));
@@ -441,9 +441,7 @@ public sealed class ConfigSubscriptionTests
         Assert.Equal((1, 1), (first.StreamsOpened, second.StreamsOpened));
     }
 
-    /// <summary>
-    /// Each new connection asks at once, and that question takes the place of the one that was to come.
-    /// </summary>
+    /// <summary>Each new connection subscribes at once. That request replaces the retry that was scheduled.</summary>
     [Fact]
     public async Task A_refused_subscription_asks_no_more_often_after_many_lost_connections()
     {
@@ -484,7 +482,7 @@ public sealed class ConfigSubscriptionTests
         // not wait for late answers.
         Assert.InRange(asked, 2, 10);
 
-        // A new stream is opened after a while, which only the test lets pass.
+        // A new stream is opened after a delay, so the test has to advance the time.
         async Task NextAsync()
         {
             var next = server.NextSubscribeAsync();

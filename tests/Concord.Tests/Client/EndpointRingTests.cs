@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Client;
 
-/// <summary>Which server a client listens to, and what it says of one that fails.</summary>
+/// <summary>Tests which server a client uses for its streams, and what it reports about a server that fails.</summary>
 public sealed class EndpointRingTests
 {
     private static readonly Uri[] Servers =
@@ -34,15 +34,15 @@ public sealed class EndpointRingTests
             time.Advance(TimeSpan.FromMinutes(1));
         }
 
-        // Some 190 of them; 240 is six standard deviations away.
+        // About 190 are expected. 240 is six standard deviations away.
         Assert.All(Enumerable.Range(0, Servers.Length), server =>
             Assert.InRange(fleet.Count(client => client.CurrentIndex == server), 0, 240)
         );
     }
 
     /// <summary>
-    /// The HTTP library has the same words for a server that does not answer its pings and for a program that speaks
-    /// something else.
+    /// The HTTP library has the same error text for a server that does not answer its pings and for a program with
+    /// another protocol.
     /// </summary>
     [Fact]
     public void A_server_that_has_answered_before_is_not_taken_for_another_program()
@@ -61,7 +61,8 @@ public sealed class EndpointRingTests
     }
 
     /// <summary>
-    /// Hundreds of calls find out in the same moment that a server is gone. It is put aside for one failure.
+    /// Hundreds of calls notice at the same moment that a server is gone. That counts as a single failure of the
+    /// server.
     /// </summary>
     [Fact]
     public void A_failure_that_many_calls_see_counts_once()

@@ -37,7 +37,7 @@ public sealed class FailoverTests
         Assert.True(error.NothingSent);
     }
 
-    /// <summary>What other programs say to the first bytes of HTTP/2, or before them.</summary>
+    /// <summary>The bytes that other programs send before or after they receive the first bytes of HTTP/2.</summary>
     [Theory]
     [InlineData("", "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")]
     [InlineData("", "-ERR unknown command\r\n")]

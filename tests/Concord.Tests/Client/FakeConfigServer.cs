@@ -12,8 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Concord.Tests.Client;
 
 /// <summary>
-/// A configuration centre of one view, over real HTTP/2 on a free port, that tests steer: it keeps the contract of the
-/// stream unless a test tells it to break it.
+/// A configuration server with one view, which the test controls. It uses real HTTP/2 on a free port. It follows the
+/// protocol of the stream unless a test tells it to break the rules.
 /// </summary>
 internal sealed class FakeConfigServer : IAsyncDisposable
 {
@@ -29,7 +29,7 @@ internal sealed class FakeConfigServer : IAsyncDisposable
 
     public Uri Endpoint { get; }
 
-    /// <summary>What clients said, in the order of arrival.</summary>
+    /// <summary>The requests of the clients, in the order of arrival.</summary>
     public ChannelReader<WatchConfigRequest> Requests => _centre.Requests.Reader;
 
     public int StreamsOpened => _centre.StreamsOpened;

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace Concord.Tests.Client;
 
 /// <summary>
-/// A server as the network shows it. It can be frozen: then it still takes connections and bytes, and nothing comes
-/// back. Another server can take its place.
+/// A proxy in front of a server. It can be frozen: then it still accepts connections and bytes, but sends nothing back.
+/// It can also switch to another server.
 /// </summary>
 internal sealed class FreezingProxy : IAsyncDisposable
 {
@@ -25,7 +25,7 @@ internal sealed class FreezingProxy : IAsyncDisposable
 
     public Uri Endpoint => new($"http://127.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}");
 
-    /// <summary>Bytes wait until this has ended, as on a slow line.</summary>
+    /// <summary>The proxy holds bytes back until this task has ended, like a slow connection.</summary>
     public Task Delay { get; set; } = Task.CompletedTask;
 
     public void Freeze() => _isFrozen = true;

@@ -104,7 +104,7 @@ public sealed class FrozenEndpointTests : IAsyncLifetime
             [.. Enumerable.Range(0, count).Select(_ => client.Kv.GetAsync("a", cancellationToken: Stop))];
     }
 
-    /// <summary>The server is there and answers others, but not this.</summary>
+    /// <summary>The server is running and answers other calls, but not this one.</summary>
     [Fact]
     public async Task A_read_that_takes_long_is_asked_elsewhere_as_well()
     {
@@ -182,7 +182,7 @@ public sealed class FrozenEndpointTests : IAsyncLifetime
         return new(change?.Invoke(options) ?? options);
     }
 
-    /// <summary>Waits for a call while the time goes on.</summary>
+    /// <summary>Advances the time while it waits for a call.</summary>
     private async Task SoonAsync(Task call)
     {
         await Wait.UntilAsync(

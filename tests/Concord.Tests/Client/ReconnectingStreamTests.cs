@@ -74,7 +74,7 @@ public sealed class ReconnectingStreamTests
         Assert.Equal("later", (await letters.NextAsync(Stop).WaitAsync(Wait.Bound, Stop)).Message);
     }
 
-    /// <summary>A server may answer at once, and each time with something that is of no use.</summary>
+    /// <summary>A server may answer at once every time, but only with useless messages.</summary>
     [Fact]
     public async Task Only_a_message_that_the_reader_can_use_ends_the_count_of_failures()
     {
@@ -99,7 +99,7 @@ public sealed class ReconnectingStreamTests
     }
 
     /// <summary>
-    /// What is wrong with the request is wrong at every server. A healthy one must not be put aside for it.
+    /// A wrong request is wrong at every server. So the client must not avoid a healthy server because of it.
     /// </summary>
     [Theory]
     [InlineData(StatusCode.PermissionDenied, true, 0)]
@@ -157,7 +157,7 @@ public sealed class ReconnectingStreamTests
 
     private static RpcException Failed(StatusCode status) => new(new Status(status, "", new IOException("broken")));
 
-    /// <summary>Waits for a message while the time goes on.</summary>
+    /// <summary>Advances the time while it waits for a message.</summary>
     private async Task<(string? Message, LostStream? Lost)> SoonAsync(Task<(string? Message, LostStream? Lost)> message)
     {
         await Wait.UntilAsync(

@@ -95,8 +95,8 @@ public sealed class RegistrationStreamTests
     }
 
     /// <summary>
-    /// A server was started with the wrong directory, and a minute later with the right one. There the instance is
-    /// known by a generation that is newer than the one from the empty store.
+    /// A server was started with the wrong directory, and a minute later with the right one. There the instance has a
+    /// newer generation than the one that it got from the empty store.
     /// </summary>
     [Fact]
     public async Task An_instance_continues_its_former_registration_when_its_store_is_back()
@@ -184,7 +184,9 @@ public sealed class RegistrationStreamTests
         ];
     }
 
-    /// <summary>When its servers are back after a long outage it has its time to live, and not longer.</summary>
+    /// <summary>
+    /// When the servers are back after a long outage, the instance has only its time to live to reconnect.
+    /// </summary>
     [Fact]
     public async Task An_instance_tries_to_reconnect_several_times_within_its_time_to_live()
     {
@@ -244,7 +246,7 @@ public sealed class RegistrationStreamTests
         );
     }
 
-    /// <summary>Hears how long a lost stream waits before it tries again.</summary>
+    /// <summary>Records how long a lost stream waits before it tries again.</summary>
     private sealed class WaitLog(ConcurrentQueue<TimeSpan> waits) : ILoggerFactory, ILogger
     {
         public ILogger CreateLogger(string categoryName) => this;

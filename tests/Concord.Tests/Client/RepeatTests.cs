@@ -8,7 +8,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Client;
 
-/// <summary>Which calls are made again, and where.</summary>
+/// <summary>Tests which calls are repeated, and at which server.</summary>
 public sealed class RepeatTests : IAsyncLifetime
 {
     private readonly FakeTimeProvider _time = new();
@@ -172,7 +172,9 @@ public sealed class RepeatTests : IAsyncLifetime
         }
     }
 
-    /// <summary>What gRPC reports when a call's time is up while an answer is read, on a busy machine.</summary>
+    /// <summary>
+    /// gRPC reports this on a busy machine if the deadline of a call passes while its answer is read.
+    /// </summary>
     [Fact]
     public void A_call_that_was_torn_down_because_its_time_was_up_timed_out()
     {

@@ -2,7 +2,7 @@ using System.Threading.Channels;
 
 namespace Concord.Tests.Client;
 
-/// <summary>Collects what an event brings and lets a test wait for it.</summary>
+/// <summary>Collects the arguments of an event, and lets a test wait for them.</summary>
 internal sealed class Signal<T>
 {
     private readonly Channel<T> _values = Channel.CreateUnbounded<T>();

@@ -7,7 +7,7 @@ namespace Concord.Tests.Client;
 
 public sealed class SlowConsumerTests
 {
-    /// <summary>What is silent meanwhile is the consumer, not the server.</summary>
+    /// <summary>The server must not count as silent while the consumer does not read.</summary>
     [Fact]
     public async Task A_slow_consumer_gets_the_next_event_and_keeps_its_connection()
     {

@@ -7,7 +7,7 @@ internal static class TestClients
 {
     public static ConfigurationView Orders { get; } = new("orders", "dev");
 
-    /// <summary>Quick to come back, and with the endpoints in the order given.</summary>
+    /// <summary>Options for a client that reconnects quickly and uses the endpoints in the given order.</summary>
     public static ConcordClientOptions Options(params Uri[] endpoints) =>
         new()
         {

@@ -7,10 +7,12 @@ using KeyRange = Concord.Client.Kv.KeyRange;
 
 namespace Concord.Tests.Client;
 
-/// <summary>The snippets of docs/client.md, run as they stand there.</summary>
+/// <summary>Runs the snippets of docs/client.md unchanged.</summary>
 public sealed class TourTests(EtcdServer server) : IClassFixture<EtcdServer>
 {
-    /// <summary>Not run here: one names other servers, one is a host's (see LeaderElectedTests).</summary>
+    /// <summary>
+    /// These snippets are not run here. One names other servers, and one needs a host (see LeaderElectedTests).
+    /// </summary>
     private static readonly string[] Elsewhere = ["new ConcordClient(", "builder."];
 
     [Fact]

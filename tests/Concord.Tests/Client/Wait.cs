@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Concord.Tests.Client;
 
-/// <summary>Waits for conditions, with a bound far above what a loaded machine needs.</summary>
+/// <summary>Waits for conditions, with a time limit that is much longer than a busy machine needs.</summary>
 internal static class Wait
 {
     public static TimeSpan Bound { get; } = TimeSpan.FromSeconds(30);

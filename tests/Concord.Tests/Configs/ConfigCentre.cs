@@ -11,7 +11,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Configs;
 
-/// <summary>The slice on a bare key space: no log, no network.</summary>
+/// <summary>The configuration slice on a bare key space, without a log or a network.</summary>
 internal sealed class ConfigCentre : IAsyncDisposable
 {
     private readonly BareStore _store;
@@ -41,14 +41,16 @@ internal sealed class ConfigCentre : IAsyncDisposable
 
     public long Revision => Keys.Revision;
 
-    /// <summary>What this member has of the store until it asks for the newest state; null when it keeps up.</summary>
+    /// <summary>
+    /// The old state that this member sees until it asks for the newest one. Null if the member is up to date.
+    /// </summary>
     public KeySpaceView? Lagging
     {
         get => _store.Lagging;
         set => _store.Lagging = value;
     }
 
-    /// <summary>Nobody can say what the newest state is.</summary>
+    /// <summary>The newest state cannot be read, because there is no leader.</summary>
     public bool IsWithoutLeader
     {
         get => _store.IsWithoutLeader;
@@ -139,14 +141,14 @@ internal sealed class ConfigCentre : IAsyncDisposable
         _store.Dispose();
     }
 
-    /// <summary>Bypasses the slice, as any user can who may write keys.</summary>
+    /// <summary>Writes directly to the store, as any user can who may write keys.</summary>
     public async Task WriteAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) =>
         Assert.True((await _store.ProposeAsync(new WriteCommand(new PutOperation(key, value)), default)).IsOk);
 }
 
 internal static class ConfigErrors
 {
-    /// <summary>The refusal of a call, checked for a field and a remedy.</summary>
+    /// <summary>Returns the error of a refused call, and checks that it has a field and a remedy.</summary>
     public static async Task<ConfigError> Of(Func<Task> call, ConfigErrorCode code, string field)
     {
         var error = (await Assert.ThrowsAsync<ConfigException>(call)).Error;

@@ -104,7 +104,7 @@ public sealed class ConfigHubTests
     }
 
     /// <summary>
-    /// A user who may read one configuration can ask for it in any number of ways, and each is a view of its own.
+    /// A user who may read one configuration can ask for it in any number of ways, and each way is a separate view.
     /// </summary>
     [Fact]
     public async Task Different_views_take_no_more_memory_than_calls_may()
@@ -142,7 +142,7 @@ public sealed class ConfigHubTests
         Assert.Equal((0, 1), (seen, centre.Hub.ViewCount));
     }
 
-    /// <summary>What was resolved before a release does not come back after it.</summary>
+    /// <summary>A view that was resolved before a release must not be delivered after that release.</summary>
     [Fact]
     public async Task A_release_while_a_view_is_resolved_is_not_missed()
     {
@@ -324,7 +324,7 @@ public sealed class ConfigHubTests
     }
 
     /// <summary>
-    /// A service moves to a member that is cut off from the others. An older release would undo what it runs with.
+    /// A service moves to a member that is cut off from the others. An older release would replace its newer settings.
     /// </summary>
     [Fact]
     public async Task A_member_that_lags_and_has_no_leader_sends_those_away_who_hold_something_newer()
@@ -560,8 +560,8 @@ public sealed class ConfigHubTests
     }
 
     /// <summary>
-    /// The defaults say <c>pricing.discount</c>, an environment <c>Pricing.Discount</c>: one key, spelled as the
-    /// highest layer has it.
+    /// The defaults have <c>pricing.discount</c>, and an environment has <c>Pricing.Discount</c>. This is one key, with
+    /// the spelling of the highest layer.
     /// </summary>
     [Fact]
     public async Task A_key_whose_spelling_changes_does_not_stay_beside_the_new_one()

@@ -70,7 +70,7 @@ public sealed class ConfigMemoryTests
         using var whole = await http.GetAsync(path, Cancellation);
         Assert.Equal(HttpStatusCode.OK, whole.StatusCode);
 
-        // What is left is enough for the bytes of the page's message, and for each part of the JSON.
+        // The remaining memory is enough for the bytes of the page's message, and for each part of the JSON.
         var memory = server.Server.Services.GetRequiredService<CallMemory>();
         await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
         memory.Give("others", 1_200_000 - memory.Most);
@@ -108,7 +108,7 @@ public sealed class ConfigMemoryTests
             new CallOptions(cancellationToken: Cancellation)
         );
 
-        // More calls than places: each gives its place back.
+        // There are more calls than places, so each call must give its place back.
         for (var i = 0; i < turns.Places + 50; i++)
         {
             await http.GetStringAsync("/v1/apps/shop/prod/effective", Cancellation);

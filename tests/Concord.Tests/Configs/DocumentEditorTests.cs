@@ -151,7 +151,7 @@ public sealed class DocumentEditorTests
             Set(ConfigFormat.Properties, "# one\na.b = 1\n# two\nlong=x \\\n  y\nempty\n", key, value)
         );
 
-    /// <summary>A number is a place in a list where there is one, or where one begins.</summary>
+    /// <summary>A number is an index if there is a list at this key, or if the number begins a new list.</summary>
     [Theory]
     [InlineData("", "errors:404", "errors.404=x\n")]
     [InlineData("errors.404=a\n", "errors:0", "errors.404=a\nerrors.0=x\n")]
@@ -244,7 +244,7 @@ public sealed class DocumentEditorTests
         );
     }
 
-    /// <summary>Values that are there change in one pass, new keys come behind them.</summary>
+    /// <summary>Existing values change in one pass. New keys are added after them.</summary>
     [Theory]
     [InlineData(
         ConfigFormat.Json,
@@ -334,8 +334,8 @@ public sealed class DocumentEditorTests
         Assert.Equal("# top\nB=1", Remove(ConfigFormat.Env, "# top\nexport A__C='a\nb' # x\nB=1", "a"));
 
     /// <summary>
-    /// One edit gives what a map would have, also where groups and lists are new, begin in another key, or end at one
-    /// place.
+    /// One edit has the same result as the same changes in a map. That includes groups and lists that are new, begin in
+    /// another key, or end at the same place.
     /// </summary>
     [Theory]
     [InlineData(ConfigFormat.Json, "")]
@@ -468,7 +468,9 @@ public sealed class DocumentEditorTests
     public void Removing_a_yaml_key_with_a_flow_value(string before, string key, string after) =>
         Assert.Equal(after, Remove(ConfigFormat.Yaml, before, key));
 
-    /// <summary>A list replaces the list of a lower layer as a whole, a mapping of numbers would not.</summary>
+    /// <summary>
+    /// A list replaces the list of a lower layer as a whole. A mapping with numbers as keys would not.
+    /// </summary>
     [Theory]
     [InlineData(ConfigFormat.Json, "", "list:0", "{\n  \"list\": [\n    \"x\"\n  ]\n}\n")]
     [InlineData(

@@ -61,7 +61,7 @@ public sealed class DocumentReaderTests
             ReadWithNulls(ConfigFormat.Xml, xml)
         );
 
-    /// <summary>The framework forgets them, so that the list gets shorter than it is written.</summary>
+    /// <summary>The framework drops empty elements, so its list is shorter than the one in the document.</summary>
     [Fact]
     public void Empty_elements_keep_their_place_in_a_list() =>
         Assert.Equal(
@@ -149,7 +149,9 @@ public sealed class DocumentReaderTests
     public void Toml_keeps_spellings_and_tables(string toml, string expected) =>
         Assert.Equal(expected, ReadWithKinds(ConfigFormat.Toml, toml));
 
-    /// <summary>What an older server took and published must not vanish from its services.</summary>
+    /// <summary>
+    /// A document that an older server has accepted and published must stay readable for its services.
+    /// </summary>
     [Theory]
     [InlineData(ConfigFormat.Toml, "[a]\nx = 1\n[a]\ny = 2\n", "a:x=1 a:y=2")]
     [InlineData(ConfigFormat.Yaml, "a:\n  x: 1\na:\n  y: 2\n", "a:x=1 a:y=2")]
@@ -303,7 +305,7 @@ public sealed class DocumentReaderTests
         Assert.Equal(("The key 'key' is written twice (first in line 1).", 2), (error.Message, error.Line));
     }
 
-    /// <summary>However long a line is: what stands in it is looked at once.</summary>
+    /// <summary>Each character of a line is read only once, however long the line is.</summary>
     [Fact]
     public void The_places_in_one_long_line_cost_one_pass()
     {
@@ -449,7 +451,7 @@ public sealed class DocumentReaderTests
         );
 
     /// <summary>
-    /// Whatever somebody puts: it is read or refused with a place, and a server never stumbles over it.
+    /// Any text is either read or refused with a position. It never causes an unexpected exception in the server.
     /// </summary>
     [Theory]
     [InlineData(ConfigFormat.Json, """{"a": [1, {"b": "x\u0041"}, null], /* c */ "d": "e"}""")]
@@ -521,7 +523,7 @@ public sealed class DocumentReaderTests
                 .Select(static setting => $"{setting.Key}={(setting.Value.IsNull ? "null" : setting.Value.Text)}")
         );
 
-    /// <summary>What the provider itself has, also nulls; a group has no entry of its own there.</summary>
+    /// <summary>The entries of the provider itself, including nulls. A group has no entry there.</summary>
     private static string Framework(string text, Action<IConfigurationBuilder, Stream> add)
     {
         var builder = new ConfigurationBuilder();

@@ -70,7 +70,7 @@ public sealed class DraftWritingTests
         );
     }
 
-    /// <summary>A program that does not say what it has read, such as an older command line or curl.</summary>
+    /// <summary>The writer does not say what it has read, like an older command line or curl.</summary>
     [Fact]
     public async Task An_edited_older_copy_does_not_undo_what_another_has_published()
     {
@@ -104,7 +104,8 @@ public sealed class DraftWritingTests
         Assert.Equal([new KeyCollision("a", "1", "2", "3")], error.Collisions);
         Assert.Contains("Release 2 by ann has published", error.Message, StringComparison.Ordinal);
 
-        // Made from the newest release: each key that was published is there, or is the one that is edited.
+        // The draft is based on the newest release. So it has each published key, with the published or the edited
+        // value.
         Assert.Equal("a=3\nb=2\nc=1\nd=1\n", (await PutAsync(centre, "bob", "a=3\nb=2\nc=1\nd=1\n")).Record.Content);
     }
 
@@ -122,8 +123,8 @@ public sealed class DraftWritingTests
     }
 
     /// <summary>
-    /// What the error of a publish advises: put the draft's document again. The writer decides about the key that both
-    /// have changed, and about nothing else.
+    /// The error of a publish advises the user to put the draft's document again. The writer decides about the key that
+    /// both have changed, and about nothing else.
     /// </summary>
     [Fact]
     public async Task A_draft_that_is_put_again_after_a_collision_keeps_the_rest_of_the_newer_release()
@@ -395,9 +396,7 @@ public sealed class DraftWritingTests
         Assert.Equal("a=1 b=1", centre.Settings("orders", "prod"));
     }
 
-    /// <summary>
-    /// The draft had the value from the release that was rolled back. Setting it is a change all the same.
-    /// </summary>
+    /// <summary>The draft had the value from the release that was rolled back. To set it is still a change.</summary>
     [Fact]
     public async Task A_key_that_is_set_again_after_a_rollback_is_published()
     {

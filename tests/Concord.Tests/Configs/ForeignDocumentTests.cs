@@ -4,7 +4,8 @@ using Concord.Server.Configs.Model;
 namespace Concord.Tests.Configs;
 
 /// <summary>
-/// Documents with <c>${…}</c> of other programs: what becomes of it is decided, and said, when they are put.
+/// Tests documents with the <c>${…}</c> of other programs. The server decides how to treat it when the document is put,
+/// and tells the user.
 /// </summary>
 public sealed class ForeignDocumentTests
 {

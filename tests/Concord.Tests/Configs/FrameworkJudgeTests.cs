@@ -9,7 +9,8 @@ using Microsoft.Extensions.Configuration;
 namespace Concord.Tests.Configs;
 
 /// <summary>
-/// .NET's own providers read the same random documents. Concord takes what they take, and has the same keys and values.
+/// .NET's own providers read the same random documents. Concord must accept the same documents, and have the same keys
+/// and values.
 /// </summary>
 public sealed class FrameworkJudgeTests
 {
@@ -73,8 +74,8 @@ public sealed class FrameworkJudgeTests
             );
 
     /// <summary>
-    /// Two differences are wanted and do not occur here. The framework makes a setting without a name of an empty
-    /// document. And it takes an attribute beside several elements of the same name, which gives a list with a value.
+    /// Two differences are intended and do not occur here. The framework turns an empty document into a setting without
+    /// a name. It also accepts an attribute next to several elements of the same name, which gives a list with a value.
     /// </summary>
     [Fact]
     public void Xml_is_read_as_the_framework_reads_it() =>

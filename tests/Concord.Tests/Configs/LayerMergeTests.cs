@@ -48,7 +48,9 @@ public sealed class LayerMergeTests
         Assert.Equal("a:b=1", Text(target));
     }
 
-    /// <summary>The naive second implementation works on lists of keys, and knows the rule as sentences.</summary>
+    /// <summary>
+    /// The simple second implementation works on lists of keys, and follows the written rule step by step.
+    /// </summary>
     [Fact]
     public void Random_layers_merge_as_the_naive_resolver_says() =>
         Gen.Select(Layer, Layer, Layer)

@@ -3,7 +3,7 @@ using Concord.Server.Configs.Model;
 
 namespace Concord.Tests.Configs;
 
-/// <summary>When the server refuses routes that match some requests equally well.</summary>
+/// <summary>Tests when the server refuses routes that match some requests equally well.</summary>
 public sealed class OverlappingRoutesTests
 {
     private const string First = "routes.a.service=shop\nroutes.a.match.hosts=a.example.com,b.example.com\n";

@@ -191,7 +191,7 @@ public sealed class ReleaseTests
         );
         await centre.Releases.RollbackAsync(1, [], new("ann", ""), default);
 
-        // Going on with the draft does not mean that its author has seen the release.
+        // An author who continues the draft has not necessarily seen the release.
         await centre.Drafts.EditAsync(
             ConfigCentre.Path("orders/prod"),
             [KeyValuePair.Create("b", "1")],
@@ -648,7 +648,7 @@ public sealed class ReleaseTests
 
         Assert.Equal(ConfigCentre.Path(user), error.Path);
 
-        // The remedy of the error: a default in the same configuration.
+        // The error recommends this remedy: a default in the same configuration.
         await centre.ReleaseAsync(user, "url=${db}\ndb=own\n");
         await centre.ReleaseAsync(owner, "other=1\n");
     }
@@ -750,7 +750,9 @@ public sealed class ReleaseTests
         }
     }
 
-    /// <summary>Counted in what planning allocates: time would depend on the machine.</summary>
+    /// <summary>
+    /// The test counts the allocations of the planning, because the time would depend on the machine.
+    /// </summary>
     [Fact]
     public async Task A_release_costs_what_it_touches_and_not_what_is_stored()
     {

@@ -5,7 +5,7 @@ using CsCheck;
 namespace Concord.Tests.Configs;
 
 /// <summary>
-/// What Concord writes it reads back as the same settings, and other programs read the values themselves.
+/// Concord reads its own documents back as the same settings, and other programs read the same values from them.
 /// </summary>
 public sealed class RenderedDocumentTests
 {

@@ -81,7 +81,8 @@ public sealed class ViewTests
     }
 
     /// <summary>
-    /// Views live for as long as somebody follows them, and a state of the store holds all keys and values of its time.
+    /// A view lives as long as somebody follows it. It must not refer to a state of the store, which holds all keys and
+    /// values of its time.
     /// </summary>
     [Fact]
     public async Task A_view_keeps_nothing_else_that_the_store_held()
@@ -377,7 +378,7 @@ public sealed class ViewTests
     }
 
     /// <summary>
-    /// Programs that know no null see no other version because of it; those who follow do, and get it.
+    /// For programs that do not know null, the version stays the same. Followers see a new version and get the change.
     /// </summary>
     [Fact]
     public async Task A_null_and_an_empty_text_are_two_values_with_two_versions()

@@ -16,7 +16,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Engines;
 
-/// <summary>What people, containers and backups do to a store and to the servers that use it.</summary>
+/// <summary>Tests faults that people, containers and backups cause in a store and in the servers that use it.</summary>
 public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
 {
     private static readonly string Log = $"{{concord:{new ServerOptions().InitialClusterToken}}}:log";
@@ -184,7 +184,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
             Assert.Equal("1", await GetAsync(alone, "a"));
             Assert.False(alone.Replica.Membership.IsDecidedByStores);
 
-            // An operator who wants it is told what is there.
+            // An operator who requests this move is told what the store contains.
             await WishAsync(alone, redis.Url);
             await Wait.UntilAsync(
                 () => StateOf(alone)?.Error?.Contains("forced to continue alone", StringComparison.Ordinal) == true,
@@ -256,7 +256,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         await TypeAsync(redis.Url, "CONFIG SET requirepass secret", "+OK");
         await using var again = await StartAsync(redis.Url.Replace("://", "://:secret@", StringComparison.Ordinal), 1);
 
-        // The keeper removes an error only when it has compared the wish with the place of the cluster.
+        // The keeper removes an error only when it has compared the requested store with the one that the cluster uses.
         await PutAsync(again, "a", "1");
         var marked = EngineRecords.Encode(StateOf(again)! with { Error = "mark" });
         await PutAsync(again, EngineRecords.StateKey, Encoding.UTF8.GetString(marked));

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Engines;
 
-/// <summary>What a leader that was frozen, or a server that starts too early, must not do to a store.</summary>
+/// <summary>A leader that was frozen, or a server that starts too early, must not damage a store.</summary>
 public sealed class EngineMoveTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

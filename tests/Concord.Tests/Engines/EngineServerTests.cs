@@ -32,7 +32,7 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
                 await PutAsync(first, "a", "1");
             }
 
-            // Its directory was a temporary one, and it has gone with the server.
+            // The server had a temporary directory, which was deleted with it.
             await using var second = await StartAsync(url, peer: 1);
             Assert.Equal("1", await GetAsync(second, "a"));
             await PutAsync(second, "b", "2");
@@ -78,7 +78,7 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
             await redis.KillAsync();
         }
 
-        // As after a failover to a replica that lacks the last writes.
+        // This is like a failover to a replica that lacks the last writes.
         redis.Restart();
 
         await PutAsync(server, "c", "3");
@@ -99,7 +99,7 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Equal("1", Text(server.Replica.View, "a"));
         await Assert.ThrowsAsync<StoreException>(() => PutOnceAsync(server, "b", "2"));
 
-        // The failed write cannot say what the store lacks, so the health must.
+        // The failed write cannot say what the store lacks, so the health check must report it.
         using var http = new HttpClient { BaseAddress = server.ClientUrls[0] };
         using var health = await http.GetAsync("/readyz?verbose", TestContext.Current.CancellationToken);
         Assert.Contains(
@@ -212,7 +212,7 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
             removed = new(second.Replica.Status.MemberId);
         }
 
-        // The second server may have left a change behind that is still under way.
+        // The second server may have started a change that is still in progress.
         await RepeatAsync(
             () =>
                 MemberDirectory.Of(first.Replica.Membership).Removed.Contains(removed)

@@ -34,7 +34,7 @@ public abstract class EngineServers
     private protected static Task PutAsync(ConcordServer server, string key, string value) =>
         RepeatAsync(() => PutOnceAsync(server, key, value), $"{key} is written");
 
-    /// <summary>On a busy machine, a leader may lose its place at any time, and calls fail then.</summary>
+    /// <summary>On a busy machine, a leader may lose its leadership at any time, and calls fail then.</summary>
     private protected static Task RepeatAsync(Func<Task> call, string what) =>
         Wait.UntilAsync(
             async () =>

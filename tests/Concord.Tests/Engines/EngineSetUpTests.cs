@@ -8,7 +8,7 @@ using Concord.ZooKeeper;
 
 namespace Concord.Tests.Engines;
 
-/// <summary>Stores that somebody else looks after, and that allow their users only a little.</summary>
+/// <summary>Tests stores that somebody else operates, and that give their users only few permissions.</summary>
 public sealed class EngineSetUpTests(SharedZooKeeper zooKeeper)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -127,7 +127,7 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
         Assert.Contains(rest.Messages, static message => message.Entries.Span[0].Index == new LogIndex(151));
     }
 
-    /// <summary>The servers lead in turns, and each knows only what it has removed itself.</summary>
+    /// <summary>The servers lead in turns, and each knows only which blocks it has removed itself.</summary>
     [Theory]
     [InlineData("redis")]
     [InlineData("etcd")]
@@ -232,7 +232,7 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
         Assert.Null(problems[^1]);
     }
 
-    /// <summary>Such a member looks well until somebody waits for its answer.</summary>
+    /// <summary>Such a member looks healthy until somebody waits for its answer.</summary>
     [Theory]
     [InlineData("etcd")]
     [InlineData("zookeeper")]
@@ -316,9 +316,7 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
 
     private static EngineStore Open(string url) => new EngineAddress(url).Open("c", static _ => { });
 
-    /// <summary>
-    /// A real server for one test. The ZooKeeper is shared, and the test has a path of its own there.
-    /// </summary>
+    /// <summary>A real server for one test. The ZooKeeper is shared, and the test has its own path there.</summary>
     private async Task<Place> OpenAsync(string kind)
     {
         if (kind != "zookeeper")

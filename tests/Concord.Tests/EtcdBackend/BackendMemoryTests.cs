@@ -7,7 +7,7 @@ namespace Concord.Tests.EtcdBackend;
 
 /// <summary>
 /// Measures the additional memory for writing a database with a hundred thousand keys, or a million with
-/// CONCORD_LONG=1. Alone, because memory is the process's.
+/// CONCORD_LONG=1. No other test runs at the same time, because the memory of the whole process is measured.
 /// </summary>
 [CollectionDefinition(nameof(BackendMemoryTests), DisableParallelization = true)]
 [Collection(nameof(BackendMemoryTests))]

@@ -47,7 +47,7 @@ public sealed class GatewayStartTests(RestServer server) : IClassFixture<RestSer
             (await admin.GetAsync("/readyz", RestServer.Patience)).StatusCode
         );
 
-        // It is also an answer that there are no routes yet.
+        // An answer that there are no routes yet is enough to become ready.
         await using var told = await TestGateway.StartAsync(server, "empty");
         Assert.Equal(HttpStatusCode.OK, (await told.Admin.GetAsync("/readyz", RestServer.Patience)).StatusCode);
     }

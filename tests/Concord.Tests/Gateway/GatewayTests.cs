@@ -270,8 +270,8 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
     }
 
     /// <summary>
-    /// The user decides which instance is first. So each further try would go to the same one, unless it is avoided. If
-    /// chance decided, the test would often pass without that too.
+    /// The user decides which instance is first. So each further try would go to the same one, unless it is avoided.
+    /// With a random choice, the test would often pass even without this rule.
     /// </summary>
     [Fact]
     public async Task A_second_try_goes_to_another_instance_whatever_the_first_was_chosen_by()

@@ -7,7 +7,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Concord.Tests.Gateway;
 
-/// <summary>A gateway in the process of the test, with its own environment and its needs from the server.</summary>
+/// <summary>
+/// A gateway in the process of the test. It has its own environment, and the data that it needs on the server.
+/// </summary>
 internal sealed class TestGateway : IAsyncDisposable
 {
     private readonly RestServer _server;

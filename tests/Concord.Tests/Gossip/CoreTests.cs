@@ -348,8 +348,8 @@ public sealed class CoreTests
     }
 
     /// <summary>
-    /// A new process counts from 0 again. The memory of the others about the old process tells it to use a higher
-    /// number.
+    /// A new process counts from 0 again. The others remember the old process, so the new one learns that it must use a
+    /// higher number.
     /// </summary>
     [Fact]
     public void A_member_that_left_comes_back_at_its_address()

@@ -4,8 +4,8 @@ using Concord.Gossip;
 namespace Concord.Tests.Gossip;
 
 /// <summary>
-/// Members on a network of their own: everything takes one millisecond, packets go through the codec, and links and
-/// members can fail. Time goes from one event to the next.
+/// Members on a simulated network. Each delivery takes one millisecond, packets go through the codec, and links and
+/// members can fail. The time jumps from one event to the next.
 /// </summary>
 internal sealed class GossipGroup
 {
@@ -70,7 +70,7 @@ internal sealed class GossipGroup
         }
     }
 
-    /// <summary>Lets everything happen that happens in the next milliseconds.</summary>
+    /// <summary>Runs all events of the next milliseconds.</summary>
     public void Run(long milliseconds)
     {
         long end = Now + milliseconds;

@@ -4,7 +4,7 @@ using CsCheck;
 namespace Concord.Tests.Gossip;
 
 /// <summary>
-/// A member gets any messages in any order, as one with the key could send them, and stays within its rules.
+/// A member must keep its rules when it gets any messages in any order. Anybody with the key could send them.
 /// </summary>
 public sealed class HostileInputTests
 {

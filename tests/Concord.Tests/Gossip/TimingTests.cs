@@ -5,8 +5,8 @@ namespace Concord.Tests.Gossip;
 public sealed class TimingTests
 {
     /// <summary>
-    /// The formula with α = 4, β = 6 and an interval of 1 s: min, after one confirmation, max; 2 confirmations bring it
-    /// to min.
+    /// Tests the formula with α = 4, β = 6 and an interval of 1 s. The values are the minimum, the time after one
+    /// confirmation, and the maximum. Two confirmations reduce it to the minimum.
     /// </summary>
     [Theory]
     [InlineData(5, 4_000, 11_381, 24_000)]

@@ -102,7 +102,7 @@ internal sealed class TranscriptGroup
         _group.Perform(member);
     }
 
-    /// <summary>tell a suspect b/0 from c; tell a alive b/3 at 9; tell a dead b/0 from c.</summary>
+    /// <summary>Format: "tell a suspect b/0 from c", "tell a alive b/3 at 9" or "tell a dead b/0 from c".</summary>
     private static GossipMessage Rumour(string[] words)
     {
         string[] subject = words[1].Split('/');
@@ -140,7 +140,7 @@ internal sealed class TranscriptGroup
         }
     }
 
-    /// <summary>member a b c; member a at 9.</summary>
+    /// <summary>Format: "member a b c" or "member a at 9".</summary>
     private void Members(string[] arguments)
     {
         int at = Array.IndexOf(arguments, "at");
@@ -157,7 +157,7 @@ internal sealed class TranscriptGroup
         _quiet = false;
     }
 
-    /// <summary>cut a b: both ways. cut a &gt; b: one way.</summary>
+    /// <summary>Format: "cut a b" cuts both directions, "cut a &gt; b" only one.</summary>
     private void Cut(string[] arguments)
     {
         _cut.Add((arguments[0], arguments[^1]));

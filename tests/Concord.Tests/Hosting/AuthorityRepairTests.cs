@@ -136,7 +136,7 @@ public sealed class AuthorityRepairTests
     }
 
     /// <summary>
-    /// Sends the bytes in pieces of the given sizes and reads as much as is shown after each, part of it at a time.
+    /// Sends the bytes in pieces of the given sizes. After each piece, it reads all available output in several parts.
     /// </summary>
     private static byte[] Pass(byte[] input, int[] cuts)
     {

@@ -56,7 +56,7 @@ public sealed class ConnectionLimitTests
         crowd.ForEach(static one => one.Features.Get<ConnectionPlace>()!.Spoke());
         Assert.False(limit.TryAdmit(Connection("10.0.0.1")));
 
-        // The newest ones go, until the other address has half as many.
+        // The newest connections are closed, until the other address has half as many.
         Assert.True(limit.TryAdmit(Connection("10.0.0.2")));
         Assert.True(limit.TryAdmit(Connection("10.0.0.2")));
         Assert.False(limit.TryAdmit(Connection("10.0.0.2")));
@@ -114,11 +114,11 @@ public sealed class ConnectionLimitTests
             }
             catch (SocketException error) when (i >= 2 && error.SocketErrorCode == SocketError.ConnectionReset)
             {
-                // Closed already.
+                // The connection is already closed.
             }
         }
 
-        // Two silent connections have a place beside the client. The server closes the others.
+        // There is room for two silent connections in addition to the client. The server closes the others.
         Assert.All(sockets[2..], socket => Assert.Equal(0, Read(socket)));
         Assert.Equal(
             "ok\n",

@@ -74,7 +74,7 @@ public sealed class CountedCallTests
     }
 
     /// <summary>
-    /// A form that is not carried out comes back in a page, which may be several times as long. Anybody may send one.
+    /// A refused form comes back in a page, which may be several times as long. Anybody may send a form.
     /// </summary>
     [Fact]
     public async Task A_form_counts_for_the_page_that_it_comes_back_in()
@@ -238,7 +238,9 @@ public sealed class CountedCallTests
         Assert.Contains("too many requests", call.ResponseStream.Current.CancelReason, StringComparison.Ordinal);
     }
 
-    /// <summary>Anybody may send JSON, and is asked who it is when it has been parsed.</summary>
+    /// <summary>
+    /// Anybody may send JSON, because the server checks the user only after it has parsed the request.
+    /// </summary>
     [Fact]
     public async Task Json_counts_for_the_objects_that_are_made_of_it()
     {
@@ -312,7 +314,9 @@ public sealed class CountedCallTests
         await Wait.UntilAsync(() => memory.Taken >= CallMemory.BytesPerCall + 28_000, "the headers are counted");
     }
 
-    /// <summary>Anybody may ask for them, and they are long. Clients at other addresses still get answers.</summary>
+    /// <summary>
+    /// Anybody may ask for the metrics, and they are long. Clients at other addresses still get answers.
+    /// </summary>
     [Fact]
     public async Task Metrics_that_nobody_takes_have_a_limit()
     {
@@ -339,7 +343,9 @@ public sealed class CountedCallTests
         }
     }
 
-    /// <summary>Anybody may open a web socket, and is asked who it is when its first message is complete.</summary>
+    /// <summary>
+    /// Anybody may open a web socket, because the server checks the user only when the first message is complete.
+    /// </summary>
     [Fact]
     public async Task A_part_of_a_web_sockets_message_counts()
     {
@@ -354,7 +360,7 @@ public sealed class CountedCallTests
         Assert.Contains("too many requests", Encoding.UTF8.GetString(answer, 0, read.Count), StringComparison.Ordinal);
     }
 
-    /// <summary>One stream may have any number of them.</summary>
+    /// <summary>One stream may have any number of watches.</summary>
     [Fact]
     public async Task Watches_count_for_the_address_of_their_client()
     {
@@ -379,8 +385,8 @@ public sealed class CountedCallTests
             .Kv(isAccessChecked ? await server.AsAsync("root") : server.Anonymous)
             .PutAsync(new() { Key = Key, Value = ByteString.CopyFrom(new byte[ValueBytes]) });
 
-        // The web server gives up a client that takes nothing for some seconds. A busy machine may need longer for the
-        // calls of a test.
+        // The web server disconnects a client that reads nothing for some seconds. A busy machine may need longer for
+        // the calls of a test.
         var kestrel = server.Server.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
         kestrel.Limits.MinResponseDataRate = null;
         return server;
@@ -404,7 +410,9 @@ public sealed class CountedCallTests
         Fill(memory, left);
     }
 
-    /// <summary>Others take all but so much. No address gets more than half of what is left.</summary>
+    /// <summary>
+    /// Uses up all memory except for this amount. No address gets more than half of the remaining memory.
+    /// </summary>
     private static void Fill(CallMemory memory, long left)
     {
         for (var i = 0; memory.Most - memory.Taken > left; i++)

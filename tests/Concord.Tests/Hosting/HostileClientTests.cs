@@ -12,8 +12,8 @@ using Grpc.Net.Client;
 namespace Concord.Tests.Hosting;
 
 /// <summary>
-/// Bytes that no client sends: the server answers or closes, goes on serving others, and takes no more memory than
-/// there are bytes. CONCORD_LONG=1 tries fifty times as many.
+/// Sends bytes that no real client sends. The server must answer or close the connection, keep serving others, and take
+/// no more memory than there are bytes. CONCORD_LONG=1 tries fifty times as many inputs.
 /// </summary>
 public sealed class HostileClientTests(EtcdServer server) : IClassFixture<EtcdServer>
 {
@@ -85,7 +85,7 @@ public sealed class HostileClientTests(EtcdServer server) : IClassFixture<EtcdSe
             var status = await CallAsync(method, Garbage(method, random));
             answers[status] = answers.GetValueOrDefault(status) + 1;
 
-            // Of all the codes these are the server's own faults.
+            // These codes mean a fault of the server itself.
             Assert.True(
                 status is not (StatusCode.Unknown or StatusCode.DataLoss or StatusCode.DeadlineExceeded),
                 $"seed {seed}, {method.FullName}: {status}"
@@ -110,7 +110,7 @@ public sealed class HostileClientTests(EtcdServer server) : IClassFixture<EtcdSe
             random.NextBytes(bytes);
             if (random.Next(2) == 0)
             {
-                // A length that promises more than will ever come.
+                // This length announces more bytes than will ever arrive.
                 BitConverter.TryWriteBytes(bytes.AsSpan(0, Math.Min(4, bytes.Length)), random.Next());
             }
 
@@ -132,7 +132,7 @@ public sealed class HostileClientTests(EtcdServer server) : IClassFixture<EtcdSe
                 bytes[at] = (byte)random.Next(256);
                 break;
             case 2:
-                // As in lengths that are far too large.
+                // These bytes occur in lengths that are far too large.
                 bytes.AsSpan(at, Math.Min(3, bytes.Length - at)).Fill(0xff);
                 break;
             default:
@@ -171,7 +171,7 @@ public sealed class HostileClientTests(EtcdServer server) : IClassFixture<EtcdSe
         }
     }
 
-    /// <summary>What a real client sends for a handful of calls.</summary>
+    /// <summary>Records the bytes that a real client sends for a few calls.</summary>
     private async Task<byte[]> RecordAsync()
     {
         using var recorder = new RecordingProxy(new Uri(server.Url).Port);
@@ -210,7 +210,7 @@ public sealed class HostileClientTests(EtcdServer server) : IClassFixture<EtcdSe
             return bytes;
         }
 
-        // Fields of the message with values at random, then perhaps changed.
+        // Writes the fields of the message with random values. The bytes may be changed afterwards.
         var output = new MemoryStream();
         var coded = new CodedOutputStream(output);
         foreach (var field in method.InputType.Fields.InDeclarationOrder())

@@ -12,7 +12,7 @@ public sealed class LeaderMonitorTests
         using var store = new LeaderlessStore();
         using var monitor = new LeaderMonitor(store, new());
 
-        // With the default election timeout, there is one look each second.
+        // With the default election timeout, there is one check each second.
         List<int> stays = [];
         while (stays.Sum() < 3600)
         {

@@ -114,7 +114,7 @@ public sealed class LoggingTests
 
         public void Dispose()
         {
-            // Nothing is held.
+            // There is nothing to dispose.
         }
     }
 }

@@ -6,7 +6,8 @@ using System.Text;
 namespace Concord.Tests.Hosting;
 
 /// <summary>
-/// Speaks HTTP/2 by frames (RFC 9113), to do what no client's library does: ask, and never take the answer.
+/// Sends single HTTP/2 frames (RFC 9113). So it can do what no client library does: send a request and never read the
+/// answer.
 /// </summary>
 internal sealed class RawHttp2Client : IDisposable
 {
@@ -63,7 +64,7 @@ internal sealed class RawHttp2Client : IDisposable
 
     public Task GetAsync(string path) => AskAsync("GET", path, isAll: true, []);
 
-    /// <summary>Completes when the server has ended a stream before its time.</summary>
+    /// <summary>Completes when the server has ended a stream early.</summary>
     public async Task WaitForResetAsync(int stream)
     {
         while (true)

@@ -5,7 +5,7 @@ namespace Concord.Tests.Hosting;
 
 public sealed class ServerLoggingTests
 {
-    /// <summary>The framework would log the text of every error that a client is answered.</summary>
+    /// <summary>The framework would log the text of every error that is returned to a client.</summary>
     [Fact]
     public void Answers_to_clients_are_not_logged()
     {

@@ -6,7 +6,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Installing;
 
-/// <summary>A server in an Aspire application, as far as the model goes: containers need an engine.</summary>
+/// <summary>
+/// Tests the model of an Aspire application with a server. It starts no containers, because they need an engine.
+/// </summary>
 public sealed class AspireTests
 {
     [Fact]
@@ -44,7 +46,7 @@ public sealed class AspireTests
         Assert.Contains(address, started.EnvironmentVariables);
     }
 
-    /// <summary>What Aspire hands to tools that deploy the application.</summary>
+    /// <summary>Tests the manifest that Aspire gives to deployment tools.</summary>
     [Fact]
     public async Task The_published_application_has_the_image_the_volume_and_the_port()
     {

@@ -4,7 +4,7 @@ using Concord.Tests.Rules;
 
 namespace Concord.Tests.Installing;
 
-/// <summary>The settings that the Debian package brings, as they are and with their examples.</summary>
+/// <summary>Tests the settings file of the Debian package, unchanged and with its examples switched on.</summary>
 public sealed partial class DebianSettingsTests
 {
     [Theory]

@@ -6,8 +6,8 @@ using k8s.Models;
 namespace Concord.Tests.Installing;
 
 /// <summary>
-/// The manifests in deploy/kubernetes: no cluster is needed to find a field that Kubernetes does not have, or a name
-/// that leads nowhere.
+/// Checks the manifests in deploy/kubernetes without a cluster. It finds fields that Kubernetes does not have, and
+/// names that refer to nothing.
 /// </summary>
 public sealed class ManifestTests
 {
@@ -53,7 +53,7 @@ public sealed class ManifestTests
     public void The_environment_is_what_the_server_understands(string file)
     {
         var set = Read(file).OfType<V1StatefulSet>().Single();
-        // What Kubernetes fills in for the first member.
+        // The values that Kubernetes fills in for the first member.
         var variables = new Dictionary<string, string> { ["CONCORD_NAME"] = $"{set.Metadata.Name}-0" };
         var given = set.Spec.Template.Spec.Containers.Single().Env.Where(variable => variable.Value is not null);
         foreach (var variable in given)
@@ -83,7 +83,7 @@ public sealed class ManifestTests
         var apart = set.Spec.Template.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution;
         Assert.Contains(apart, term => term.TopologyKey == "kubernetes.io/hostname");
         Assert.Equal("1", all.OfType<V1PodDisruptionBudget>().Single().Spec.MaxUnavailable.Value);
-        // They need each other's addresses to become ready.
+        // The members need each other's addresses to become ready.
         var members = all.OfType<V1Service>().Single(service => service.Metadata.Name == set.Spec.ServiceName);
         Assert.True(members.Spec.PublishNotReadyAddresses);
         Assert.Equal("Parallel", set.Spec.PodManagementPolicy);

@@ -34,7 +34,10 @@ public sealed class PackageProjectTests
         Assert.StartsWith("# ", Repository.Read($"src/{project}/README.md"), StringComparison.Ordinal);
     }
 
-    /// <summary>A tool carries all it needs. A library would name a package that does not exist.</summary>
+    /// <summary>
+    /// A tool contains all its dependencies. A library that refers to an unpacked project would name a package that
+    /// does not exist.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Packages))]
     public void A_library_needs_packages_only(string project)

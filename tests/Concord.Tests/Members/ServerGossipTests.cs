@@ -98,8 +98,8 @@ public sealed class ServerGossipTests : IDisposable
     }
 
     /// <summary>
-    /// Two of three servers are lost for good, and the cluster goes on with the third. It hears no other server, but it
-    /// is not cut off: instances on dead hosts must not stay as they are.
+    /// Two of three servers are lost permanently, and the cluster continues with the third. It hears no other server,
+    /// but it is not cut off: instances on dead hosts must not stay as they are.
     /// </summary>
     [Fact]
     public async Task A_server_without_others_believes_that_a_host_is_dead()

@@ -3,7 +3,7 @@ using Concord.Tests.Redis;
 
 namespace Concord.Tests.Mirrors;
 
-/// <summary>What people mistype: the answer names what is wrong and what to do, and nothing is stored.</summary>
+/// <summary>For a mistyped input, the answer says what is wrong and what to do, and nothing is stored.</summary>
 public sealed class MirrorInputTests
 {
     private static readonly string[] Orders = ["--app", "orders", "--env", "prod"];

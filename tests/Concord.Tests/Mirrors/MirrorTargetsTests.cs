@@ -4,7 +4,7 @@ using Concord.Server.Settings;
 
 namespace Concord.Tests.Mirrors;
 
-/// <summary>Which hosts a server connects to because somebody asked for a mirror.</summary>
+/// <summary>Tests which hosts a server may connect to for a mirror.</summary>
 public sealed class MirrorTargetsTests
 {
     [Theory]

@@ -9,12 +9,14 @@ using Concord.Tests.Redis;
 
 namespace Concord.Tests.Mirrors;
 
-/// <summary>Settings that are kept in real stores, which die, forget and are written to by others.</summary>
+/// <summary>
+/// Tests mirrors in real stores. The stores are killed, lose data, and are changed by other programs.
+/// </summary>
 public sealed class MirrorTests(SharedZooKeeper zooKeeper)
 {
     /// <summary>
-    /// Readers see whole releases, and never an older one after a newer one. That holds for Redis only if it keeps what
-    /// it was given.
+    /// Readers see whole releases, and never an older one after a newer one. That holds for Redis only if it persists
+    /// its writes.
     /// </summary>
     [Theory]
     [InlineData("redis", 4, "--appendonly", "yes", "--appendfsync", "always")]
@@ -42,7 +44,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
             await other.KillAsync();
             if (kill % 2 == 0)
             {
-                // It misses all that is published now.
+                // The store misses all releases that are published now.
                 await publishing;
             }
 
@@ -74,7 +76,8 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
         await AddAsync(concord, url);
         await HoldsAsync(url, "a=1 b/c=2");
 
-        // Whoever may write all keys may have written anything; it ends neither the server nor the other mirrors.
+        // A user who may write all keys may have written anything. That must stop neither the server nor the other
+        // mirrors.
         await concord.Server.Replica.ProposeAsync(
             new WriteCommand(new PutOperation("/concord/mirrors/broken"u8.ToArray(), "{}"u8.ToArray())),
             default
@@ -114,7 +117,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
             )
         );
 
-        // Whoever has read before writes nothing.
+        // A writer that has read before the last change writes nothing.
         Assert.False(await settings.TryReplaceAsync(found, default));
         await concord.ReleaseAsync("other/prod", "wakes=the keeper");
         await HoldsAsync(other.Url, "a=1");
@@ -179,8 +182,8 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     }
 
     /// <summary>
-    /// Proxies and old versions quote the command that they do not know. What a mirror says is in the log and in the
-    /// list of mirrors.
+    /// Proxies and old versions quote the command that they do not know. The error of a mirror appears in the log and
+    /// in the list of mirrors.
     /// </summary>
     [Fact]
     public async Task A_password_that_the_store_repeats_is_not_shown()
@@ -264,7 +267,8 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     }
 
     /// <summary>
-    /// Reads all the time, as services do. Both settings are always of one release, and releases follow each other.
+    /// Reads all the time, as services do. Both settings must always come from one release, and releases must come in
+    /// order.
     /// </summary>
     private static async Task ReadAsync(string url, CancellationToken stop)
     {
@@ -285,7 +289,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
             }
             catch (Exception away) when (away is MirrorException or OperationCanceledException)
             {
-                // Killed, or the test is over.
+                // The store was killed, or the test is over.
             }
         }
     }

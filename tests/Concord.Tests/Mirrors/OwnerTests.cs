@@ -11,7 +11,9 @@ namespace Concord.Tests.Mirrors;
 /// </summary>
 public sealed class OwnerTests
 {
-    /// <summary>Servers that are started with the same flags have the same cluster id, and are two clusters.</summary>
+    /// <summary>
+    /// Servers that are started with the same flags have the same cluster id, although they are two clusters.
+    /// </summary>
     [Fact]
     public async Task Another_concord_does_not_write_over_a_mirror()
     {
@@ -21,11 +23,11 @@ public sealed class OwnerTests
         Assert.Equal(first.Server.Replica.Status.ClusterId, second.Server.Replica.Status.ClusterId);
         await first.ReleaseAsync("orders/prod", "a=1");
 
-        // The consent to replace is for what is there now, not for a Concord that takes over later.
+        // The permission to replace applies to the current content, not to a Concord that takes over later.
         await MirrorTests.AddAsync(first, redis.Url, "--replace");
         await MirrorTests.HoldsAsync(redis.Url, "a=1");
 
-        // The same settings today, and others tomorrow.
+        // The settings are the same now, but they may differ later.
         await second.ReleaseAsync("orders/prod", "a=1");
         await MirrorTests.AddAsync(second, redis.Url);
         var refused = await MirrorTests.StateAsync(second, static state => state.Error is not null);
@@ -69,7 +71,7 @@ public sealed class OwnerTests
         await MirrorTests.HoldsAsync(redis.Url, "a=4");
     }
 
-    /// <summary>A restored backup has everything that the original has, but for the id of its cluster.</summary>
+    /// <summary>A restored backup has everything that the original has, except for the id of its cluster.</summary>
     [Fact]
     public async Task A_restored_backup_leaves_the_stores_of_the_original_alone()
     {

@@ -7,8 +7,8 @@ using Concord.Tests.Redis;
 namespace Concord.Tests.Mirrors;
 
 /// <summary>
-/// A store that services read, of one test: a real server on loopback with a directory of its own. It can be killed,
-/// and started again at the same address with what it had. Redis keeps it only if it is told to.
+/// A real store for one test, on loopback and with its own directory. It can be killed, and restarted at the same
+/// address with its data. Redis keeps its data only if it is configured to.
 /// </summary>
 internal sealed class RealStore : IAsyncDisposable
 {
@@ -26,7 +26,7 @@ internal sealed class RealStore : IAsyncDisposable
         _process = Run();
     }
 
-    /// <summary>Without a path.</summary>
+    /// <summary>The address of the store, without a path.</summary>
     public string Url { get; }
 
     /// <param name="kind">redis, etcd or zookeeper.</param>
@@ -62,7 +62,8 @@ internal sealed class RealStore : IAsyncDisposable
 
     public void Restart() => _process = Run();
 
-    /// <summary>Copies its data. When the result is disposed, the data is as it was. The store must be killed by then.
+    /// <summary>
+    /// Copies the data of the store. Disposing the result restores this copy. The store must be killed by then.
     /// </summary>
     public IDisposable Remember()
     {
@@ -101,7 +102,7 @@ internal sealed class RealStore : IAsyncDisposable
             {
                 try
                 {
-                    // A client of its own for each attempt: those of etcd pause between two.
+                    // Each attempt uses a new client, because etcd's clients pause between two attempts.
                     await using var settings = MirrorStores.Open(Url, "nothing");
                     return (await settings.ReadValuesAsync(default)).Count == 0;
                 }
@@ -164,7 +165,7 @@ internal sealed class RealStore : IAsyncDisposable
             """
         );
 
-        // It lives for seconds: a machine that starts soon is worth more than one that runs fast.
+        // The process runs only for seconds, so a quick start of the virtual machine matters more than its speed.
         string[] soon = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx128m"];
         return Program(
             "java",
@@ -177,7 +178,7 @@ internal sealed class RealStore : IAsyncDisposable
     {
         var process = Process.Start(_start)!;
 
-        // What it says is of no interest, and must not fill the pipes.
+        // The output is not needed, but it must not fill the pipes.
         process.OutputDataReceived += static (_, _) => { };
         process.ErrorDataReceived += static (_, _) => { };
         process.BeginOutputReadLine();
@@ -190,7 +191,7 @@ internal sealed class RealStore : IAsyncDisposable
 
 internal static class MirrorStoreSteps
 {
-    /// <summary>Reads, then writes in the place of it.</summary>
+    /// <summary>Reads the current content, and then replaces it.</summary>
     public static async Task<bool> ReplaceAsync(this IMirrorStore store, MirroredSettings settings)
     {
         await store.ReadAsync(default);

@@ -5,8 +5,8 @@ using Concord.Tests.Mirrors;
 namespace Concord.Tests.Mirrors;
 
 /// <summary>
-/// One ZooKeeper for all tests that neither kill it nor set it up in their own way: starting one takes seconds. Each
-/// test has paths of its own. It starts when the first test asks for it.
+/// One ZooKeeper for all tests that do not kill it or need special settings, because a start takes seconds. Each test
+/// has its own paths. It starts when the first test asks for it.
 /// </summary>
 public sealed class SharedZooKeeper : IAsyncDisposable
 {

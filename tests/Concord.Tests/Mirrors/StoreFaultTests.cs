@@ -62,7 +62,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         );
     }
 
-    /// <summary>Many are set up to end connections that say nothing for a while.</summary>
+    /// <summary>Many Redis servers are configured to close idle connections.</summary>
     [Fact]
     public async Task A_read_succeeds_after_redis_has_closed_the_connection()
     {
@@ -86,7 +86,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         Assert.Contains("noeviction", (await RefusalAsync(other.Url)).Remedy, StringComparison.Ordinal);
     }
 
-    /// <summary>What Redis says in cases that no test sets up.</summary>
+    /// <summary>These are errors of Redis in situations that no test sets up.</summary>
     [Theory]
     [InlineData("READONLY You can't write against a read only replica.", "the address of the master")]
     [InlineData("MOVED 3999 127.0.0.1:6381", "the node that holds the key")]

@@ -4,7 +4,7 @@ using Concord.Tests.Redis;
 
 namespace Concord.Tests.Mirrors;
 
-/// <summary>The way in: what services read in another store today becomes a draft.</summary>
+/// <summary>Tests the import: the settings that services read from another store become a draft.</summary>
 public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
 {
     [Theory]
@@ -63,7 +63,7 @@ public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
         Assert.True(run.Out.StartsWith("a = 1\n", StringComparison.Ordinal), run.Out + run.Error);
         Assert.Contains("'db.host' becomes 'db:host'", run.Error, StringComparison.Ordinal);
 
-        // Some keep all settings in one text.
+        // Some users keep all settings in one text.
         run = await cli.RunAsync("config", "import", url, "orders/dev", "--key", "document", "--dry-run");
         Assert.Contains("A document in json", run.Out, StringComparison.OrdinalIgnoreCase);
     }

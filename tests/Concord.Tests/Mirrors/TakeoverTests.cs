@@ -30,7 +30,7 @@ public sealed class TakeoverTests
         await ReleaseAsync(cluster.ClientUrl(await cluster.LeaderAsync()), "2");
         await MirrorTests.HoldsAsync(other.Url, "a=2");
 
-        // The former leader comes back, and the present one ends in its turn.
+        // The former leader comes back, and then the current leader ends.
         await cluster.StartAsync(leader);
         await cluster.StopAsync(await cluster.LeaderAsync());
         await ReleaseAsync(cluster.ClientUrl(await cluster.LeaderAsync()), "3");

@@ -7,7 +7,7 @@ using Concord.ZooKeeper;
 namespace Concord.Tests.Mirrors;
 
 /// <summary>
-/// What only ZooKeeper has: a tree, documents in one node, rights on nodes, and little room in each request.
+/// Tests what is special in ZooKeeper: a tree, documents in one node, rights on nodes, and a small limit for requests.
 /// </summary>
 public sealed class ZooKeeperTests(SharedZooKeeper shared)
 {
@@ -69,7 +69,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         Assert.Null(
             await client.CommitAsync(
                 [
-                    // Curator makes the nodes between with an empty text.
+                    // Curator creates the intermediate nodes with an empty text.
                     new CreateNode("/curator", [], AccessRule.Open),
                     new CreateNode("/curator/orders", [], AccessRule.Open),
                     new CreateNode("/curator/orders/Pricing", [], AccessRule.Open),

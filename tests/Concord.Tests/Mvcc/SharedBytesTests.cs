@@ -4,7 +4,7 @@ using Concord.Mvcc;
 
 namespace Concord.Tests.Mvcc;
 
-/// <summary>A version may keep the bytes of its command. Nothing but the memory may show the difference.</summary>
+/// <summary>A version may share the bytes of its command. That must affect only the use of memory.</summary>
 public sealed class SharedBytesTests
 {
     [Theory]

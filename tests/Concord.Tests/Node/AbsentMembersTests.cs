@@ -3,7 +3,7 @@ using Concord.Raft;
 
 namespace Concord.Tests.Node;
 
-/// <summary>Servers come and go by themselves where a store has the only vote.</summary>
+/// <summary>If a store has the only vote, servers join and leave automatically.</summary>
 public sealed class AbsentMembersTests
 {
     private const int Long = 100;

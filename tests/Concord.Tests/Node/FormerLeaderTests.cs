@@ -13,7 +13,7 @@ public sealed class FormerLeaderTests
         var group = new NodeGroup(1, 2, 3);
         group.Elect(1);
 
-        // The word of leader 1 reaches member 3. Its entries reach nobody.
+        // Member 3 gets the answer of leader 1. The leader's entries reach nobody.
         group.CutOff.Add(1);
         var (_, first, term) = group[1]
             .ProposeFor([NodeDriver.Encode(NodeDriver.Put("a", "1")), NodeDriver.Encode(NodeDriver.Put("b", "1"))]);

@@ -260,7 +260,7 @@ public sealed class PeerNetworkTests
             Assert.Equal((b.Id, PeerEvent.Unreachable), await a.NextEventAsync());
         }
 
-        // The told address works, and a leader is answered there.
+        // The address that the sender announced works, and a leader is answered there.
         Assert.False(a.Network.Send(new RaftMessage.HeartbeatResponse(a.Id, b.Id, new(2), 0)));
         await a.ExpectAsync(b.Id, PeerEvent.Connected);
     }

@@ -3,7 +3,7 @@ using Concord.Raft.Stores;
 
 namespace Concord.Tests.Raft;
 
-/// <summary>The order of requests to a store, and what follows if an answer is lost.</summary>
+/// <summary>Tests the order of requests to a store, and what happens if an answer is lost.</summary>
 public sealed class StoreVoterTests
 {
     private static readonly MemberId Store = new(MemberId.FirstStore);
@@ -203,7 +203,7 @@ public sealed class StoreVoterTests
         Assert.Equal(Server, vote.Record.Vote);
     }
 
-    /// <summary>A firewall or a wrong address refuses connections too, and the leader is well.</summary>
+    /// <summary>A firewall or a wrong address refuses connections too, while the leader is healthy.</summary>
     [Fact]
     public void A_refused_connection_proves_once_that_the_leader_has_ended()
     {
@@ -256,7 +256,7 @@ public sealed class StoreVoterTests
         Assert.Equal(2, terms.Distinct().Count());
     }
 
-    /// <summary>What a store has whose members are these servers.</summary>
+    /// <summary>The record of a store whose members are these servers.</summary>
     private static StoreRecord Log(int entries, params MemberId[] servers) =>
         StoreRecord
             .New(7, Store)
@@ -275,7 +275,7 @@ public sealed class StoreVoterTests
             Term = new(1),
         };
 
-    /// <summary>The server answers the store's question where their logs agree.</summary>
+    /// <summary>The server answers the store's question about the last entry at which their logs agree.</summary>
     private void Acknowledge(LogIndex last)
     {
         var messages = new List<RaftMessage>();

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Redis;
 
-/// <summary>What one client may cost.</summary>
+/// <summary>Tests the limits on the resources that one client may use.</summary>
 public sealed class BoundTests
 {
     [Fact]
@@ -24,7 +24,8 @@ public sealed class BoundTests
         );
         using var client = await server.ConnectAsync();
 
-        // 40 KB each: far more than the sockets and the server's buffers hold, so the server has to wait.
+        // Each answer has 40 KB. Together that is far more than the sockets and the server's buffers hold, so the
+        // server has to wait.
         const int Asked = 2000;
         var sending = client.SendAsync(
             string.Concat(Enumerable.Repeat(RawRedisClient.Encode("HGETALL", "orders"), Asked))
@@ -113,7 +114,7 @@ public sealed class BoundTests
     }
 
     /// <summary>
-    /// A short command may ask for one value twenty thousand times. The server writes as much as the client takes.
+    /// A short command may ask for one value twenty thousand times. The server writes only as much as the client reads.
     /// </summary>
     [Theory]
     [InlineData("HGETALL", 1)]
@@ -132,7 +133,7 @@ public sealed class BoundTests
             new Pipe(new PipeOptions(pauseWriterThreshold: 65_536, resumeWriterThreshold: 32_768))
         );
         var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
-        // Time stands still, so that the command does not give way to others before it waits for its client.
+        // Time stands still, so that the command does not yield to others before it waits for its client.
         var outbox = new Outbox(toServer.Reader, toClient.Writer, new FakeTimeProvider());
         var session = new RedisSession(redisPort, new(redisPort.Callers, "", null), outbox, toClient.Writer, default);
 
@@ -203,7 +204,7 @@ public sealed class BoundTests
         using var client = await server.ConnectAsync();
         await client.AskAsync("MULTI");
 
-        // Arguments without a byte: each takes some memory all the same.
+        // Empty arguments still take some memory.
         var command = RawRedisClient.Encode(["HMGET", .. Enumerable.Repeat("", 20_000)]);
         var answer = "";
         for (var i = 0; i < 20 && !answer.StartsWith('-'); i++)
@@ -269,7 +270,9 @@ public sealed class BoundTests
         Assert.NotSame(before, redisPort.Hashes.Find(redisPort.View(), "orders/x"u8));
     }
 
-    /// <summary>A thousand patterns that all match, and a release of what many environments share.</summary>
+    /// <summary>
+    /// There are a thousand patterns that all match, and a release of settings that many environments share.
+    /// </summary>
     [Fact]
     public async Task Notifications_of_a_release_for_one_client_are_limited_before_they_are_made()
     {
@@ -292,7 +295,7 @@ public sealed class BoundTests
         Assert.False(subscriptions.Tell(new(state, heads!.Items, names), static _ => true, notices));
         Assert.InRange(notices.Count, Outbox.WaitingMax, Outbox.WaitingMax + (2 * Subscriptions.CountMax));
 
-        // Patterns that match nothing and take long all the same.
+        // These patterns match nothing, but they still take a long time.
         subscriptions.Clear();
         for (var i = 0; i < 64; i++)
         {
@@ -335,7 +338,7 @@ public sealed class BoundTests
         {
             if (toClient.Reader.TryRead(out var some))
             {
-                // It takes each part in good time, and all of them together are too slow.
+                // The client reads each part in time, but all parts together take too long.
                 toClient.Reader.AdvanceTo(some.Buffer.End);
                 time.Advance(Outbox.TakingMax / 4);
             }

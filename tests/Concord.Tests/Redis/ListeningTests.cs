@@ -11,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Concord.Tests.Redis;
 
 /// <summary>
-/// What clients are told when something is published: keyspace notifications and client-side caching.
+/// Tests what clients receive after a release: keyspace notifications and invalidations for client-side caching.
 /// </summary>
 public sealed class ListeningTests
 {
@@ -26,7 +26,7 @@ public sealed class ListeningTests
         await client.AskAsync("SUBSCRIBE __keyspace@0__:Orders/production");
         await client.AskAsync("PSUBSCRIBE __key*__:*");
 
-        // It hides nothing that prod has, so both views change.
+        // prod does not override this key, so both views change.
         await server.ReleaseAsync("orders/default", "a=2");
         Assert.Equal(Text("message", "__keyspace@0__:Orders/production", "hset"), await client.ReadAsync());
         Assert.Equal(Text("pmessage", "__key*__:*", "__keyspace@0__:orders", "hset"), await client.ReadAsync());
@@ -34,7 +34,7 @@ public sealed class ListeningTests
         Assert.Equal(Text("pmessage", "__key*__:*", "__keyspace@0__:orders/prod", "hset"), await client.ReadAsync());
         Assert.Equal(Text("pmessage", "__key*__:*", "__keyevent@0__:hset", "orders/prod"), await client.ReadAsync());
 
-        // What prod overrides is no news there.
+        // prod overrides this key, so its view does not change.
         await server.ReleaseAsync("orders/default", "a=2\nb=7");
         Assert.Equal(Text("pmessage", "__key*__:*", "__keyspace@0__:orders", "hset"), await client.ReadAsync());
         Assert.Equal(Text("pmessage", "__key*__:*", "__keyevent@0__:hset", "orders"), await client.ReadAsync());
@@ -68,7 +68,7 @@ public sealed class ListeningTests
         Assert.Contains("$6\r\norders\r\n", told, StringComparison.Ordinal);
         Assert.Contains("$11\r\norders/prod\r\n", told, StringComparison.Ordinal);
 
-        // Not read again, so there is nothing to say of it.
+        // The client has not read the key again, so it gets no invalidation.
         await server.ReleaseAsync("orders/default", "a=3");
         await client.AskAsync("HGETALL other");
         await server.ReleaseAsync("other/default", "a=3");
@@ -99,7 +99,8 @@ public sealed class ListeningTests
     }
 
     /// <summary>
-    /// A broadcast names keys as KEYS lists them. What the client has read by another name is told by that name too.
+    /// A broadcast names keys as KEYS lists them. If the client has read a key by another name, that name is reported
+    /// too.
     /// </summary>
     [Fact]
     public async Task A_broadcast_reaches_copies_under_any_name()
@@ -132,7 +133,7 @@ public sealed class ListeningTests
         var store = server.Server.Services.GetRequiredService<ConfigStore>();
         var names = server.Server.Services.GetRequiredService<RedisPort>().Names;
 
-        // The first takes the setting away, the second the import that it came from.
+        // The first release removes the setting. The second one removes the import that it came from.
         await server.ReleaseAsync("shared/default", "d=1");
         var first = store.View().Get(ConfigKeys.Head(ConfigPath.From("shared", "default", "", [], "id")).Span)!;
         await server.ReleaseAsync("orders/default/imports", null);
@@ -182,7 +183,9 @@ public sealed class ListeningTests
         Assert.Equal(isSubscribed, pipe.Writer.UnflushedBytes > 0);
     }
 
-    /// <summary>Whoever may write all keys may have written anything; other keys and other clients go on.</summary>
+    /// <summary>
+    /// A user who may write all keys may have written anything. Other keys and other clients must keep working.
+    /// </summary>
     [Fact]
     public async Task Damage_to_one_key_concerns_nobody_else()
     {

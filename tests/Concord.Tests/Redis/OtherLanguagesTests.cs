@@ -75,7 +75,7 @@ public sealed class OtherLanguagesTests
         await server.ReleaseAsync("orders/prod", "Greeting=hi");
         await channels.HearsAsync("pmessage", "__keyspace@0__:orders*", "__keyspace@0__:orders/prod", "hset");
 
-        // It shows what the server has pushed when it reads the next answer.
+        // The client shows the server's push messages only when it reads the next answer.
         string line;
         do
         {

@@ -30,7 +30,7 @@ internal sealed class RawRedisClient : IDisposable
     public static Task<RawRedisClient> ConnectAsync(Uri server) =>
         ConnectAsync(new IPEndPoint(IPAddress.Parse(server.Host), server.Port));
 
-    /// <summary>A command whose arguments have no spaces, and its answer as it came.</summary>
+    /// <summary>Sends a command whose arguments have no spaces, and returns the answer unchanged.</summary>
     public async Task<string> AskAsync(string command)
     {
         await SendAsync(Encode(command.Split(' ')));
@@ -75,7 +75,7 @@ internal sealed class RawRedisClient : IDisposable
         }
         catch (SocketException)
         {
-            // Closed while something was on its way.
+            // The connection was closed while data was on its way.
         }
     }
 

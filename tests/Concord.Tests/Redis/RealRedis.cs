@@ -4,7 +4,7 @@ using Concord.Tests.Client;
 
 namespace Concord.Tests.Redis;
 
-/// <summary>A redis-server of one test, reached by a socket in a directory of its own.</summary>
+/// <summary>A redis-server for one test. It listens on a socket in its own directory.</summary>
 internal sealed class RealRedis : IAsyncDisposable
 {
     private const string Program = "redis-server";

@@ -14,7 +14,7 @@ using StackExchange.Redis;
 
 namespace Concord.Tests.Redis;
 
-/// <summary>Redis clients have the users, passwords, certificates and rights of everybody else.</summary>
+/// <summary>Redis clients use the same users, passwords, certificates and rights as all other clients.</summary>
 public sealed class RedisAccessTests
 {
     private const string Heads = "/concord/config/heads/";
@@ -39,7 +39,7 @@ public sealed class RedisAccessTests
         Assert.Equal("+RESET\r\n", await client.AskAsync("RESET"));
         Assert.Equal("-NOAUTH Authentication required.\r\n", await client.AskAsync("HGETALL orders/prod"));
 
-        // A stranger may say only what a sign-in needs.
+        // A client that has not signed in may send only commands of the size that a sign-in needs.
         await client.SendAsync("*11\r\n");
         Assert.Equal("-ERR Protocol error: unauthenticated multibulk length\r\n", await client.ReadAsync());
     }
@@ -61,7 +61,7 @@ public sealed class RedisAccessTests
 
         Assert.Equal("*0\r\n", await client.AskAsync("KEYS *"));
 
-        // A view needs every layer, as everywhere.
+        // A view needs the permission for every layer, as in the other APIs.
         await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/prod/")));
         Assert.StartsWith("-NOPERM ", await client.AskAsync("HGETALL orders/prod"), StringComparison.Ordinal);
         await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/default/")));

@@ -82,7 +82,7 @@ public sealed class SameTrackingTests
             await AskBothAsync(command);
         }
 
-        // The listener hears of what the client has read.
+        // The listener gets the invalidations for the keys that the client has read.
         await AskBothAsync($"HELLO {version}");
         await AskBothAsync("CLIENT TRACKING on REDIRECT {other}");
         Assert.Equal(
@@ -148,7 +148,7 @@ public sealed class SameTrackingTests
         {
             var answer = await client.AskAsync(command.Replace("{other}", id, StringComparison.Ordinal));
 
-            // The number of the connection is in it.
+            // The answer contains the number of the connection.
             return command.StartsWith("HELLO", StringComparison.Ordinal) ? "" : General(answer);
         }
 

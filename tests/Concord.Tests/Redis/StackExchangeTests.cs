@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace Concord.Tests.Redis;
 
-/// <summary>What .NET services read Redis with.</summary>
+/// <summary>Tests StackExchange.Redis, the usual Redis client of .NET services.</summary>
 public sealed class StackExchangeTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -43,7 +43,9 @@ public sealed class StackExchangeTests
         Assert.Contains("concord config publish", refused.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>All threads of a service share one connection, and copies until a notification names them.</summary>
+    /// <summary>
+    /// All threads of a service share one connection. They keep their copies until a notification names the key.
+    /// </summary>
     [Fact]
     public async Task Copies_end_with_a_keyspace_notification()
     {

@@ -3,25 +3,25 @@ using Concord.Server.Regions;
 
 namespace Concord.Tests.Regions;
 
-/// <summary>The cluster of a region, as a table in memory. It answers at any time, and not always.</summary>
+/// <summary>Simulates the cluster of a region with a table in memory. Its answers can be late or lost.</summary>
 internal sealed class MemoryRegion(Random random)
 {
     private readonly Dictionary<string, (byte[] Value, long Revision)> _keys = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
     private long _revision;
 
-    /// <summary>One request in so many is lost, and as many answers. 0: none.</summary>
+    /// <summary>One in this many requests is lost, and as many answers. 0 means that none are lost.</summary>
     public int LosesOneIn { get; set; }
 
     /// <summary>No request arrives.</summary>
     public bool IsAway { get; set; }
 
-    /// <summary>Requests that do not arrive.</summary>
+    /// <summary>Returns true for requests that are lost.</summary>
     public Func<RegionStep, bool> Loses { get; set; } = static _ => false;
 
     public IRegionStore Connect() => new Connection(this);
 
-    /// <summary>Writes a key, whatever is there.</summary>
+    /// <summary>Writes a key without any condition.</summary>
     public void Put(string key, byte[] value)
     {
         lock (_lock)

@@ -85,7 +85,7 @@ internal sealed class MemoryWorld(Random random, params string[] names)
             }
             catch (RegionException)
             {
-                // Away; the next round tries again.
+                // The region is not reachable. The next round tries again.
             }
         }
     }
@@ -107,7 +107,7 @@ internal sealed class MemoryWorld(Random random, params string[] names)
         }
         catch (RegionException)
         {
-            // Away, or another cluster.
+            // The region is not reachable, or another cluster has its address.
         }
     }
 }

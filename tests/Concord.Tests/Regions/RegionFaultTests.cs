@@ -35,8 +35,8 @@ public sealed class RegionFaultTests
     }
 
     /// <summary>
-    /// Region a has accepted something that the others have not. The list changes, and whoever changes it is
-    /// interrupted after a has its copy. Then somebody else goes on without a.
+    /// Region a has accepted a value that the others have not. A change of the list is interrupted after a has got its
+    /// copy. Then somebody else continues the change without a.
     /// </summary>
     [Fact]
     public async Task A_copied_value_never_wins_over_a_later_change()
@@ -123,7 +123,7 @@ public sealed class RegionFaultTests
         var error = await Assert.ThrowsAsync<RegionRefusalException>(() => AddAsync("a", MemoryWorld.Of("d")));
         Assert.Contains("concord region leave", error.Message, StringComparison.Ordinal);
 
-        // Its numbers are higher, and nobody takes over its list.
+        // Its numbers are higher, but no other region adopts its list.
         for (var i = 0; i < 5; i++)
         {
             await _world.MoveAsync("x", i % 2 == 0 ? ["x"] : ["x", "d"]);

@@ -19,7 +19,7 @@ public sealed class RegionMoverTests
     private Random _random = new(0);
     private MemoryWorld _world = new(new(0));
 
-    /// <summary>With CONCORD_LONG=1, some hundred.</summary>
+    /// <summary>With CONCORD_LONG=1, there are a few hundred seeds.</summary>
     public static TheoryData<int> Seeds =>
         [.. Enumerable.Range(1, Environment.GetEnvironmentVariable("CONCORD_LONG") == "1" ? 400 : 8)];
 
@@ -40,7 +40,7 @@ public sealed class RegionMoverTests
         // The threads decide how much succeeds in a round, so the rounds go on until there is something to check.
         for (var i = 0; i < 40 || (i < 4_000 && (moves == 0 || _acknowledged.Count == 0)); i++)
         {
-            // Two operators at once, who want different things.
+            // Two operators request different lists at the same time.
             var moved = await Task.WhenAll(TryMoveAsync(), TryMoveAsync());
             moves += moved.Count(static one => one);
             await _world.CatchUpAsync();

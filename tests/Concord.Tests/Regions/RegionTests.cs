@@ -24,7 +24,7 @@ public sealed class RegionTests
         await SetAsync(world[0], "switch", "on again");
         Assert.Equal("on again", await GetAsync(world[2], "switch"));
 
-        // The lost region knows nothing of it, and learns it when it is back.
+        // The lost region does not know of the change, and learns of it when it is back.
         await world.RestartAsync(1);
         await Wait.UntilAsync(
             async () => Text(await world[1].Regions.GetAsync("switch", local: true)) == "on again",
@@ -50,7 +50,7 @@ public sealed class RegionTests
         Assert.Equal("on", Text(await world[2].Regions.GetAsync("switch", local: true)));
     }
 
-    /// <summary>A value remembers 16 changes, and region 0 remembers the value as it has left it.</summary>
+    /// <summary>A value remembers 16 changes, and region 0 remembers the value after its own last change.</summary>
     [Fact]
     public async Task A_region_changes_a_value_that_others_have_changed_many_times_since()
     {
@@ -112,7 +112,9 @@ public sealed class RegionTests
         Assert.Equal("3", await GetAsync(world[1], "a"));
     }
 
-    /// <summary>Whoever changes the list is gone after the regions have stopped taking changes.</summary>
+    /// <summary>
+    /// The operator who changes the list disappears after the regions have stopped accepting changes.
+    /// </summary>
     [Fact]
     public async Task The_regions_continue_a_change_of_the_list_that_was_interrupted()
     {
@@ -172,7 +174,7 @@ public sealed class RegionTests
         Assert.Equal("off", await GetAsync(world[2], "switch"));
         Assert.Equal(3, (await world[2].Regions.SetAsync("switch", "on"u8.ToArray(), expectedVersion: 2)).Version);
 
-        // The lost one comes back, and has nothing to say.
+        // The lost region comes back, but it no longer takes part in decisions.
         await world.RestartAsync(1);
         var error = await Assert.ThrowsAnyAsync<ConcordException>(() => world[0].Regions.AddAsync(world.Region(1)));
         Assert.Contains("concord region leave", error.Message, StringComparison.Ordinal);
@@ -221,7 +223,7 @@ public sealed class RegionTests
             await Wait.UntilAsync(() => HasAsync(region, "10"), "the release is published");
         }
 
-        // What a region publishes for itself stays, also in the region that has released for all.
+        // A release that a region publishes only for itself stays, also in the region that has made the shared release.
         foreach (var region in world.Clients)
         {
             await PublishAsync(region, "limit=11");

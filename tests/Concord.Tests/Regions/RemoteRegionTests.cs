@@ -3,7 +3,9 @@ using Concord.Tests.Client;
 
 namespace Concord.Tests.Regions;
 
-/// <summary>A list may have all values. A slow line must not end it, and a lost region must.</summary>
+/// <summary>
+/// A list may contain all values. A slow connection must not end the transfer, but a lost region must.
+/// </summary>
 public sealed class RemoteRegionTests
 {
     private static readonly RegionStep Look = new([], ["values/a"], []);

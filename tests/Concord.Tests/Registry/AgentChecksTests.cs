@@ -99,7 +99,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         );
         Assert.True(Volatile.Read(ref _looks) > looks);
 
-        // And it is back.
+        // The agent is back.
         Say(checking: "host-a");
         await UntilAsync(() => _runner.RunningCount == 0);
     }
@@ -184,7 +184,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
             );
         }
 
-        // The agent is gone, and so is what was said of it.
+        // The agent is gone, and so is its entry in the gossip group.
         await UntilAsync(() => !IsAgentLooking("web"));
         news.AgentsChanged();
         await UntilAsync(() => mute.RunningCount == 1);
@@ -192,8 +192,9 @@ public sealed class AgentChecksTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// The agent says by gossip that it checks, but its user may not register all instances of the host. Nobody sends
-    /// it those, so the servers have to check them. Before, they believed the gossip, and nobody checked them.
+    /// The agent announces by gossip that it runs checks, but its user may not register all instances of the host. No
+    /// server sends it those instances, so the servers have to check them. If they trusted the gossip, nobody would
+    /// check them.
     /// </summary>
     [Fact]
     public async Task The_servers_check_what_the_agent_of_the_host_may_not()
@@ -220,14 +221,15 @@ public sealed class AgentChecksTests : IAsyncDisposable
 
         await UntilAsync(() => _centre.Find("web", "a")!.State == InstanceState.Passing);
 
-        // Now it may, and the servers stop.
+        // Now the agent's user has the permission, and the servers stop checking.
         _centre.Change(new GrantPermission("a", new(Access.ReadWrite, RegistryKeys.Instances("web"))));
         Assert.Equal("a", Assert.Single((await stream.NextAsync()).Set).Id);
         await UntilAsync(() => _runner.RunningCount == 0);
     }
 
     /// <summary>
-    /// Any caller can name a host. Whoever may register one instance there must not keep the servers from the others.
+    /// Any caller can name a host. A user who may register one instance there must not stop the servers from checking
+    /// the others.
     /// </summary>
     [Fact]
     public async Task A_caller_that_claims_to_be_an_agent_reports_only_on_what_it_may_register()
@@ -274,11 +276,11 @@ public sealed class AgentChecksTests : IAsyncDisposable
         await _centre.Sweeper.RunOnceAsync(default);
         Assert.Equal(InstanceState.Critical, _centre.Find("web", "a")!.State);
 
-        // The servers reach it well: only its agent is gone.
+        // The servers can reach the instance. Only its agent is gone.
         await UntilAsync(() => Volatile.Read(ref _looks) >= 5);
         Assert.Equal(InstanceState.Critical, _centre.Find("web", "a")!.State);
 
-        // Forgotten by those who gossip, it is an instance like others.
+        // The gossip group has forgotten the host, so the instance is treated like any other.
         Say();
         await UntilAsync(() => _centre.Find("web", "a")!.State == InstanceState.Passing);
     }
@@ -309,14 +311,14 @@ public sealed class AgentChecksTests : IAsyncDisposable
         await RegisterAsync("b", "host-a");
         Assert.Equal("b", Assert.Single((await stream.NextAsync()).Set).Id);
 
-        // Registered again elsewhere, and gone.
+        // The instance is registered again on another host, and then removed.
         await RegisterAsync("a", "host-b");
         var moved = await stream.NextAsync();
         Assert.Equal("a", Assert.Single(moved.Removed).Id);
         await _centre.Writer.DeregisterAsync("web", "b", 0, default);
         Assert.Equal("b", Assert.Single((await stream.NextAsync()).Removed).Id);
 
-        // A host that is lost: what it gets back is what the agent knows.
+        // The host is lost. The agent still gets the state that it has reported, not the critical one.
         await RegisterAsync("c", "host-a", InstanceState.Passing);
         Assert.Equal("c", Assert.Single((await stream.NextAsync()).Set).Id);
         Say(dead: "host-a");
@@ -391,7 +393,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         Say(dead: "host-a");
         await _centre.Sweeper.RunOnceAsync(default);
 
-        // The agent lives and reaches the servers, but is not heard by those who gossip.
+        // The agent is alive and reaches the servers, but the gossip group does not hear it.
         Assert.Null(await ReportAsync("a", one.Generation, InstanceState.Passing, ""));
         Assert.NotNull(await ReportAsync("a", one.Generation, InstanceState.Warning, "slow"));
         await _centre.Sweeper.RunOnceAsync(default);
@@ -494,7 +496,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
 
         public WriteOptions? WriteOptions { get; set; }
 
-        /// <summary>The next message that says something.</summary>
+        /// <summary>The next message that is not empty.</summary>
         public Task<WatchChecksResponse> NextAsync() => NextAsync(isSign: false);
 
         public Task<WatchChecksResponse> SignOfLifeAsync() => NextAsync(isSign: true);

@@ -68,7 +68,7 @@ public sealed class ExpiryTests : IAsyncDisposable
         _centre.EndLeases("orders", [.. Enumerable.Range(0, 10).Select(n => $"i{n}")]);
         await _centre.Sweeper.RunOnceAsync(default);
 
-        // 20 % of ten.
+        // That is 20 % of ten instances.
         var found = _centre.Resolve(RegistryCentre.Query("orders"));
         Assert.Equal(
             (2, 8),
@@ -151,8 +151,8 @@ public sealed class ExpiryTests : IAsyncDisposable
         await ChangeLeaderAsync();
         Assert.Equal((10, 2), Count());
 
-        // Half a minute after they turned critical, not after another one began to lead, and no more than the share of
-        // others.
+        // The time counts from when they turned critical (half a minute), not from the change of the leader. No more
+        // than the allowed share is removed.
         _centre.Time.Advance(Rules.Interval - TimeSpan.FromSeconds(2));
         await ChangeLeaderAsync();
         Assert.Equal((10, 2), Count());
@@ -177,7 +177,7 @@ public sealed class ExpiryTests : IAsyncDisposable
         await _centre.Sweeper.RunOnceAsync(default);
         Assert.Equal((20, 4), Count());
 
-        // Only the first one's turn is over.
+        // Only the time of the first instance has run out.
         _centre.Time.Advance(TimeSpan.FromSeconds(2));
         await _centre.Sweeper.RunOnceAsync(default);
         Assert.Equal((19, 4), Count());
@@ -208,7 +208,7 @@ public sealed class ExpiryTests : IAsyncDisposable
                 ]
         )
         {
-            // Of one service, whichever is first.
+            // The write fails for one service, whichever comes first.
             _centre.BeforeApply = () => throw failure;
             await sweeper.RunOnceAsync(default);
             Assert.Contains(log.Warnings, line => line.Contains(said, StringComparison.Ordinal));
@@ -223,7 +223,7 @@ public sealed class ExpiryTests : IAsyncDisposable
                 Assert.Equal(InstanceState.Critical, one!.State)
             );
 
-            // Both once more, after their turn is over.
+            // Both are registered again after their time has run out.
             foreach (var one in new[] { _centre.Find("orders", "i0")!, _centre.Find("billing", "x")! })
             {
                 await _centre.Writer.RegisterAsync(

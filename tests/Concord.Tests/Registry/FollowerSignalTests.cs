@@ -53,7 +53,7 @@ public sealed class FollowerSignalTests
         });
         await Task.Run(() =>
         {
-            // Each is seen before the next is written, so a wake-up that is lost is not made good by a later one.
+            // Each value is seen before the next is written, so a later wake-up cannot hide a lost one.
             for (var round = 1; round <= Rounds; round++)
             {
                 Volatile.Write(ref written, round);
@@ -96,7 +96,7 @@ public sealed class FollowerSignalTests
                 await _signal.WaitAsync();
                 if (looksElsewhere)
                 {
-                    // So that it looks while others wake.
+                    // Yields, so that the follower reads while other threads wake it.
                     await Task.Yield();
                 }
             }

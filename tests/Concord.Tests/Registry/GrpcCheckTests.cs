@@ -17,8 +17,8 @@ using HealthCheck = Concord.Server.Registry.Model.HealthCheck;
 namespace Concord.Tests.Registry;
 
 /// <summary>
-/// Checks of a real gRPC health service, and checks over TLS. That they pass over TLS takes a process that trusts the
-/// authority: TlsTests of the integration tests.
+/// Tests checks of a real gRPC health service, and checks over TLS. A check over TLS passes only in a process that
+/// trusts the authority, so TlsTests of the integration tests has that case.
 /// </summary>
 public sealed class GrpcCheckTests : IAsyncDisposable
 {

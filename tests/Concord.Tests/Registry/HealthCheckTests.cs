@@ -130,7 +130,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
         Assert.Equal((CheckState.Critical, "no answer within 100 ms"), (result.State, result.Reason));
     }
 
-    /// <summary>A process may be out of descriptors while the connections that it has go on.</summary>
+    /// <summary>A process may be out of descriptors while its existing connections keep working.</summary>
     [Fact]
     public async Task An_instance_that_takes_no_new_connections_is_not_healthy()
     {
@@ -276,7 +276,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
                 }
                 catch (IOException)
                 {
-                    // The check has heard enough.
+                    // The check has received enough and closed the connection.
                 }
             }
         });

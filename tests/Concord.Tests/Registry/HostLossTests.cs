@@ -236,7 +236,7 @@ public sealed class HostLossTests : IAsyncDisposable
             (_centre.Find("web", "a")!.State, _centre.Find("db", "a")!.State)
         );
 
-        // Now somebody's word is enough.
+        // Now a reported state is accepted.
         await _centre.Writer.SetStateAsync("db", "a", 0, InstanceState.Passing, "", default);
         Assert.Equal(InstanceState.Passing, _centre.Find("db", "a")!.State);
 

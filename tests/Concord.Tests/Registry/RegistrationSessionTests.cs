@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Concord.Tests.Registry;
 
 /// <summary>
-/// One registration stream on a clock of its own, and what becomes of it when the leader is out of reach.
+/// Tests one registration stream with a fake clock, and what happens to it when the leader is not reachable.
 /// </summary>
 public sealed class RegistrationSessionTests : IAsyncDisposable
 {
@@ -41,14 +41,14 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         await call.RenewAsync(1);
         Assert.False(call.Ended.IsCompleted);
 
-        // Two thirds of the time to live have passed since the last renewal that came through.
+        // Two thirds of the time to live have passed since the last renewal that succeeded.
         _centre.Time.Advance(TimeToLive / 3);
         Assert.Equal(
             StoreFailure.NoLeader,
             (await Assert.ThrowsAsync<StoreException>(() => call.Ended.WaitAsync(Wait.Bound))).Failure
         );
 
-        // Nothing is said about the instance: another member takes it up.
+        // The state of the instance does not change, because another member will take it over.
         Assert.Equal(Server.Registry.Model.InstanceState.Passing, _centre.Find("orders", "a")!.State);
     }
 
@@ -151,9 +151,10 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
             await _responses.Reader.ReadAsync().AsTask().WaitAsync(Wait.Bound);
 
         /// <summary>
-        /// Lets the time pass with signs of life, until the session has renewed its lease some times, or tried to.
+        /// Advances the time and sends heartbeats, until the session has renewed its lease several times, or has tried
+        /// to.
         /// </summary>
-        /// <param name="answers">The session reads them.</param>
+        /// <param name="answers">Whether the session reads the answers.</param>
         public async Task RenewAsync(int times, bool answers = true)
         {
             for (var n = 0; n < times; n++)
@@ -167,7 +168,7 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
                     {
                         if (renewals == 0 && _test._store.Renewals == 0)
                         {
-                            // Its clock may have begun after the step.
+                            // The timer of the session may have started after the step.
                             _test._centre.Time.Advance(TimeSpan.FromMilliseconds(10));
                         }
 
@@ -220,7 +221,7 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// A store whose leader can be out of reach, and whose answers to writes can be held up after they were made.
+    /// A store whose leader can be unreachable. It can also delay the answer to a write that it has applied.
     /// </summary>
     private sealed class DistantStore(TimeProvider time) : BareStore(time)
     {
@@ -256,7 +257,7 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         {
             Interlocked.Increment(ref _renewals);
 
-            // The answer never comes, as from a leader that is not heard any more.
+            // The answer never comes, as with a leader that is cut off.
             await (IsCutOff ? new TaskCompletionSource().Task.WaitAsync(cancellation) : Task.CompletedTask);
             return await base.KeepAliveAsync(lease, cancellation);
         }

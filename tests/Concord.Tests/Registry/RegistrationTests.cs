@@ -300,7 +300,7 @@ public sealed class RegistrationTests : IAsyncDisposable
         Assert.Equal("a", Assert.Single(found.Instances).Id);
         Assert.False(found.Services[0].IsPanic);
 
-        // What drains or is in maintenance was not meant to serve, so it does not count as missing.
+        // Instances that drain or are in maintenance are not expected to serve, so they do not count as missing.
         await _centre.Writer.SetStateAsync("orders", "d", 0, InstanceState.Draining, "", default);
         await _centre.Writer.ConfigureAsync("orders", 33, default);
         Assert.Equal("a", _centre.Ids(RegistryCentre.Query("orders", healthy: true)));
@@ -389,7 +389,7 @@ public sealed class RegistrationTests : IAsyncDisposable
         );
         Assert.Equal(InstanceState.Warning, _centre.Find("orders", "a")!.State);
 
-        // It drained itself and goes on after all.
+        // The instance has drained itself, and then decides to continue.
         await _centre.Writer.SetStateAsync("orders", "a", 0, InstanceState.Draining, "", default, isOwn: true);
         await _centre.Writer.RegisterAsync(instance, one.Generation, 10, default);
         Assert.Equal(InstanceState.Passing, _centre.Find("orders", "a")!.State);
@@ -458,7 +458,7 @@ public sealed class RegistrationTests : IAsyncDisposable
             );
         }
 
-        // Also after its time was over meanwhile.
+        // This also holds if its time to live has ended meanwhile.
         _centre.EndLeases("batch", "n");
         await _centre.Sweeper.RunOnceAsync(default);
         await _centre.Writer.RenewAsync("batch", "n", one.Generation, default);

@@ -12,7 +12,9 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Registry;
 
-/// <summary>The slice on a bare key space: no log, no network; leases end when the test says so.</summary>
+/// <summary>
+/// The registry slice on a bare key space, without a log or a network. Leases end when the test says so.
+/// </summary>
 internal sealed class RegistryCentre : IAsyncDisposable
 {
     private RegistryFollower? _follower;
@@ -51,7 +53,7 @@ internal sealed class RegistryCentre : IAsyncDisposable
 
     public ExpirySweeper Sweeper { get; }
 
-    /// <summary>What those who gossip say.</summary>
+    /// <summary>The state of the hosts according to the gossip group.</summary>
     public HostView Hosts { get; set; } = HostView.Nothing;
 
     public void SayOfHosts(string dead = "", string alive = "") =>
@@ -106,7 +108,7 @@ internal sealed class RegistryCentre : IAsyncDisposable
         params string[] tags
     ) => Writer.RegisterAsync(Instance(service, id, zone, version, state, tags: tags), 0, 10, default);
 
-    /// <summary>Many persistent instances in few writes, as whoever may write keys could leave them.</summary>
+    /// <summary>Stores many persistent instances in few writes, as any user could who may write keys.</summary>
     public async Task FillAsync(string service, int count)
     {
         foreach (var part in Enumerable.Range(0, count).Chunk(1000))
@@ -133,14 +135,14 @@ internal sealed class RegistryCentre : IAsyncDisposable
 
     public ResolvedInstances Resolve(InstanceQuery query) => ResolvedInstances.Of(Store.State(), query);
 
-    /// <summary>As <c>a b c</c>.</summary>
+    /// <summary>The ids of the matching instances, as <c>a b c</c>.</summary>
     public string Ids(InstanceQuery query) => string.Join(' ', Resolve(query).Instances.Select(one => one.Id));
 
-    /// <summary>The time to live of instances is over.</summary>
+    /// <summary>Ends the time to live of these instances.</summary>
     public void EndLeases(string service, params string[] ids) =>
         Bare.Apply(new LeaseExpireCommand([.. ids.Select(id => new LeaseId(Find(service, id)!.Lease))]));
 
-    /// <summary>Users and rights, by root.</summary>
+    /// <summary>Changes users and rights as root.</summary>
     public void Change(params AuthChange[] changes)
     {
         foreach (var change in changes)

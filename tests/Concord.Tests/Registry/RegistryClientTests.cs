@@ -14,8 +14,8 @@ using ServiceEndpoint = Concord.Client.Registry.ServiceEndpoint;
 namespace Concord.Tests.Registry;
 
 /// <summary>
-/// The client against a whole server: registrations that live as long as their stream, and watches. Services of their
-/// own.
+/// Tests the client with a whole server: registrations that live as long as their stream, and watches. Each test has
+/// its own services.
 /// </summary>
 public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestServer>, IAsyncLifetime
 {

@@ -97,7 +97,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// The view was resolved before the change, and the change was taken in before the view was there.
+    /// The view is resolved before the change, and the hub processes the change before it has the view.
     /// </summary>
     [Theory]
     [InlineData("orders")]
@@ -207,7 +207,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         await _centre.RegisterAsync("orders", "a");
         Assert.Single((await NextAsync(following)).Delta.Set);
 
-        // The clock stands, so the window of the change before is not over yet.
+        // The clock is stopped, so the window of the previous change is not over yet.
         for (var n = 0; n < 50; n++)
         {
             await _centre.RegisterAsync("orders", $"b{n:D2}");
@@ -281,7 +281,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         var start = (await NextAsync(slow)).Full.Revision;
         await NextAsync(fast);
 
-        // More versions than are kept at hand.
+        // These are more versions than the hub keeps in memory.
         for (var n = 0; n < 20; n++)
         {
             await MoveOnAsync(() => _centre.RegisterAsync("orders", $"n{n:D2}"));
@@ -377,7 +377,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     [Fact]
     public async Task A_view_that_cannot_be_resolved_ends_for_its_followers_and_for_them_alone()
     {
-        // The largest service that there may be, six times: more than one view holds.
+        // Six services of the largest allowed size are more than one view can hold.
         await _centre.RegisterAsync("tiny", "a");
         await _centre.StartHubAsync();
         using var all = await FollowAsync(RegistryCentre.Query());
@@ -424,7 +424,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         using var foreign = await FollowAsync(RegistryCentre.Query("orders"), known.Revision, known.Fingerprint);
         Assert.Equal("new", Assert.Single((await NextAsync(foreign)).Full.Instances).Id);
 
-        // Its own follower gets what changed, from wherever it had it.
+        // A follower of this store gets only the changes, whichever server it had its view from.
         await _centre.StartHubAsync();
         var here = _centre.Resolve(RegistryCentre.Query("orders"));
         await _centre.RegisterAsync("orders", "newer");
@@ -434,8 +434,8 @@ public sealed class RegistryHubTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// An instance comes and goes, and this server learns both at once. Another server has told of it in between, and
-    /// stops. Whoever moves from there to here must not keep the instance.
+    /// An instance is added and removed, and this server learns both at once. Another server has reported the instance
+    /// in between, and then stops. A client that moves from there to here must not keep the instance.
     /// </summary>
     [Theory]
     [InlineData(false)]
@@ -450,7 +450,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         await NextAsync(here);
         await SeenAsync();
 
-        // The clock stands, so the next changes wait.
+        // The clock is stopped, so the next changes wait.
         await _centre.RegisterAsync("orders", "short");
         var elsewhere = _centre.Resolve(RegistryCentre.Query("orders"));
         await _centre.Writer.DeregisterAsync("orders", "short", 0, default);
@@ -584,7 +584,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         return WatchServicesResponse.Parser.ParseFrom((await next).Span[LeanCall.PrefixBytes..]);
     }
 
-    /// <summary>Moves the clock by windows until the task is done.</summary>
+    /// <summary>Advances the clock one window at a time until the task is done.</summary>
     private async Task UntilAsync(Task next)
     {
         await Wait.UntilAsync(

@@ -29,7 +29,7 @@ public sealed class RegistryMetricsTests : IAsyncDisposable
         _centre.EndLeases("orders", [.. Enumerable.Range(0, 10).Select(n => $"i{n}")]);
         await _centre.Sweeper.RunOnceAsync(default);
 
-        // 20 % of ten.
+        // That is 20 % of ten instances.
         Assert.Equal("Passing 8, Critical 2, Maintenance 1", States());
         Assert.Equal(
             (8, 2, 0),

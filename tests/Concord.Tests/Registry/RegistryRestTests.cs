@@ -4,7 +4,7 @@ using Concord.Tests.Configs.Rest;
 
 namespace Concord.Tests.Registry;
 
-/// <summary>The REST face of a whole server. Tests use services of their own.</summary>
+/// <summary>Tests the REST API of a whole server. Each test uses its own services.</summary>
 public sealed class RegistryRestTests(RestServer server) : IClassFixture<RestServer>
 {
     private const string Body =
@@ -77,7 +77,8 @@ public sealed class RegistryRestTests(RestServer server) : IClassFixture<RestSer
         Assert.Equal(2, second.GetProperty("instances").GetArrayLength());
         Assert.True(second.GetProperty("revision").GetInt64() > since);
 
-        // Nothing happens: the same again when the wait is over, and a revision that misses no change that comes later.
+        // Nothing changes, so the same answer comes when the wait is over. A wait from its revision misses no later
+        // change.
         var third = await server.OkAsync(
             HttpMethod.Get,
             $"/v1/services/rest-b/instances?wait=50ms&since={second.GetProperty("revision").GetInt64()}"
@@ -94,7 +95,7 @@ public sealed class RegistryRestTests(RestServer server) : IClassFixture<RestSer
         var (since, view) = (first.GetProperty("revision").GetInt64(), first.GetProperty("view").GetString());
         await server.OkAsync(HttpMethod.Put, "/v1/services/rest-r/instances/one", Body);
 
-        // Only its own change ends the wait, though the store has gone on since the last answer.
+        // Only a change of this view ends the wait, although the store has had other changes since the last answer.
         var waiting = server.OkAsync(
             HttpMethod.Get,
             $"/v1/services/rest-q/instances?wait=60s&since={since}&view={view}"
@@ -103,7 +104,7 @@ public sealed class RegistryRestTests(RestServer server) : IClassFixture<RestSer
         await server.OkAsync(HttpMethod.Put, "/v1/services/rest-q/instances/two", Body);
         Assert.Equal(2, (await waiting).GetProperty("instances").GetArrayLength());
 
-        // A view that this store did not have at that revision.
+        // The client names a view that this store did not have at that revision.
         var other = await server.OkAsync(
             HttpMethod.Get,
             $"/v1/services/rest-q/instances?wait=5m&since={(await waiting).GetProperty("revision").GetInt64()}&view=1"

@@ -82,7 +82,7 @@ public sealed class RegistryWakeTests : IAsyncDisposable
             await Wait.UntilAsync(() => slow.Count == 2, "the slow one is at its first change");
         }
 
-        // Then it gets all that it missed at once.
+        // Then the follower gets all missed changes at once.
         written.SetResult();
         await Wait.UntilAsync(() => slow.Count == 3, "the slow one goes on");
         Assert.Equal("n2 n3 n4", string.Join(' ', slow.Last().Delta.Set.Select(one => one.Id)));
@@ -187,7 +187,7 @@ public sealed class RegistryWakeTests : IAsyncDisposable
         );
         Assert.False(second.IsCompleted);
 
-        // A change that does not concern the view is nothing that it heard of.
+        // A change that does not affect the view is not reported to the follower.
         _centre.Hub.WakeAll();
         _centre.Time.Advance(RegistryHub.HeartbeatInterval / 3);
         Assert.Equal(
@@ -223,7 +223,7 @@ public sealed class RegistryWakeTests : IAsyncDisposable
                 {
                     if (number % 2 == 0)
                     {
-                        // Half of them look on threads of their own, the others on those that wake.
+                        // Half of the followers run on their own threads, the others on the threads that wake them.
                         await Task.Yield();
                     }
 
@@ -249,7 +249,7 @@ public sealed class RegistryWakeTests : IAsyncDisposable
             );
             if (n % 3 == 0)
             {
-                // One that is missed here is not made good by a later one.
+                // A later wake-up cannot hide one that is missed here.
                 var newest = _centre.Resolve(RegistryCentre.Query("orders")).Revision;
                 Assert.True(
                     SpinWait.SpinUntil(
@@ -297,7 +297,7 @@ public sealed class RegistryWakeTests : IAsyncDisposable
             cancellation ?? _ending.Token
         );
 
-    /// <summary>Tells the hub as the store's watch would, without its window.</summary>
+    /// <summary>Notifies the hub as the store's watch would, but without waiting for the window.</summary>
     private async Task ChangeAsync(
         string id,
         Server.Registry.Model.InstanceState state = Server.Registry.Model.InstanceState.Passing

@@ -5,8 +5,8 @@ namespace Concord.Tests.Registry;
 public sealed class StoredWordsTests
 {
     /// <summary>
-    /// Servers of every version compare what another one has stored with it. Other words would leave instances critical
-    /// that are renewed again.
+    /// Servers of every version compare the stored reason with this text. With another text, instances would stay
+    /// critical although they are renewed again.
     /// </summary>
     [Fact]
     public void The_reason_of_the_silent_is_the_same_in_every_version() =>

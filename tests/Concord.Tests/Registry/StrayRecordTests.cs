@@ -5,7 +5,7 @@ using Concord.Server.Registry.Records;
 namespace Concord.Tests.Registry;
 
 /// <summary>
-/// Rights on services are rights on keys, so that somebody may write anything there with any client of etcd.
+/// Rights on services are rights on keys. So a user may write anything there with any client of etcd.
 /// </summary>
 public sealed class StrayRecordTests
 {

@@ -8,7 +8,7 @@ public sealed class LeadershipHandOverTests
 {
     /// <summary>
     /// The target of a transfer does not win its election, and a third member does. The operator must not be told that
-    /// the target leads. A server that stops is content with any other leader.
+    /// the target leads. A server that stops accepts any other leader.
     /// </summary>
     [Theory]
     [InlineData(3, 3, true)]

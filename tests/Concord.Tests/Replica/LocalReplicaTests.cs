@@ -230,7 +230,7 @@ public sealed class LocalReplicaTests
             await replica.ProposeAsync(Put($"{i}", new string('x', 5000)), Patience);
         }
 
-        // The fallback goes first, then the disk is full again.
+        // The fallback snapshot is deleted first. Then the disk is full again.
         var patience = Patience;
         do
         {

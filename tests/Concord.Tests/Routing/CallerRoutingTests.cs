@@ -15,8 +15,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Concord.Tests.Routing;
 
 /// <summary>
-/// An <see cref="HttpClient"/> with <c>AddConcordBalancing</c> goes by the published rules, without a line about them.
-/// Services of their own.
+/// An <see cref="HttpClient"/> with <c>AddConcordBalancing</c> follows the published rules, without any code for them.
+/// Each test has its own services.
 /// </summary>
 public sealed class CallerRoutingTests(RestServer server) : IClassFixture<RestServer>, IAsyncLifetime
 {
@@ -237,7 +237,9 @@ public sealed class CallerRoutingTests(RestServer server) : IClassFixture<RestSe
         return provider;
     }
 
-    /// <summary>Two instances: version 1 in region-1 and zone-1, and the same with 2.</summary>
+    /// <summary>
+    /// Registers two instances: version 1 in region-1 and zone-1, and version 2 in region-2 and zone-2.
+    /// </summary>
     private async Task RegisterAsync(ServiceProvider provider, string service)
     {
         var registry = provider.GetRequiredService<Concord.Client.ConcordClient>().Registry;

@@ -3,7 +3,7 @@ using Concord.Routing.Gateway;
 
 namespace Concord.Tests.Routing;
 
-/// <summary>A gateway's routes as they are written, and what is wrong with them.</summary>
+/// <summary>Tests how a gateway's routes are read, and which errors are reported.</summary>
 public sealed class GatewayRoutesTests
 {
     [Fact]
@@ -165,11 +165,13 @@ public sealed class GatewayRoutesTests
         );
 
         Assert.Equal(isRefused ? ["routes:b"] : [], faults.Select(fault => fault.Field));
-        // A gateway that finds such routes from earlier days goes on.
+        // A gateway that finds such routes in an older release keeps working.
         Assert.Empty(Read(settings).Faults);
     }
 
-    /// <summary>Each host of one route would be compared with each of the other: minutes for one document.</summary>
+    /// <summary>
+    /// Each host of one route would be compared with each host of the other. That would take minutes for one document.
+    /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

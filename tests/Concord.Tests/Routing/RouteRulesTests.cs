@@ -2,7 +2,7 @@ using Concord.Routing;
 
 namespace Concord.Tests.Routing;
 
-/// <summary>Rules as they are written, and what is wrong with them.</summary>
+/// <summary>Tests how routing rules are read, and which errors are reported.</summary>
 public sealed class RouteRulesTests
 {
     [Fact]

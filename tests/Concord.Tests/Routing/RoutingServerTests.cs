@@ -7,7 +7,8 @@ using Concord.Tests.Configs.Rest;
 namespace Concord.Tests.Routing;
 
 /// <summary>
-/// Routing as ordinary configuration: refused where it is written, followed where it counts. Services of their own.
+/// Routing is ordinary configuration: the server refuses wrong rules, and clients follow the published ones. Each test
+/// has its own services.
 /// </summary>
 public sealed class RoutingServerTests(RestServer server) : IClassFixture<RestServer>
 {
@@ -78,7 +79,7 @@ public sealed class RoutingServerTests(RestServer server) : IClassFixture<RestSe
         Assert.Empty(rules.Maintenance);
     }
 
-    /// <summary>A gateway before a hundred services, say: one stream has room for 64.</summary>
+    /// <summary>One stream has room for 64 subscriptions, but a gateway may serve a hundred services.</summary>
     [Fact]
     public async Task A_client_follows_the_routing_of_more_services_than_one_stream_holds()
     {

@@ -34,7 +34,7 @@ internal static class Repository
             );
 
     /// <summary>
-    /// The projects that a project names, in alphabetical order, those it merely builds first left out.
+    /// The projects that a project refers to, in alphabetical order. Projects that it only builds first are left out.
     /// </summary>
     public static IReadOnlyList<string> ReferencesOf(string project) =>
         [

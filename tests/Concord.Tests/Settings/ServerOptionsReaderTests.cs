@@ -83,7 +83,7 @@ public sealed class ServerOptionsReaderTests
 
         var (options, problems) = Read();
 
-        // Files that do not exist are named by what their keys stand for.
+        // For a file that does not exist, the error names the flag that its key stands for.
         Assert.All(problems, problem => Assert.StartsWith("--peer-", problem.Where, StringComparison.Ordinal));
         Assert.Equal(
             ("default.concord", "peer.crt", "1", LogLevel.Debug),

@@ -48,7 +48,7 @@ public sealed class FileDiskTests : IDisposable
         Assert.Equal(1 << 20, new FileInfo(Path.Combine(_root, "log", disk.List("log")[0])).Length);
     }
 
-    /// <summary>A backup has every value, and may lie in a directory that all users can read.</summary>
+    /// <summary>A backup has every value, and may be in a directory that all users can read.</summary>
     [Fact]
     public void Only_the_owner_may_read_a_new_file()
     {

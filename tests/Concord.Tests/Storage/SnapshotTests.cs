@@ -236,7 +236,7 @@ public sealed class SnapshotTests
         );
     }
 
-    /// <summary>The log before it does not lead to it, so nothing of that can be used again.</summary>
+    /// <summary>The earlier log does not lead to the installed snapshot, so none of it can be used again.</summary>
     [Fact]
     public void An_installed_snapshot_leaves_nothing_from_before_it()
     {

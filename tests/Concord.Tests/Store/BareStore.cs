@@ -37,7 +37,7 @@ internal class BareStore : IStore, IDisposable
 
     public KeySpaceView Keys => _keys.View;
 
-    /// <summary>Is called before somebody next looks at the state.</summary>
+    /// <summary>Is called before the next read of the state.</summary>
     public Action? BeforeLook { get; set; }
 
     public virtual KeySpaceView View

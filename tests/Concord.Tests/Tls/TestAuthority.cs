@@ -39,7 +39,7 @@ internal sealed class TestAuthority : IDisposable
 
     /// <summary>Issues a certificate for 127.0.0.1 and localhost.</summary>
     /// <param name="name">The common name, or a whole subject with '='.</param>
-    /// <param name="days">From now; negative: it has expired.</param>
+    /// <param name="days">The days of validity from now. With a negative number, the certificate has expired.</param>
     public IssuedCertificate Issue(string name, string? host = null, int days = 90)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -39,7 +39,7 @@ public sealed class ClusterPageTests
         );
         Assert.True(await watch.ResponseStream.MoveNext(TestContext.Current.CancellationToken));
 
-        // What the others told is good for half a second.
+        // The answers of the other members are cached for half a second.
         await UntilAsync(async () =>
             (await visitor.OpenAsync("apps/shop/prod/instances"))
                 .QuerySelector("#results tbody")
@@ -130,7 +130,7 @@ public sealed class ClusterPageTests
         );
         var page = await visitor.OpenAsync("new");
 
-        // Browsers do not look at the port: the other member gets the same cookies.
+        // Cookies do not depend on the port, so the other member gets the same ones.
         page.Form("new").SetAttribute("action", $"{cluster.ClientUrl(1)}/console/new");
         await visitor.SubmitAsync(
             page.Form($"{cluster.ClientUrl(1)}/console/new"),

@@ -5,7 +5,7 @@ using Concord.WebConsole.Hosting;
 
 namespace Concord.Tests.WebConsole;
 
-/// <summary>What holds for all pages.</summary>
+/// <summary>Tests the rules that hold for all pages.</summary>
 public sealed partial class ConsoleTests(RestServer server) : IClassFixture<RestServer>
 {
     private readonly CancellationToken _cancellation = TestContext.Current.CancellationToken;
@@ -62,7 +62,7 @@ public sealed partial class ConsoleTests(RestServer server) : IClassFixture<Rest
         Assert.DoesNotMatch(Inline(), await answer.Content.ReadAsStringAsync(_cancellation));
     }
 
-    /// <summary>A link to the console must not become one to another server, whatever its address holds.</summary>
+    /// <summary>A link to the console must not lead to another server, whatever its address contains.</summary>
     [Theory]
     [InlineData("/console//evil.example/x")]
     [InlineData("/console///evil.example/x?y=1")]
@@ -87,8 +87,9 @@ public sealed partial class ConsoleTests(RestServer server) : IClassFixture<Rest
     public void Only_an_address_of_a_page_is_gone_back_to(string place, bool isPage) =>
         Assert.Equal(isPage ? place : "", Places.Within(place));
 
-    /// <summary>The owner of a name can let it lead to any address, and a browser then takes his page for
-    /// ours.</summary>
+    /// <summary>
+    /// The owner of a name can let it lead to any address, and a browser then treats the owner's page as ours.
+    /// </summary>
     [Fact]
     public async Task A_name_that_the_server_does_not_know_opens_no_page()
     {

@@ -4,7 +4,9 @@ namespace Concord.Tests.WebConsole;
 
 internal static class Markup
 {
-    /// <summary>The form that is sent to a place, or the one of them that has something.</summary>
+    /// <summary>
+    /// Finds the form that is sent to a place. If there are several, the further argument selects one.
+    /// </summary>
     public static IHtmlFormElement Form(this IHtmlDocument page, string place, string? with = null) =>
         page.Forms.First(form =>
             form.GetAttribute("action")!.Split('?')[0] == place

@@ -307,7 +307,7 @@ public sealed class PageTests(RestServer server) : IClassFixture<RestServer>, ID
 
     private static string Text(IHtmlDocument page) => ((IHtmlTextAreaElement)page.GetElementById("text")!).Value;
 
-    /// <summary>Rows of a table, cells divided by bars.</summary>
+    /// <summary>The rows of a table, with bars between the cells.</summary>
     private static string Cells(IHtmlDocument page, string rows, int most = int.MaxValue) =>
         string.Join(
             ' ',

@@ -128,7 +128,7 @@ public sealed class ProviderTests : IAsyncLifetime
         Assert.Equal("hello\nworld", page.QuerySelector(".diff ins")!.TextContent.Trim());
     }
 
-    /// <summary>With a setting in shop/prod, which the role r may change.</summary>
+    /// <summary>Starts a server with a setting in shop/prod, which the role r may change.</summary>
     private async Task<AuthServer> StartAsync(Uri issuer)
     {
         var server = await AuthServer.EnabledAsync(options =>

@@ -6,7 +6,7 @@ using Google.Protobuf;
 
 namespace Concord.Tests.WebConsole;
 
-/// <summary>A page shows what its reader may see, and says who can give more.</summary>
+/// <summary>A page shows what its reader may see, and says who can grant more permissions.</summary>
 public sealed class RightsTests
 {
     private const string Value = "hunter2";

@@ -135,7 +135,7 @@ public sealed class SignInTests
             cookie.Expired = true;
         }
 
-        // The theme is open to all, and its form was made for root: it is asked for again.
+        // Anybody may change the theme, but this form was made for root. So the console shows the form again.
         page = await visitor.SubmitAsync(form, "Dark", HttpStatusCode.Conflict);
         Assert.Equal(
             "dark",

@@ -13,7 +13,7 @@ using Microsoft.IdentityModel.Tokens;
 namespace Concord.Tests.WebConsole;
 
 /// <summary>
-/// A small OpenID Connect provider on this machine. Whoever comes has signed in there already, as <see cref="Person"/>.
+/// A small OpenID Connect provider on this machine. Every visitor is already signed in there as <see cref="Person"/>.
 /// </summary>
 internal sealed class TestProvider : IAsyncDisposable
 {
@@ -120,7 +120,7 @@ internal sealed class TestProvider : IAsyncDisposable
                 : Results.BadRequest();
         });
 
-        // Groups are told here only, as some providers do.
+        // The groups are reported only here, as some providers do it.
         _app.MapGet("/userinfo", () => Json(new() { ["sub"] = Person.Subject, ["groups"] = Person.Groups }));
     }
 

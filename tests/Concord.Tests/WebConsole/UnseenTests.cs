@@ -219,7 +219,7 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
         var page = await _visitor.SubmitAsync(old.Form(Place), null, HttpStatusCode.UnprocessableEntity);
         Assert.Equal("a|not set|2", Cells(page));
 
-        // With its only draft the application is gone, and the visitor is not left on a page that is not there.
+        // The application disappears with its only draft. The visitor must not be left on a page that no longer exists.
         await _visitor.SubmitAsync(page.Form(Place));
         Assert.Equal("/console/apps", _visitor.Place.AbsolutePath);
     }
@@ -428,7 +428,7 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
         Assert.Equal("\U0001F603", page.QuerySelector("ins mark")!.TextContent);
     }
 
-    /// <summary>Somebody undoes the release that a draft was begun on.</summary>
+    /// <summary>Somebody undoes the release that a draft is based on.</summary>
     [Fact]
     public async Task A_draft_that_collides_with_a_release_can_be_published_after_a_review()
     {

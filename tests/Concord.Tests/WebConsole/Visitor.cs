@@ -7,7 +7,7 @@ using Concord.Server.Hosting;
 namespace Concord.Tests.WebConsole;
 
 /// <summary>
-/// Somebody with a browser that runs no scripts: follows redirects, keeps cookies, sends forms with all their fields.
+/// Simulates a browser without scripts. It follows redirects, keeps cookies, and sends forms with all their fields.
 /// </summary>
 internal sealed class Visitor : IDisposable
 {

@@ -6,7 +6,7 @@ using Concord.ZooKeeper;
 
 namespace Concord.Tests.ZooKeeper;
 
-/// <summary>The client against a server that says what it should not.</summary>
+/// <summary>Tests the client with a server that breaks the protocol.</summary>
 public sealed class SessionTests
 {
     [Fact]
@@ -28,7 +28,7 @@ public sealed class SessionTests
         await server.SendAsync(length);
         await Assert.ThrowsAsync<ZooKeeperProtocolException>(() => asked);
 
-        // The session is over for all who come later, too.
+        // The session has ended for all later calls too.
         await Assert.ThrowsAsync<ZooKeeperProtocolException>(() => server.Client.GetAsync("/b", default));
     }
 
@@ -105,7 +105,7 @@ public sealed class SessionTests
             var opening = ZooKeeperClient.OpenAsync(client.GetStream(), TimeSpan.FromSeconds(1), null, default);
             await ReadAsync(server);
 
-            // Version, time-out, session, no password, takes writes.
+            // The fields are the version, the time-out, the session, an empty password, and "accepts writes".
             await SendAsync(server, 20, 0, timeoutMs, 0, 7, -1);
             return new(server, await opening);
         }

@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace Concord.Tests.Client.Balancing;
 
-/// <summary>What moves when the list changes.</summary>
+/// <summary>Tests which keys move to another instance when the list changes.</summary>
 public sealed class DisruptionTests
 {
     private const int Keys = 20_000;
@@ -32,8 +32,8 @@ public sealed class DisruptionTests
             );
 
     /// <summary>
-    /// The paper's figure 12: few keys of others move. 65,537 slots for ten instances: about one key in a hundred
-    /// beyond the tenth that must.
+    /// Figure 12 of the paper: few keys of other instances move. With 65,537 slots for ten instances, a tenth of the
+    /// keys must move, and about one more key in a hundred does.
     /// </summary>
     [Fact]
     public void With_maglev_one_that_goes_moves_little_more_than_its_own_keys()
@@ -139,8 +139,8 @@ public sealed class DisruptionTests
     }
 
     /// <summary>
-    /// The figure in docs/balancing.md: with subsets of 20 the busiest of 100 instances has at most half as many
-    /// callers again as the mean.
+    /// The figure in docs/balancing.md: with subsets of 20 the busiest of 100 instances has at most 1.5 times the mean
+    /// number of callers.
     /// </summary>
     [Fact]
     public void Subsets_of_twenty_spread_callers_well_enough()
@@ -158,7 +158,7 @@ public sealed class DisruptionTests
 
     [Theory]
     [InlineData(4, 4, 4, 1.0)]
-    // Two of twelve instances for a third of the callers: half of what they ask for stays.
+    // The zone has two of twelve instances and a third of the callers. So half of their calls stay in the zone.
     [InlineData(2, 5, 5, 0.5)]
     [InlineData(8, 2, 2, 1.0)]
     [InlineData(0, 6, 6, 0.0)]
@@ -178,7 +178,9 @@ public sealed class DisruptionTests
         Assert.InRange(local, (10_000 * stays) - 250, (10_000 * stays) + 250);
     }
 
-    /// <summary>What all callers together do is even: three zones of unequal size, callers equally spread.</summary>
+    /// <summary>
+    /// The total load is even, although the three zones have unequal sizes and the callers are equally spread.
+    /// </summary>
     [Fact]
     public void Zones_of_unequal_size_are_loaded_evenly_by_all_callers_together()
     {

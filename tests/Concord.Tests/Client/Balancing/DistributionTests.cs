@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace Concord.Tests.Client.Balancing;
 
-/// <summary>The shares of the instances.</summary>
+/// <summary>Tests which share of the calls each instance gets.</summary>
 public sealed class DistributionTests
 {
     private static readonly Gen<int[]> Weights = Gen.Int[1, 1000].Array[1, 12];
@@ -28,7 +28,7 @@ public sealed class DistributionTests
     }
 
     /// <summary>
-    /// In a stretch of calls of any length, each entry is at most one turn away from its share, plus or minus one for
+    /// In a sequence of calls of any length, each entry is at most one turn away from its share, plus or minus one for
     /// each entry that is considered.
     /// </summary>
     [Fact]
@@ -52,7 +52,8 @@ public sealed class DistributionTests
         );
 
     /// <summary>
-    /// While nothing is under way the draw decides, so the weights hold there too: within five standard deviations.
+    /// While no call is active, the random choice decides. So the weights hold here too, within five standard
+    /// deviations.
     /// </summary>
     [Theory]
     [InlineData("least_requests")]
@@ -104,13 +105,13 @@ public sealed class DistributionTests
             selector.Select(default).Enter();
         }
 
-        // As many for each unit of weight, in all: 3000 and 1000.
+        // Each unit of weight gets the same number of calls: 3000 and 1000 in total.
         Assert.InRange(endpoints[0].Endpoint.Active, 2990, 3010);
     }
 
     /// <summary>
-    /// The power of two choices: of 10,000 balls in 100 bins the fullest has some two more than the mean, and some
-    /// thirty more by chance.
+    /// The power of two choices: with 10,000 balls in 100 bins, the fullest bin has about two more than the mean. With
+    /// one random choice it has about thirty more.
     /// </summary>
     [Fact]
     public void Two_choices_keep_the_longest_queue_short()
@@ -140,8 +141,8 @@ public sealed class DistributionTests
             Enumerable.Range(0, 100).Count(_ => selector.Select(new() { Now = at }) == endpoints[0].Endpoint)
         );
 
-        // Its five times is forgotten after ln 5 = 1.6 decay times without a call, while the first one goes on to
-        // answer in 10 ms.
+        // Its latency is five times as high. That is forgotten after ln 5 = 1.6 decay times without a call, while the
+        // first instance keeps answering in 10 ms.
         for (var second = 2; second < 19; second++)
         {
             policy.Completed(

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Client.Balancing;
 
-/// <summary>A pool as one caller uses it, in a time that the test moves.</summary>
+/// <summary>Tests a pool with one caller. The test controls the time.</summary>
 public sealed class EndpointPoolTests : IDisposable
 {
     private readonly FakeTimeProvider _time = new();
@@ -58,7 +58,7 @@ public sealed class EndpointPoolTests : IDisposable
         Assert.Equal("https://both/", pool.Endpoints[0].Uri.ToString());
     }
 
-    /// <summary>The registry takes it, and no URL can have it.</summary>
+    /// <summary>The registry accepts this scheme, but no URL can have it.</summary>
     [Fact]
     public void An_instance_with_a_scheme_of_its_own_keeps_nobody_from_the_others()
     {
@@ -149,8 +149,8 @@ public sealed class EndpointPoolTests : IDisposable
     }
 
     /// <summary>
-    /// The server's threshold, from the service's summary: below 30 % all are used, but never those that must not be
-    /// called.
+    /// The threshold comes from the server, in the service's summary. If less than 30 % are healthy, all instances are
+    /// used, except those that must never be called.
     /// </summary>
     [Fact]
     public void When_too_few_are_healthy_all_are_called_but_those_in_maintenance()
@@ -452,7 +452,7 @@ public sealed class EndpointPoolTests : IDisposable
             pick.Complete(dark ? CallOutcome.ConnectionFailure : CallOutcome.Success);
         }
 
-        // Three connection failures for each of three.
+        // Each of the three instances has three connection failures.
         Assert.Equal(9, failed);
     }
 
@@ -608,7 +608,7 @@ public sealed class EndpointPoolTests : IDisposable
         Assert.Equal(0, Far());
         Update(5);
         Assert.InRange(Far(), 0.28, 0.32);
-        // None near, and no panic: the far ones can carry everything.
+        // No near instance is left. The pool does not panic, because the far ones can take all calls.
         Update(0);
         Assert.Equal(1, Far());
         Assert.False(pool.GetStatus().IsPanic);
@@ -663,7 +663,7 @@ public sealed class EndpointPoolTests : IDisposable
         var granted = Enumerable.Range(0, 1000).Count(_ => budget.TryWithdraw());
         Assert.Equal(230, granted);
 
-        // What is past the window is forgotten, on both sides.
+        // Calls and retries that are older than the window are both forgotten.
         _time.Advance(TimeSpan.FromSeconds(11));
         Assert.Equal(30, Enumerable.Range(0, 1000).Count(_ => budget.TryWithdraw()));
         _time.Advance(TimeSpan.FromSeconds(5));

@@ -3,7 +3,7 @@ using Concord.Client.Registry;
 
 namespace Concord.Tests.Client.Balancing;
 
-/// <summary>Instances to balance over.</summary>
+/// <summary>Creates instances for the balancing tests.</summary>
 internal static class Fleet
 {
     public const string Service = "orders";

@@ -3,7 +3,7 @@ using Concord.Tests.Extensions.Balancing;
 
 namespace Concord.Tests.Client.Balancing;
 
-/// <summary>Pools that somebody else made and a directory feeds.</summary>
+/// <summary>Tests pools that other code has created and that a directory keeps up to date.</summary>
 public sealed class ServiceDirectoryTests
 {
     private readonly FakeRegistry _registry = new();
@@ -19,7 +19,7 @@ public sealed class ServiceDirectoryTests
         await one.Filled.WaitAsync(Wait.Bound);
         var second = directory.Feed(other);
 
-        // At once, from what is known.
+        // The pool gets the known instances at once.
         Assert.Equal(2, other.Endpoints.Count);
         Assert.Equal(1, _registry.Watches);
         await first.DisposeAsync();

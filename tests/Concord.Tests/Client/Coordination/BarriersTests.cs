@@ -53,8 +53,8 @@ public sealed class BarriersTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     /// <summary>
-    /// Rounds of four by many tasks that come back at once: never more than four inside, all of a round leave before
-    /// the next.
+    /// Many tasks pass the barrier in rounds of four and return at once. There are never more than four inside, and all
+    /// tasks of a round leave before the next round begins.
     /// </summary>
     [Fact]
     public async Task As_many_as_take_part_go_on_together_round_after_round()

@@ -82,7 +82,7 @@ public sealed class CountersTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     /// <summary>
-    /// A counter that did not exist, was made by the addition, and deleted before the addition knew: it looks as if
+    /// The addition creates the counter, and somebody deletes it before the client learns the result. So it looks as if
     /// nothing had happened.
     /// </summary>
     [Fact]

@@ -36,7 +36,7 @@ public sealed class FencedTableTests(RestServer server) : IClassFixture<RestServ
 
         Assert.Equal((first.FencingToken, second.FencingToken), (refusal.Token, refusal.Newest));
         Assert.Equal("second", table.Read("r"));
-        // Another resource has tokens of its own.
+        // Another resource has its own tokens.
         table.Write("other", first.FencingToken, "o", "fine");
     }
 
@@ -58,7 +58,7 @@ public sealed class FencedTableTests(RestServer server) : IClassFixture<RestServ
                         }
                         catch (StaleTokenException)
                         {
-                            // A newer one was quicker.
+                            // A newer holder has written first.
                         }
                     })
                 )

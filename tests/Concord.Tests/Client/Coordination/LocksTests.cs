@@ -6,7 +6,10 @@ using KeyRange = Concord.Client.Kv.KeyRange;
 
 namespace Concord.Tests.Client.Coordination;
 
-/// <summary>Locks of a client against a whole server, and against the server's own locks, which are etcd's.</summary>
+/// <summary>
+/// Tests the client's locks with a whole server, and together with the server's own lock service, which is that of
+/// etcd.
+/// </summary>
 public sealed class LocksTests(EtcdServer server) : IClassFixture<EtcdServer>, IAsyncLifetime
 {
     private readonly ConcordClient _client = new(TestClients.Options(new Uri(server.Url)));
@@ -23,7 +26,8 @@ public sealed class LocksTests(EtcdServer server) : IClassFixture<EtcdServer>, I
     }
 
     /// <summary>
-    /// Many tasks of two clients: never two inside, turns in the order of the queue, every token larger than the last.
+    /// Many tasks of two clients take the lock. Two never hold it together, they get it in the order of the queue, and
+    /// every token is larger than the last.
     /// </summary>
     [Fact]
     public async Task One_at_a_time_in_order_with_tokens_that_grow()

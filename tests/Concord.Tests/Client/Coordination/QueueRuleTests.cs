@@ -3,7 +3,7 @@ using Concord.Client.Kv;
 
 namespace Concord.Tests.Client.Coordination;
 
-/// <summary>Whom a waiter watches: a release must wake one of them, not the whole queue.</summary>
+/// <summary>Tests which key a waiter watches. A release must wake one waiter, not the whole queue.</summary>
 public sealed class QueueRuleTests
 {
     [Fact]

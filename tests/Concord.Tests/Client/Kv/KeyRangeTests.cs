@@ -10,7 +10,7 @@ public sealed class KeyRangeTests
         4
     ];
 
-    /// <summary>Against the definition: a key is in the range of a prefix when it starts with the prefix.</summary>
+    /// <summary>Compares with the definition: a key is in the range of a prefix if it starts with the prefix.</summary>
     [Fact]
     public void A_prefix_holds_exactly_the_keys_that_start_with_it() =>
         Gen.Select(Bytes, Bytes.Where(key => key.Length > 0))

@@ -36,7 +36,9 @@ public sealed class KvClientTests : KvFixture
         Assert.Equal("3", (await Client.Kv.GetAsync("a", cancellationToken: Stop))!.Value.ToString());
     }
 
-    /// <summary>A range larger than any page comes whole, in order, and as of the revision of its first page.</summary>
+    /// <summary>
+    /// A range that is larger than a page arrives completely, in order, and at the revision of its first page.
+    /// </summary>
     [Fact]
     public async Task A_range_comes_in_pages_of_one_revision()
     {
@@ -61,7 +63,7 @@ public sealed class KvClientTests : KvFixture
         Assert.All(pages.Skip(1), page => Assert.Equal(revision, page.Revision));
     }
 
-    /// <summary>The next page may cost 1 MiB: values of 300 KiB come three at a time, not by the thousand.</summary>
+    /// <summary>The next page may have 1 MiB. So it has three values of 300 KiB, not a thousand.</summary>
     [Fact]
     public async Task Pages_of_large_values_hold_few_keys()
     {

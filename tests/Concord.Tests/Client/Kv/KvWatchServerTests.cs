@@ -8,7 +8,7 @@ namespace Concord.Tests.Client.Kv;
 /// <summary>Watches against a whole server, with histories longer than any buffer.</summary>
 public sealed class KvWatchServerTests(EtcdServer server) : IClassFixture<EtcdServer>, IAsyncLifetime
 {
-    /// <summary>Twice what a watch buffers.</summary>
+    /// <summary>Twice the number of events that a watch buffers.</summary>
     private const int Many = 2500;
 
     private readonly ConcordClient _client = new(TestClients.Options(new Uri(server.Url)));
@@ -120,7 +120,7 @@ public sealed class KvWatchServerTests(EtcdServer server) : IClassFixture<EtcdSe
         await watch.DisposeAsync();
     }
 
-    /// <summary>A watch from a revision that is known, so that nothing written from now on is before it.</summary>
+    /// <summary>Opens a watch at a known revision, so that it sees all writes from now on.</summary>
     private async Task<IAsyncEnumerator<KvWatchEvent>> OpenAsync(string prefix, WatchOptions? options = null)
     {
         var now = (await server.GetAsync(prefix)).Header.Revision;
@@ -129,7 +129,7 @@ public sealed class KvWatchServerTests(EtcdServer server) : IClassFixture<EtcdSe
             .GetAsyncEnumerator(Stop);
     }
 
-    /// <summary>A watch that the server has, whose consumer has read one change and then pauses.</summary>
+    /// <summary>Opens a watch at the server. Its consumer reads one change and then pauses.</summary>
     private async Task<IAsyncEnumerator<KvWatchEvent>> ReadOnceAsync(string prefix)
     {
         var first = await _client.Kv.PutAsync($"{prefix}key", "first", cancellationToken: Stop);
@@ -140,7 +140,7 @@ public sealed class KvWatchServerTests(EtcdServer server) : IClassFixture<EtcdSe
         return watch;
     }
 
-    /// <summary>Many at a time, so that they share flushes.</summary>
+    /// <summary>Writes many keys at a time, so that they share flushes.</summary>
     private Task WriteAsync(string prefix, int count) =>
         Parallel.ForAsync(
             0,

@@ -6,7 +6,7 @@ using KeyRange = Concord.Client.Kv.KeyRange;
 
 namespace Concord.Tests.Client.Kv;
 
-/// <summary>A watch reports every change once and in order, whatever becomes of its streams.</summary>
+/// <summary>A watch reports every change once and in order, whatever happens to its streams.</summary>
 public sealed class KvWatchTests : KvFixture
 {
     [Fact]
@@ -73,7 +73,8 @@ public sealed class KvWatchTests : KvFixture
     }
 
     /// <summary>
-    /// The buffer is full when a revision has come in part. It is asked for again, so the part must not count.
+    /// The buffer is full after a part of a revision has arrived. The revision is requested again, so this part must
+    /// not count.
     /// </summary>
     [Fact]
     public async Task A_revision_that_came_in_part_before_the_buffer_was_full_is_reported_once()
@@ -126,8 +127,8 @@ public sealed class KvWatchTests : KvFixture
     }
 
     /// <summary>
-    /// An emptied data directory, or another cluster behind the address: the watch would wait for a revision that is
-    /// far away.
+    /// The data directory was emptied, or another cluster has the address. The watch would wait for a revision that is
+    /// far in the future.
     /// </summary>
     [Theory]
     [InlineData(3L, 0UL)]
@@ -157,8 +158,8 @@ public sealed class KvWatchTests : KvFixture
     }
 
     /// <summary>
-    /// The other store has gone further than the first one, and writes go on there. They are in the list, or come
-    /// behind it: a change that is told after the list would undo a newer one.
+    /// The other store has a higher revision than the first one, and writes continue there. Each write must be in the
+    /// list or be reported after it. An older change that is reported after the list would undo a newer one.
     /// </summary>
     [Fact]
     public async Task Changes_of_another_store_are_reported_neither_before_its_list_nor_again_after_it()
@@ -220,7 +221,7 @@ public sealed class KvWatchTests : KvFixture
                 return;
             }
 
-            // This one asks which store it is.
+            // This read asks which store it is.
             Server.Watch.BreakStreams();
             SpinWait.SpinUntil(() => Server.Watch.Created.Count == 3, Wait.Bound);
         };
@@ -319,7 +320,7 @@ public sealed class KvWatchTests : KvFixture
         await Wait.UntilAsync(() => Server.Watch.Created.Count == 20, "all watches are created");
         Assert.Equal(1, Server.Watch.Streams);
 
-        // One more watch, and the stream breaks for all of them.
+        // Opens one more watch, and then breaks the stream for all of them.
         await using var last = Client
             .Kv.WatchAsync(KeyRange.Single("last"), cancellationToken: TestContext.Current.CancellationToken)
             .GetAsyncEnumerator();
@@ -356,7 +357,7 @@ public sealed class KvWatchTests : KvFixture
         Assert.Equal(1, Server.Watch.Streams);
     }
 
-    /// <summary>A stream that is refused, not a watch on it: to try again would be to try for ever.</summary>
+    /// <summary>The server refuses the whole stream, not one watch on it. Retries would never end.</summary>
     [Fact]
     public async Task A_stream_that_the_server_refuses_ends_its_watches()
     {

@@ -11,7 +11,7 @@ public sealed class KeptLeaseTests : IAsyncLifetime
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(60);
 
-    /// <summary>For a lease of one minute: five seconds before it can end.</summary>
+    /// <summary>A lease of one minute counts as kept until five seconds before it can end.</summary>
     private static readonly TimeSpan Kept = TimeSpan.FromSeconds(55);
 
     private readonly FakeTimeProvider _time = new();
@@ -107,7 +107,7 @@ public sealed class KeptLeaseTests : IAsyncLifetime
         Assert.Equal((100, 1), (_server.Leases.Renewals, _server.Leases.Streams));
     }
 
-    /// <summary>What is sent to a server that has fallen silent does not give it more time.</summary>
+    /// <summary>Further requests to a silent server do not extend the time that the client waits for it.</summary>
     [Fact]
     public async Task A_silent_server_is_left_in_time_though_more_renewals_become_due()
     {

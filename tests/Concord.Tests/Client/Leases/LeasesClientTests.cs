@@ -3,7 +3,7 @@ using Concord.Tests.Etcd;
 
 namespace Concord.Tests.Client.Leases;
 
-/// <summary>Against a whole server.</summary>
+/// <summary>Tests the leases of the client with a whole server.</summary>
 public sealed class LeasesClientTests(EtcdServer server) : IClassFixture<EtcdServer>
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -25,7 +25,7 @@ public sealed class LeasesClientTests(EtcdServer server) : IClassFixture<EtcdSer
         Assert.False(await client.Leases.RevokeAsync(lease.Id, Stop));
     }
 
-    /// <summary>The shortest lease there is, revoked by somebody else: its next renewal tells.</summary>
+    /// <summary>Somebody else revokes a lease of the shortest possible time. The next renewal shows the loss.</summary>
     [Fact]
     public async Task A_lease_that_somebody_revokes_is_lost()
     {

@@ -132,7 +132,7 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
                 .GetString();
     }
 
-    /// <summary>A generator of the OpenAPI package does that, unless the project file removes it.</summary>
+    /// <summary>A generator of the OpenAPI package copies them, unless the project file removes it.</summary>
     [Fact]
     public void The_comments_of_the_source_are_not_copied_into_the_server() =>
         Assert.DoesNotContain(typeof(Concord.Server.Configs.Rest.RestDescription).Assembly.GetTypes(), type =>

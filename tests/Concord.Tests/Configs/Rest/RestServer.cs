@@ -7,7 +7,7 @@ using Concord.Server.Settings;
 namespace Concord.Tests.Configs.Rest;
 
 /// <summary>
-/// A whole server with a port and a directory of its own, asked over HTTP. Tests use applications of their own.
+/// A whole server with its own port and directory, which tests call over HTTP. Each test uses its own applications.
 /// </summary>
 public sealed class RestServer : IAsyncLifetime
 {
@@ -39,7 +39,7 @@ public sealed class RestServer : IAsyncLifetime
         }
     }
 
-    /// <summary>Puts a document and publishes it as a release of its own.</summary>
+    /// <summary>Puts a document and publishes it as a separate release.</summary>
     public async Task ReleaseAsync(string path, string format, string document)
     {
         var parts = path.Split('/');
@@ -70,7 +70,9 @@ public sealed class RestServer : IAsyncLifetime
         return JsonDocument.Parse(text).RootElement;
     }
 
-    /// <summary>The problem details that a request is refused with, checked for what every one must have.</summary>
+    /// <summary>
+    /// Returns the problem details of a refused request, and checks that they have all required fields.
+    /// </summary>
     public async Task<JsonElement> RefusedAsync(
         HttpStatusCode status,
         string code,

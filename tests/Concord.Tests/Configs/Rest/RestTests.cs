@@ -8,7 +8,7 @@ public sealed class RestTests(RestServer server) : IClassFixture<RestServer>
     private static HttpMethod Get => HttpMethod.Get;
 
     /// <summary>
-    /// What <c>curl --data-binary @file</c> sends unless told otherwise must not matter when the format is given.
+    /// If the format is given, the default content type of <c>curl --data-binary @file</c> must not matter.
     /// </summary>
     [Theory]
     [InlineData("application/x-www-form-urlencoded", "?format=yaml")]
@@ -412,7 +412,7 @@ public sealed class RestTests(RestServer server) : IClassFixture<RestServer>
         var read = await server.OkAsync(HttpMethod.Get, "/v1/apps/overlay/prod/effective?label=zone%3Dus");
         Assert.Equal(read.GetProperty("release").GetInt64(), next.Data.GetProperty("release").GetInt64());
 
-        // A revision alone does not say what the client has: it may be of another store.
+        // A revision alone does not say what the client has, because it may be from another store.
         using var unsure = await Events.OpenAsync(
             server,
             $"/v1/apps/overlay/prod/effective/watch?from={id.Split('-')[0]}"
@@ -441,7 +441,7 @@ public sealed class RestTests(RestServer server) : IClassFixture<RestServer>
     }
 
     /// <summary>
-    /// A revision that this store never had comes from another one: what that client holds cannot be known.
+    /// A revision that this store never had comes from another store. So the server cannot know what the client has.
     /// </summary>
     [Fact]
     public async Task A_watch_from_a_revision_of_the_future_begins_with_the_view()

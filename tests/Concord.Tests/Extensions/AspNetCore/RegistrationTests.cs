@@ -403,7 +403,7 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
 
         public TaskCompletionSource Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>The task that it waits for, whether it succeeds or is cancelled.</summary>
+        /// <summary>The health check waits for this task, until it succeeds or is cancelled.</summary>
         public TaskCompletionSource? Hangs { get; init; }
 
         public async Task<HealthCheckResult> CheckHealthAsync(

@@ -14,8 +14,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Concord.Tests.Hosting.Web;
 
 /// <summary>
-/// What web pages of others can do with a server that their visitor's browser reaches, and that programs notice nothing
-/// of it.
+/// Tests what foreign web pages can do with a server that their visitor's browser can reach. The protection must not
+/// affect programs.
 /// </summary>
 public sealed class WebGateTests
 {
@@ -85,7 +85,7 @@ public sealed class WebGateTests
         Assert.Contains("\"created\"", Encoding.UTF8.GetString(buffer.AsSpan(0, read.Count)), StringComparison.Ordinal);
     }
 
-    /// <summary>DNS rebinding: the page and this server have the same origin, for the browser.</summary>
+    /// <summary>DNS rebinding: for the browser, the page and this server have the same origin.</summary>
     [Theory]
     [InlineData("evil.example", false)]
     [InlineData("127.0.0.1.evil.example", false)]
@@ -196,7 +196,9 @@ public sealed class WebGateTests
         );
     }
 
-    /// <summary>The page is the server's own, but what the browser calls it and what arrives here differ.</summary>
+    /// <summary>
+    /// The page is the server's own, but the browser uses another address for it than the one that arrives here.
+    /// </summary>
     [Theory]
     [InlineData("https://ops.example", "X-Forwarded-Host", "ops.example")]
     [InlineData("https://ops.example:8443", "X-Forwarded-Host", "ops.example:8443, inner")]
@@ -222,7 +224,9 @@ public sealed class WebGateTests
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
     }
 
-    /// <summary>Without an origin come pictures, scripts and frames, and what a user opens by a link.</summary>
+    /// <summary>
+    /// Requests for pictures, scripts and frames have no origin. Neither have pages that a user opens by a link.
+    /// </summary>
     [Theory]
     [InlineData("cross-site", "no-cors", "script", false)]
     [InlineData("same-site", "no-cors", "image", false)]

@@ -16,7 +16,7 @@ const place = { port: +process.argv[2], host: '127.0.0.1' };
   const told = new Promise(done => channels.on('pmessage', (_, channel, event) => done([channel, event])));
   await channels.psubscribe('__keyspace@0__:orders*');
 
-  // Copies in memory. A second connection, with version 2 of the protocol, hears which of them are old.
+  // Cached copies in memory. A second connection, with version 2 of the protocol, learns which of them are outdated.
   const copies = new Map();
   const listening = new Redis({ ...place, protocol: 2 });
   const number = await listening.client('ID');

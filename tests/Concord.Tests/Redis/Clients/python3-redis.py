@@ -34,7 +34,7 @@ service.redis_client.config_set("notify-keyspace-events", "KEA")
 channels = service.redis_client.pubsub(ignore_subscribe_messages=True)
 channels.psubscribe("__keyspace@0__:orders*")
 
-# Copies in memory. With version 2 of the protocol, a second connection hears which of them are old.
+# Cached copies in memory. With version 2 of the protocol, a second connection learns which of them are outdated.
 listening = redis.Redis(connection_pool=redis.ConnectionPool(max_connections=1, **PLACE))
 number = listening.client_id()
 old = listening.pubsub(ignore_subscribe_messages=True)
