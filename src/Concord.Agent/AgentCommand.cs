@@ -182,7 +182,7 @@ internal static class AgentCommand
         {
             throw new FormatException(
                 $"--gossip-advertise is missing: {options.GossipListen.Address} of --gossip-listen "
-                    + $"is not an address that others reach; name the one of this host."
+                    + $"is not an address that others can reach; name this host's address."
             );
         }
 

@@ -38,7 +38,7 @@ internal static partial class RegistrationLog
         7184,
         LogLevel.Error,
         "{Service}/{Id} was taken over by another process and is not registered any more: "
-            + "give each process an id of its own (Concord:Registration:Id)"
+            + "give each process its own id (Concord:Registration:Id)"
     )]
     public static partial void Superseded(ILogger log, string service, string id);
 

@@ -181,7 +181,7 @@ public sealed record GossipOptions
             errors,
             MembersMax is >= 1 and <= PacketCodec.MembersMax,
             $"{nameof(MembersMax)} ({MembersMax}) must be between 1 and {PacketCodec.MembersMax}: "
-                + $"a full exchange carries no more."
+                + $"a full exchange cannot carry more."
         );
         AtLeast(errors, nameof(BroadcastsMax), BroadcastsMax, 1);
         AtLeast(errors, nameof(UserBroadcastsMax), UserBroadcastsMax, 1);

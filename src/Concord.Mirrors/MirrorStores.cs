@@ -50,7 +50,7 @@ public static class MirrorStores
     /// <exception cref="MirrorException">There is a <see cref="Problem"/>.</exception>
     public static IMirrorStore Open(string url, string key) =>
         Problem(url, key) is { } problem
-            ? throw new MirrorException("Settings cannot be kept there.", problem)
+            ? throw new MirrorException("Settings cannot be kept in this kind of store.", problem)
             : KindOf(url) switch
             {
                 "redis" => new RedisHash(RedisAddress.Parse(url, out _)!, key),

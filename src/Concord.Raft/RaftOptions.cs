@@ -145,14 +145,14 @@ public sealed record RaftOptions
             errors,
             MaxEntryBytes is >= 1 and <= MessageCodec.MaxEntryBytes,
             $"{nameof(MaxEntryBytes)} must be between 1 and {MessageCodec.MaxEntryBytes}: "
-                + $"the message codec accepts no more."
+                + $"the message codec does not accept more."
         );
         Require(errors, MaxInflightEntries >= 1, $"{nameof(MaxInflightEntries)} must be at least 1.");
         Require(
             errors,
             MaxInflightBytes >= MaxMessageBytes,
             $"{nameof(MaxInflightBytes)} ({MaxInflightBytes}) must be at least "
-                + $"{nameof(MaxMessageBytes)} ({MaxMessageBytes}): else no full message could be sent."
+                + $"{nameof(MaxMessageBytes)} ({MaxMessageBytes}): otherwise no full message could be sent."
         );
         Require(errors, MaxUncommittedBytes >= 1, $"{nameof(MaxUncommittedBytes)} must be at least 1.");
         Require(errors, MaxApplyBytes >= 1, $"{nameof(MaxApplyBytes)} must be at least 1.");

@@ -93,7 +93,7 @@ internal sealed class StorageRecovery(
                     + $"({found.MemberId:x}) of cluster {found.ClusterId:x}, but "
                     + $"this is member '{identity.Name}' ({identity.MemberId:x}) "
                     + $"of cluster {identity.ClusterId:x}. Give every "
-                    + "member a data directory of its own."
+                    + "member its own data directory."
             );
         }
     }

@@ -44,7 +44,7 @@ public sealed partial class TlsTests
         };
 
         Assert.Equal(5, (await TestProcess.RunAsync(Built.CommandLine, ["kv", "put", "a", "1"], environment)).ExitCode);
-        await process.WaitForLineAsync(line => line.Contains("a certificate is demanded", StringComparison.Ordinal));
+        await process.WaitForLineAsync(line => line.Contains("a certificate is required", StringComparison.Ordinal));
 
         string[] shown = ["--cert", $"{path}/ada.crt", "--key", $"{path}/ada.key"];
         Assert.Equal(

@@ -15,7 +15,7 @@ internal sealed class UserAddCommand : CliCommand
     };
     private readonly Option<string[]> _roles = new("--role")
     {
-        Description = "Give it this role too",
+        Description = "Also give the user this role",
         HelpName = "ROLE",
     };
 

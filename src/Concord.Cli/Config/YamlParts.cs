@@ -60,7 +60,7 @@ internal static partial class YamlParts
                 ExitCode.Usage,
                 $"{string.Join(" and ", twice.Select(part => part.File).Distinct())} "
                     + $"would both become {twice.First().Target.Path}.",
-                "Put them together into one document: where they have the same key, Spring takes the later one."
+                "Merge them into one document: where they have the same key, Spring takes the later one."
             );
     }
 
@@ -238,7 +238,7 @@ internal static partial class YamlParts
                     ExitCode.Usage,
                     $"{entry} is for the environment {target.Path.Environment}, not {scope.Environment}.",
                     $"Remove the environment from the name of this entry. Or import to {scope.Application}/default: "
-                        + $"each entry goes to the environment that its name says."
+                        + $"each entry goes to the environment in its name."
                 );
             }
 

@@ -19,7 +19,7 @@ internal static class RegionCommands
     public static CommandGroup Create() =>
         new(
             "region",
-            "Name the other clusters that share values with this one. Each region has a cluster of its own.",
+            "Name the other clusters that share values with this one. Each region has its own cluster.",
             new RegionAddCommand(),
             new RegionListCommand(),
             new RegionRemoveCommand(),

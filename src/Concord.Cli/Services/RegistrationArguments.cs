@@ -27,12 +27,12 @@ internal sealed class RegistrationArguments
     private readonly Option<string?> _zone = new("--zone")
     {
         HelpName = "ZONE",
-        Description = "The zone it runs in, such as eu-1",
+        Description = "The zone of the instance, such as eu-1",
     };
     private readonly Option<string?> _region = new("--region")
     {
         HelpName = "REGION",
-        Description = "The region it runs in, such as eu",
+        Description = "The region of the instance, such as eu",
     };
     private readonly Option<string?> _version = new("--version")
     {
@@ -42,10 +42,10 @@ internal sealed class RegistrationArguments
     private readonly Option<long?> _weight = NumberOption.Create(
         "--weight",
         "N",
-        "Its share of the calls, 0 to 10000; 0 gets none. Default: 100"
+        "The instance's share of the calls, 0 to 10000; 0 gets none. Default: 100"
     );
     private readonly Option<string[]> _tags = ServiceArguments.Tags(
-        "A tag to select it by; may be given several times"
+        "A tag for selecting the instance; may be given several times"
     );
     private readonly Option<Dictionary<string, string>> _metadata = new("--meta")
     {

@@ -20,7 +20,7 @@ internal sealed class ServiceMaintenanceCommand : CliCommand
         HelpName = "ZONE",
         Description = "Instead of SERVICE and ID: all instances in this zone, of all services",
     };
-    private readonly Option<bool> _off = new("--off") { Description = "Bring it back into service" };
+    private readonly Option<bool> _off = new("--off") { Description = "Bring the instance or zone back into service" };
     private readonly Option<string?> _reason = ServiceArguments.Reason();
 
     public ServiceMaintenanceCommand()

@@ -78,7 +78,7 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
         if (outcome.Principal is not { } principal)
         {
             throw new ProviderException(
-                $"The sign-in with {settings.Name} did not succeed. Try it again.",
+                $"The sign-in with {settings.Name} did not succeed. Try again.",
                 outcome.Failure
             );
         }

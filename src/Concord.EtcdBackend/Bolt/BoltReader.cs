@@ -120,7 +120,7 @@ public sealed class BoltReader
         if ((long)pages * PageBytes > bytesMax)
         {
             throw new BoltFormatException(
-                $"{place} is {(long)pages * PageBytes} bytes long; no such page has more than {bytesMax}."
+                $"{place} is {(long)pages * PageBytes} bytes long; such a page has at most {bytesMax}."
             );
         }
 

@@ -20,7 +20,7 @@ internal static class AdminPages
         {
             context.Response.StatusCode = StatusCodes.Status404NotFound;
             return context.Response.WriteAsync(
-                "Here are /health, /livez, /readyz and /metrics.\n",
+                "This address serves /health, /livez, /readyz and /metrics.\n",
                 context.RequestAborted
             );
         });

@@ -49,7 +49,7 @@ internal sealed class KeyringEditor(KeyringFile? file, GossipKeys keys)
                 )
             )
             {
-                throw new KeyringException("the request has the answer to another challenge");
+                throw new KeyringException("the request answers another challenge");
             }
 
             Apply(

@@ -54,7 +54,7 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
     public override string Issue(AuthState state, string user)
     {
         var key = state.Key
-            ?? throw new InvalidOperationException("A token was to be issued while access is not checked.");
+            ?? throw new InvalidOperationException("A token cannot be issued while access control is off.");
         var name = Encoding.UTF8.GetBytes(user);
         var token = new byte[UserOffset + name.Length + SignatureBytes];
         token[0] = Version;

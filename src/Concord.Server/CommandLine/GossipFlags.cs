@@ -88,7 +88,7 @@ internal static class GossipFlags
             yield return new(
                 "--gossip-advertise",
                 $"is missing: {options.GossipListen.Address} of --gossip-listen is not an address that others reach; "
-                    + $"name the one of this host"
+                    + $"name this host's address"
             );
         }
 

@@ -16,7 +16,7 @@ internal static class ServerCommand
             speaks etcd's v3 API.
 
             Examples:
-              concord-server --dev                          a server with a demonstration in it, to try things
+              concord-server --dev                          a server with a demonstration, for experiments
               concord-server --data-dir /var/lib/concord    a single server
             docs/operating.md shows how to start a cluster.
 

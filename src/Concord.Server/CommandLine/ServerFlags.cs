@@ -102,7 +102,7 @@ internal static class ServerFlags
             "force-new-cluster",
             "",
             "Make this member the only one of its cluster and keep its data. "
-                + "Only for when the majority is lost permanently",
+                + "Use it only if the majority is lost permanently",
             o => o.ForceNewCluster ? "true" : "false",
             static (ref o, text) =>
                 FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>
@@ -430,7 +430,7 @@ internal static class ServerFlags
         new(
             "dev",
             "",
-            "A server for trying things: with a demonstration application, and temporary data unless --data-dir is set",
+            "Run a trial server, with a demonstration application, and temporary data unless --data-dir is set",
             o => o.Dev ? "true" : "false",
             static (ref o, text) =>
                 FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) => o with { Dev = v == "true" })

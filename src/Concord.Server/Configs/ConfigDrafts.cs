@@ -188,7 +188,7 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             throw DocumentTree.TooLarge(
                 $"The references in '{ConfigNames.Shorten(key)}' are nested "
                     + $"deeper than {ConfigLimits.ReferenceNesting} levels.",
-                "Write '$${' for the text '${', or give the inner references keys of their own.",
+                "Write '$${' for the text '${', or move the inner references to separate keys.",
                 value.Line,
                 value.Column
             );

@@ -75,7 +75,7 @@ internal sealed class ConfigTurns : Interceptor
             {
                 throw new StoreException(
                     StoreFailure.TooManyRequests,
-                    "Too many calls wait to work on configurations, so this server did not begin this one."
+                    "Too many calls for configurations are waiting, so this server did not start this one."
                 );
             }
 

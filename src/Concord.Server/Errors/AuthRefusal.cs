@@ -39,7 +39,7 @@ internal static class AuthRefusals
             _ => throw new ArgumentOutOfRangeException(
                 nameof(error),
                 error,
-                "The store has a reason that is not about access."
+                "The store refused for a reason that is not about access."
             ),
         };
 }

@@ -244,7 +244,7 @@ internal static class EtcdErrors
             ),
             StoreError.AuthLimitReached => Error(
                 StatusCode.ResourceExhausted,
-                "etcdserver: there are as many users, roles or permissions as the store takes"
+                "etcdserver: the store has reached its limit of users, roles or permissions"
             ),
             _ => throw new ArgumentOutOfRangeException(
                 nameof(error),

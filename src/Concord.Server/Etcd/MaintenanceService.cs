@@ -123,7 +123,7 @@ internal sealed class MaintenanceService(
                 break;
             default:
                 throw EtcdErrors.Unimplemented(
-                    "etcdserver: there is no such alarm, or nothing of that kind can be done with one"
+                    "etcdserver: there is no such alarm, or this action is not supported for it"
                 );
         }
 

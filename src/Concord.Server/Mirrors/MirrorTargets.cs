@@ -21,7 +21,7 @@ internal static class MirrorTargets
             {
                 throw new MirrorException(
                     $"The servers may not keep mirrors at '{other}'.",
-                    $"Start them with --mirror-targets {string.Join(',', [.. allowed, other])} if they should."
+                    $"Start them with --mirror-targets {string.Join(',', [.. allowed, other])} to allow it."
                 );
             }
         }

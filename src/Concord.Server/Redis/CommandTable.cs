@@ -107,7 +107,7 @@ internal static class CommandTable
         var name = arguments.Text(0);
         if (Writing.Contains(name))
         {
-            return $"NOPERM '{name.ToLowerInvariant()}' would write, and settings are only read here. "
+            return $"NOPERM '{name.ToLowerInvariant()}' would write, but settings are read-only here. "
                 + $"Change them with 'concord config put APP/ENV KEY=VALUE' and "
                 + $"'concord config publish APP/ENV -m REASON', or in the console.";
         }

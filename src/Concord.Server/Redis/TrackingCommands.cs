@@ -174,7 +174,7 @@ internal static class TrackingCommands
             : PrefixProblem(tracking, request.Prefixes) is { } problem ? problem
             : !session.IsVersion3 && request.Redirection == 0
                 // Redis accepts this, but the client would then keep stale settings forever.
-                ? "ERR Client tracking needs version 3 of the protocol, which can tell which copies are old. Send "
+                ? "ERR Client tracking needs version 3 of the protocol, which can report outdated copies. Send "
                     + "HELLO 3 first, or name a connection that has subscribed to __redis__:invalidate with REDIRECT."
             : null;
     }

@@ -197,7 +197,7 @@ internal sealed class SharedReleases(
                             KnownValues.Get(store.View, RegionKeys.Releases + target).Version > value.Version
                             || KnownValues.Number(store.View, RegionKeys.Followed + target) >= value.Version;
                         return isOld
-                            ? throw PublishPlanner.Nothing("This was published before.", "Nothing has to be done.")
+                            ? throw PublishPlanner.Nothing("This was published before.", "No action is needed.")
                             : release.Documents.ToDictionary(
                                 one =>
                                     ConfigPath.From(known.Application, known.Environment, one.Name, one.Labels, "name"),

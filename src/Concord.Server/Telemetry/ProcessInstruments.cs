@@ -37,7 +37,7 @@ internal static class ProcessInstruments
             "s",
             "When the process started, in seconds since 1970."
         );
-        OnLinux(meter, "process_threads", "Threads, those of the runtime included.", Threads);
+        OnLinux(meter, "process_threads", "The number of threads, including those of the runtime.", Threads);
         OnLinux(meter, "process_open_fds", "Open file descriptors.", OpenDescriptors);
         OnLinux(meter, "process_max_fds", "The maximum number of file descriptors that the process may open.", () =>
             ProcessLimits.Descriptors

@@ -135,16 +135,16 @@ internal static class ReplicaInstruments
     private static void AddKeySpace(Meter meter, LocalReplica replica, EtcdStore etcd)
     {
         var metrics = replica.Metrics;
-        Counter(meter, "etcd_mvcc_put_total", "Puts applied on this member, those of transactions too.", () =>
+        Counter(meter, "etcd_mvcc_put_total", "Puts applied on this member, including transactions.", () =>
             replica.Applied.Puts
         );
-        Counter(meter, "etcd_mvcc_delete_total", "Deletes applied on this member, those of transactions too.", () =>
+        Counter(meter, "etcd_mvcc_delete_total", "Deletes applied on this member, including transactions.", () =>
             replica.Applied.Deletes
         );
         Counter(meter, "etcd_mvcc_txn_total", "Transactions on this member.", () =>
             replica.Applied.Transactions + etcd.TransactionsRead
         );
-        Counter(meter, "etcd_mvcc_range_total", "Ranges read on this member, those of transactions too.", () =>
+        Counter(meter, "etcd_mvcc_range_total", "Ranges read on this member, including transactions.", () =>
             replica.Applied.Ranges + etcd.RangesRead
         );
         Gauge(meter, "etcd_mvcc_db_total_size_in_bytes", "Size of the key space with its history.", () =>

@@ -133,7 +133,7 @@ internal sealed class TlsPort
     {
         if (certificate is null)
         {
-            return "a certificate is demanded";
+            return "a certificate is required";
         }
 
         if (

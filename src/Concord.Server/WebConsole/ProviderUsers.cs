@@ -147,9 +147,7 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Oidc
             )
         )
         {
-            throw new RpcException(
-                new(StatusCode.Unavailable, $"Your user could not be written: {error}. Try it again.")
-            );
+            throw new RpcException(new(StatusCode.Unavailable, $"Your user could not be written: {error}. Try again."));
         }
     }
 

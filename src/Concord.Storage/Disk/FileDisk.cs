@@ -87,7 +87,7 @@ public sealed class FileDisk : IDisk
         {
             throw new DiskInUseException(
                 $"Could not lock the data directory '{Root}': another process uses it ({error.Message}) "
-                    + "Stop that process, or give this one a data directory of its own.",
+                    + "Stop that process, or give this one its own data directory.",
                 error
             );
         }

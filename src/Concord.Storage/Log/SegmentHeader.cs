@@ -115,7 +115,7 @@ internal readonly record struct SegmentHeader(
             throw new StorageMismatchException(
                 $"'{name.Path}' belongs to member {member:x} of cluster {cluster:x}, "
                     + $"but this is member {identity.MemberId:x} "
-                    + $"of cluster {identity.ClusterId:x}. Give every member a data directory of its own."
+                    + $"of cluster {identity.ClusterId:x}. Give every member its own data directory."
             );
         }
     }

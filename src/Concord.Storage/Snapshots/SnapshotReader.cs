@@ -119,7 +119,7 @@ public sealed class SnapshotReader : IDisposable
             throw new StorageMismatchException(
                 $"'{_file.Path}' belongs to member {memberId:x} of cluster {clusterId:x}, but this is member "
                     + $"{identity.MemberId:x} of cluster {identity.ClusterId:x}. "
-                    + $"Give every member a data directory of its own."
+                    + $"Give every member its own data directory."
             );
         }
 

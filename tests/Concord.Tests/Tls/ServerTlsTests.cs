@@ -150,7 +150,7 @@ public sealed class ServerTlsTests : IDisposable
 
         await AssertWelcomeAsync(server, _authority.Issue("ada"));
         await AssertWelcomeAsync(server, middle.Issue("ada"));
-        await AssertRefusedAsync(server, null, "(certificate: none): a certificate is demanded");
+        await AssertRefusedAsync(server, null, "(certificate: none): a certificate is required");
         await AssertRefusedAsync(server, other.Issue("ada"), "it is not trusted");
         await AssertRefusedAsync(server, _authority.Issue("ada", days: -1), "it is not trusted");
     }
@@ -204,7 +204,7 @@ public sealed class ServerTlsTests : IDisposable
     public async Task The_authorities_alone_are_enough_to_demand_certificates()
     {
         await using var server = await TlsServer.StartAsync(Mutual() with { ClientCertAuth = false });
-        await AssertRefusedAsync(server, null, "(certificate: none): a certificate is demanded");
+        await AssertRefusedAsync(server, null, "(certificate: none): a certificate is required");
     }
 
     [Fact]

@@ -57,7 +57,7 @@ internal static class KeysPage
             throw new RpcException(
                 new(
                     StatusCode.InvalidArgument,
-                    $"'{text}' does not name a key: after 'hex:' come hexadecimal digits, two for each byte."
+                    $"'{text}' does not name a key: write two hexadecimal digits for each byte after 'hex:'."
                 )
             );
         }

@@ -176,7 +176,7 @@ internal static class PairPage
         var typed = isDelete ? null : text;
         if (!long.TryParse(visit.Form("revision"), out var revision))
         {
-            throw new RpcException(new(StatusCode.InvalidArgument, "The form does not say which value it is about."));
+            throw new RpcException(new(StatusCode.InvalidArgument, "The form does not name its value."));
         }
 
         if (isDelete && visit.Form("confirm") != key)

@@ -137,7 +137,7 @@ internal static class RollbackPage
         request.IfPlan = visit.Form("seen");
         if (request.IfPlan.Length == 0)
         {
-            throw new RpcException(new(StatusCode.InvalidArgument, "The form does not say which changes it is about."));
+            throw new RpcException(new(StatusCode.InvalidArgument, "The form does not name its changes."));
         }
 
         PublishResponse release;

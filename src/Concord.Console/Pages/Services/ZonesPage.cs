@@ -46,7 +46,7 @@ internal static class ZonesPage
                 var moved = new PageProblem(
                     ProblemKind.Refused,
                     "Somebody has taken this zone out of service since you opened the page.",
-                    "Look at the reason below."
+                    "See the reason below."
                 );
                 await visit.ShowAsync<Zone>(new ZoneModel(present, reason, moved), moved.Status);
                 return;

@@ -62,7 +62,7 @@ internal sealed class YamlReader
             {
                 throw Malformed(
                     "There is a second document.",
-                    "Keep one document; put the other in a configuration of its own. "
+                    "Keep one document; put the other in a separate configuration. "
                         + "'concord config import FILE APP/default' splits Spring files.",
                     second.Start
                 );

@@ -71,7 +71,7 @@ internal static class DraftNotes
         {
             notes.Add(
                 $"The value of '{ConfigNames.Shorten(commented)}' contains what looks like a comment. In this "
-                    + $"format it belongs to the value, and services get it too. A comment needs a line of its own."
+                    + $"format it belongs to the value, and services get it too. A comment needs its own line."
             );
         }
 

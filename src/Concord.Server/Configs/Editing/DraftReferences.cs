@@ -44,7 +44,7 @@ internal static partial class DraftReferences
         {
             if (!wasAsked)
             {
-                yield return "Its '${…}' stay as they are, for the program that reads them. "
+                yield return "The document's '${…}' stay unchanged, for the program that reads them. "
                     + "To have them filled in with the values of keys, "
                     + "put the document with references 'fill' (concord config put … --references fill).";
             }

@@ -43,7 +43,7 @@ internal static class AdoptionPlanner
             .ToList();
         if (steps.Count == 0)
         {
-            throw PublishPlanner.Nothing($"{target} has these documents already.", "Nothing has to be done.");
+            throw PublishPlanner.Nothing($"{target} has these documents already.", "No action is needed.");
         }
 
         var reached = ReleaseCheck.Check(state, steps);

@@ -30,7 +30,7 @@ internal static class ImportCheck
                 throw new ConfigException(
                     new ConfigError(
                         ConfigErrorCode.InvalidRequest,
-                        $"{path} imports '{import}', which lists imports of its own; nested imports are not supported.",
+                        $"{path} imports '{import}', which has its own imports; nested imports are not supported.",
                         "document.content",
                         $"Move the shared settings of '{import.Application}' into an application without imports. "
                             + $"Then import that one, and also what '{import.Application}' imports."

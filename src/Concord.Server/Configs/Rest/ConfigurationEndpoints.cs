@@ -38,10 +38,10 @@ internal static class ConfigurationEndpoints
             .WithTags("Drafts")
             .ProducesWriteProblems()
             .ProducesProblem(StatusCodes.Status412PreconditionFailed)
-            .WithSummary("Replaces the draft's document by the body as it is")
+            .WithSummary("Replaces the draft's document with the unchanged body")
             .ProducesProblem(StatusCodes.Status415UnsupportedMediaType)
             .WithDescription(
-                $"The format is ?format= ({ConfigFormats.Words}) or the content type, whose charset counts too. "
+                $"The format is ?format= ({ConfigFormats.Words}) or the content type, whose charset is used too. "
                     + $"?references=keep leaves '${{…}}' as it is, for the program that reads the document; "
                     + $"fill puts the values of keys there. {MatchDescription}"
             )

@@ -40,7 +40,7 @@ internal static class EffectiveEndpoints
         app.MapGet("/explain", ExplainAsync)
             .WithName("ExplainEffective")
             .WithTags("Views")
-            .WithSummary("Which layer and release each key comes from, and what it hides");
+            .WithSummary("The layer and release of each key, and the values that it hides");
         app.MapGet("/instances", GetInstancesAsync)
             .WithName("ListInstances")
             .WithTags("Views")

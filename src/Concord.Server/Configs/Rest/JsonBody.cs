@@ -30,7 +30,7 @@ internal static partial class JsonBody
             throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.InvalidRequest,
-                    $"The body is not what is expected here: {Reason(e, field)}",
+                    $"The body does not have the expected form: {Reason(e, field)}",
                     field,
                     Remedy
                 )

@@ -162,7 +162,7 @@ internal class GatewayMethod
             throw new RpcException(
                 new(
                     StatusCode.Unavailable,
-                    "The answer was lost within the server; whether the call was made is not known."
+                    "The answer was lost within the server; it is not known whether the call was made."
                 )
             );
         }

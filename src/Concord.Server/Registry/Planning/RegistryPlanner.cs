@@ -500,7 +500,7 @@ internal static class RegistryPlanner
                     $"{service}/{id} was registered again since, as generation {known.Record.Generation}; "
                         + $"{generation} is no longer valid.",
                     "generation",
-                    "Give each process an id of its own, or stop the one that has this id."
+                    "Give each process its own id, or stop the one that has this id."
                 )
             // The store was restored from a copy that is older than the registration.
             : throw new RegistryException(

@@ -48,7 +48,7 @@ internal sealed record CheckBody(
                 "ttl" => HealthCheckKind.Ttl,
                 _ => throw new RegistryException(
                     RegistryErrorCode.InvalidRequest,
-                    "The check does not say what is checked.",
+                    "The check does not say what to check.",
                     "check.kind",
                     "Use http, tcp, grpc or ttl."
                 ),

@@ -109,7 +109,7 @@ internal static class RegistryRequests
             ServiceCheck.KindOneofCase.Ttl => (HealthCheckKind.Ttl, "", "", "", check.Ttl.Seconds),
             _ => throw new RegistryException(
                 RegistryErrorCode.InvalidRequest,
-                "The check does not say what is checked.",
+                "The check does not say what to check.",
                 "instance.check",
                 "Give it http, tcp, grpc or ttl."
             ),
