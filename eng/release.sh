@@ -1,55 +1,76 @@
 #!/usr/bin/env bash
-# Makes what a release consists of, in artifacts/release/: the packages, an archive with the server and the command
-# line, a Debian package, a container image, manifests for Kubernetes, lists of what is inside (CycloneDX), and checksums.
+# Makes what a release consists of, in artifacts/release/: the packages, manifests for Kubernetes and checksums, and for
+# each kind of machine an archive with the server and the command line, a Debian package, a container image and lists of
+# what is inside (CycloneDX).
 #   eng/release.sh [PROPERTY…]     PROPERTIES are those of the image: eng/image.sh
-# The programs are for machines of this kind. RUNTIME=linux-arm64 names another one; the command line is then one file
-# with .NET in it, because a native program needs a linker for its machine.
-# Needs Debian's dpkg, Python 3 and a C compiler.
+# RUNTIME names the kinds of machines. The default is "linux-x64 linux-arm64".
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # Paths of this machine stay out of the programs.
 export CI=true
 version=$(eng/version.sh)
-runtime=${RUNTIME:-linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')}
+runtimes=${RUNTIME:-linux-x64 linux-arm64}
 folder=$PWD/artifacts/release
-rm -rf "$folder"
-mkdir -p "$folder"
 
 say() { printf '%(%H:%M:%S)T %s\n' -1 "$*"; }
+fail() { echo "$*" >&2; exit 1; }
+need() { command -v "$1" >/dev/null || fail "The release needs $1. On Debian: apt install $2"; }
 
-say "Concord $version: packages"
-dotnet pack Concord.slnx -c Release -v quiet "-p:Version=$version" -o "$folder/packages"
+# What is missing is reported now, not after ten minutes.
+need dpkg-deb dpkg
+need python3 python3
+for runtime in $runtimes; do
+    case $runtime in
+        linux-x64) machine=x86_64 ;;
+        linux-arm64) machine=aarch64 ;;
+        *) fail "RUNTIME has '$runtime'. It may have linux-x64, linux-arm64, or both with a space between them." ;;
+    esac
+    if [ "$machine" = "$(uname -m)" ]; then
+        need gcc gcc
+    else
+        need clang clang
+        need "$machine-linux-gnu-gcc" "gcc-${machine/_/-}-linux-gnu"
+    fi
+done
 
-say "the server and the command line for $runtime"
-dotnet publish src/Concord.Server -c Release -r "$runtime" -v quiet "-p:Version=$version"
-dotnet publish src/Concord.Cli -c Release -r "$runtime" -v quiet "-p:Version=$version"
-server=artifacts/publish/Concord.Server/release_$runtime/concord-server
-command_line=artifacts/publish/Concord.Cli/release_$runtime/concord
-tar -czf "$folder/concord-$version-$runtime.tar.gz" --owner=0 --group=0 --transform='s:.*/::' \
-    "$server" "$command_line" LICENSE
-
-say "the Debian package and the manifests"
-eng/debian.sh "$version" "$(sed 's/linux-//; s/x64/amd64/' <<<"$runtime")" "$server" "$command_line" "$folder" >/dev/null
-cp deploy/kubernetes/*.yaml "$folder"
-sed -i "s/image: concord-server:.*/image: concord-server:$version/" "$folder"/*.yaml
-
-say "the container image"
-eng/image.sh "$version" "$runtime" "$server" "$command_line" "$folder" "$@" >/dev/null
-
-say "lists of what is inside, and checksums"
+rm -rf "$folder"
+mkdir -p "$folder"
 dotnet tool restore -v quiet
 dotnet=$(dotnet msbuild src/Concord.Server -getProperty:BundledNETCoreAppPackageVersion)
+
+# contents PROJECT PROGRAM PART_OF_DOTNET…
 contents() {
-    local list=$2-$version.cdx.json
+    local list=$2-$version-$runtime.cdx.json
     dotnet CycloneDX "src/$1/$1.csproj" --disable-package-restore --output-format Json \
         --exclude-filter Microsoft.NET.ILLink.Tasks,Microsoft.DotNet.ILCompiler \
         --set-name "$2" --set-version "$version" --output "$folder" --filename "$list" >/dev/null
     python3 eng/contents.py "$folder/$list" "$dotnet" "${@:3}"
 }
-contents Concord.Server concord-server "Microsoft.NETCore.App.Runtime.$runtime" "Microsoft.AspNetCore.App.Runtime.$runtime"
-native=$(dotnet msbuild src/Concord.Cli "-p:RuntimeIdentifier=$runtime" -getProperty:PublishAot)
-contents Concord.Cli concord "Microsoft.NETCore.App.Runtime${native:+.NativeAOT}.$runtime"
-(cd "$folder" && find . -type f ! -name SHA256SUMS -printf '%P\n' | sort | xargs sha256sum > SHA256SUMS)
 
+say "Concord $version: packages and manifests"
+dotnet pack Concord.slnx -c Release -v quiet "-p:Version=$version" -o "$folder/packages"
+cp deploy/kubernetes/*.yaml "$folder"
+sed -i "s/image: concord-server:.*/image: concord-server:$version/" "$folder"/*.yaml
+
+for runtime in $runtimes; do
+    say "$runtime: the server"
+    dotnet publish src/Concord.Server -c Release -r "$runtime" -v quiet "-p:Version=$version"
+    contents Concord.Server concord-server Microsoft.{NETCore,AspNetCore}.App.Runtime."$runtime"
+    server=artifacts/publish/Concord.Server/release_$runtime/concord-server
+
+    say "$runtime: the command line"
+    dotnet publish src/Concord.Cli -c Release -r "$runtime" -v quiet "-p:Version=$version"
+    contents Concord.Cli concord "Microsoft.NETCore.App.Runtime.NativeAOT.$runtime"
+    command_line=artifacts/publish/Concord.Cli/release_$runtime/concord
+
+    say "$runtime: the archive, the Debian package and the container image"
+    tar -czf "$folder/concord-$version-$runtime.tar.gz" --owner=0 --group=0 --transform='s:.*/::' \
+        "$server" "$command_line" LICENSE
+    architecture=${runtime#linux-}
+    eng/debian.sh "$version" "${architecture/x64/amd64}" "$server" "$command_line" "$folder" >/dev/null
+    eng/image.sh "$version" "$runtime" "$server" "$command_line" "$folder" "$@" >/dev/null
+done
+
+(cd "$folder" && find . -type f ! -name SHA256SUMS -printf '%P\n' | sort | xargs sha256sum > SHA256SUMS)
 say "done"
 (cd "$folder" && du -ah --max-depth=1 | sort -k2)
