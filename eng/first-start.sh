@@ -10,9 +10,9 @@ git clone --quiet --shared --no-checkout "$repository" "$folder/checkout"
 cd "$folder/checkout"
 git checkout --quiet "$commit"
 
-# A compiler that still runs from another build would be warm. This one is new, and ends after the measurement.
+# A compiler that still runs from another build would be warm.
+dotnet build-server shutdown >/dev/null
 export NUGET_PACKAGES=$folder/packages NUGET_HTTP_CACHE_PATH=$folder/downloads MSBUILDDISABLENODEREUSE=1
-export SharedCompilationId=${folder##*/}
 set -m
 SECONDS=0
 dotnet run --project src/Concord.Server -- --dev --listen-client-urls http://127.0.0.1:0 >"$folder/log" 2>&1 &
