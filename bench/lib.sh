@@ -4,7 +4,7 @@ set -euo pipefail
 ROOT="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 SYSTEM="linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')"
 CONCORD="${CONCORD:-$ROOT/artifacts/publish/Concord.Server/release_$SYSTEM/concord-server}"
-BENCH="$ROOT/artifacts/bin/Concord.Benchmarks/release/concord-bench"
+BENCH="$ROOT/artifacts/publish/Concord.Benchmarks/release_$SYSTEM/concord-bench"
 WORK="$(mktemp -d "${TMPDIR:-/tmp}/concord-bench.XXXXXX")"
 SERVERS=()
 
@@ -29,7 +29,7 @@ build_server() {
 build() {
   [ -n "${SKIP_BUILD:-}" ] && return
   build_server
-  dotnet build "$ROOT/bench/Concord.Benchmarks" -c Release -v q -p:RunAnalyzers=false >&2
+  dotnet publish "$ROOT/bench/Concord.Benchmarks" -c Release -r "$SYSTEM" -v q -p:RunAnalyzers=false >&2
 }
 
 # Prints a port on which nothing listens at the moment. Linux gives ports from 32768 on to outgoing connections.

@@ -4,15 +4,10 @@ using System.Text.Json.Serialization;
 namespace Concord.Benchmarks.Measure;
 
 /// <summary>Reads and writes results as JSON, one object per line, so that one file can collect many runs.</summary>
-internal static class ResultFile
+internal static partial class ResultFile
 {
-    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
-    {
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-    };
-
     public static void Append(string path, Result result) =>
-        File.AppendAllText(path, JsonSerializer.Serialize(result, Options) + "\n");
+        File.AppendAllText(path, JsonSerializer.Serialize(result, Json.Default.Result) + "\n");
 
     /// <exception cref="FormatException">A line is not a result.</exception>
     public static IReadOnlyList<Result> Read(string path)
@@ -22,7 +17,7 @@ internal static class ResultFile
         {
             try
             {
-                results.Add(JsonSerializer.Deserialize<Result>(line, Options)!);
+                results.Add(JsonSerializer.Deserialize(line, Json.Default.Result)!);
             }
             catch (JsonException exception)
             {
@@ -35,4 +30,11 @@ internal static class ResultFile
 
         return results;
     }
+
+    [JsonSourceGenerationOptions(
+        JsonSerializerDefaults.Web,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+    )]
+    [JsonSerializable(typeof(Result))]
+    private sealed partial class Json : JsonSerializerContext;
 }
