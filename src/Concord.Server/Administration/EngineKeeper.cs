@@ -9,6 +9,7 @@ using Concord.Node;
 using Concord.Raft;
 using Concord.Replica;
 using Concord.Replica.Stores;
+using Concord.Server.Calls;
 using Concord.Server.Settings;
 using Concord.Store;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -87,7 +88,8 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
                 }
             }
 
-            await Task.Delay(Interval, replica.Time, stoppingToken)
+            await replica
+                .Time.NextTickAsync(Interval, stoppingToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

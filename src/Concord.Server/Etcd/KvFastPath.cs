@@ -33,6 +33,9 @@ namespace Concord.Server.Etcd;
 /// </remarks>
 internal sealed class KvFastPath
 {
+    /// <summary>The generated descriptor has this name too, but reading it would delay the start.</summary>
+    internal const string Service = "etcdserverpb.KV";
+
     /// <summary>
     /// The maximum number of calls that <see cref="Answer"/> handles at the same time. Each can take 16 KiB for its
     /// message and 16 KiB for its answer, and does not count towards the limit of its address. With 1 GiB of memory the
@@ -92,10 +95,10 @@ internal sealed class KvFastPath
     /// </summary>
     public void Open(GrpcCallCounts counts) =>
         _calls = Methods.ToFrozenDictionary(
-            static pair => $"/{KV.Descriptor.FullName}/{pair.Key}",
+            static pair => $"/{Service}/{pair.Key}",
             pair =>
             {
-                var count = counts.Of(KV.Descriptor.FullName, pair.Key);
+                var count = counts.Of(Service, pair.Key);
                 return new HotMethod(pair.Value, count, _bypass.For(pair.Key, count));
             },
             StringComparer.Ordinal
@@ -342,7 +345,7 @@ internal sealed class KvBypass(KvService calls, IStore store, int atOnceMax, int
             catch (Exception error)
 #pragma warning restore CA1031
             {
-                LeanCall.Failed(owner._logger, error, $"/{KV.Descriptor.FullName}");
+                LeanCall.Failed(owner._logger, error, $"/{KvFastPath.Service}");
                 status = LeanCall.Bug;
             }
 

@@ -4,6 +4,7 @@ using System.Text;
 using Concord.Mirrors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Server.Calls;
 using Concord.Server.Configs;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Releases;
@@ -74,7 +75,7 @@ internal sealed class MirrorKeeper(
                 _log.KeepingFailed(error, "*");
             }
 
-            await Task.WhenAny(changed, Task.Delay(TickInterval, time, stoppingToken)).ConfigureAwait(false);
+            await Task.WhenAny(changed, time.NextTickAsync(TickInterval, stoppingToken)).ConfigureAwait(false);
         }
 
         foreach (var name in _kept.Keys.ToList())

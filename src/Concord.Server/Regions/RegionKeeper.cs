@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Concord.Protocol.V1;
+using Concord.Server.Calls;
 using Concord.Store;
 
 namespace Concord.Server.Regions;
@@ -72,7 +73,8 @@ internal sealed class RegionKeeper(
                 _log.StepFailed(error.Message);
             }
 
-            await Task.Delay(Interval, store.Time, stoppingToken)
+            await store
+                .Time.NextTickAsync(Interval, stoppingToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

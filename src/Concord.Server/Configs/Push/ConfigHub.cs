@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using System.Threading.Channels;
+using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Views;
@@ -43,7 +44,12 @@ internal sealed class ConfigHub : IDisposable
     {
         _store = store;
         _time = time;
-        _timer = time.CreateTimer(static hub => ((ConfigHub)hub!).OnTick(), this, TickInterval, TickInterval);
+        _timer = time.CreateTimer(
+            static hub => ((ConfigHub)hub!).OnTick(),
+            this,
+            time.UntilTick(TickInterval),
+            TickInterval
+        );
     }
 
     /// <summary>A connection that was silent this long gets a heartbeat.</summary>

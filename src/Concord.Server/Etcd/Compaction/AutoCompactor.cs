@@ -1,5 +1,6 @@
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Server.Calls;
 using Concord.Server.Settings;
 using Concord.Store;
 
@@ -80,9 +81,9 @@ internal sealed class AutoCompactor(IStore store, ServerOptions options, ILogger
     private async Task WatchSizeAsync(CancellationToken stop)
     {
         var pressure = new HistoryPressure(options.QuotaBackendBytes);
-        using var timer = new PeriodicTimer(HistoryPressure.Interval, store.Time);
-        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
+        while (true)
         {
+            await store.Time.NextTickAsync(pressure.Interval, stop).ConfigureAwait(false);
             var view = store.View;
             if (
                 pressure.Look(view.Revision, view.SizeBytes) is { } revision

@@ -12,12 +12,17 @@ internal sealed class HistoryPressure(long quotaBytes)
     /// </summary>
     private const int LooksKept = 40;
 
-    private readonly Queue<long> _revisions = new();
+    /// <summary>While more than half of the quota is free, one check stands for this many.</summary>
+    private const int LooksWithRoom = 4;
 
-    /// <summary>
-    /// The time between two checks. What a busy server writes in this time fits into the remaining space.
-    /// </summary>
-    public static TimeSpan Interval { get; } = TimeSpan.FromMilliseconds(250);
+    /// <summary>What a busy server writes in this time fits into a tenth of its quota.</summary>
+    private static readonly TimeSpan ShortInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly Queue<long> _revisions = new();
+    private int _looks = 1;
+
+    /// <summary>The time until the next check.</summary>
+    public TimeSpan Interval => ShortInterval * _looks;
 
     /// <summary>From this part of the quota on, it compacts earlier.</summary>
     private long LimitBytes => quotaBytes / 4 * 3;
@@ -31,9 +36,14 @@ internal sealed class HistoryPressure(long quotaBytes)
     /// </summary>
     public long? Look(long revision, long sizeBytes)
     {
-        _revisions.Enqueue(revision);
-        var isFull = _revisions.Count > LooksKept;
-        var oldest = isFull ? _revisions.Dequeue() : 0;
+        _looks = sizeBytes < quotaBytes / 2 ? LooksWithRoom : 1;
+        var oldest = 0L;
+        for (var i = 0; i < _looks; i++)
+        {
+            _revisions.Enqueue(revision);
+            oldest = _revisions.Count > LooksKept ? _revisions.Dequeue() : 0;
+        }
+
         var due =
             sizeBytes >= LastLimitBytes ? revision
             : sizeBytes >= LimitBytes ? oldest

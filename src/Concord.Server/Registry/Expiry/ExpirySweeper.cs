@@ -1,3 +1,4 @@
+using Concord.Server.Calls;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Planning;
 using Concord.Server.Registry.Push;
@@ -75,7 +76,7 @@ internal sealed class ExpirySweeper(
 
             using var tick = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
             var wish = signals.Expiry.WaitToReadAsync(tick.Token).AsTask();
-            await Task.WhenAny(wish, Task.Delay(TickInterval, time, tick.Token));
+            await Task.WhenAny(wish, time.NextTickAsync(TickInterval, tick.Token));
             await tick.CancelAsync();
             signals.Expiry.TryRead(out _);
         }

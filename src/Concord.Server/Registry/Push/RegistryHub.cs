@@ -49,7 +49,12 @@ internal sealed class RegistryHub : IDisposable
         Time = time;
         Stopping = _stopping.Token;
         _heartbeatTicks = (long)(HeartbeatInterval.TotalSeconds * time.TimestampFrequency);
-        _timer = time.CreateTimer(static hub => ((RegistryHub)hub!).OnTick(), this, TickInterval, TickInterval);
+        _timer = time.CreateTimer(
+            static hub => ((RegistryHub)hub!).OnTick(),
+            this,
+            time.UntilTick(TickInterval),
+            TickInterval
+        );
     }
 
     /// <summary>A follower that got no message for this long gets a heartbeat.</summary>

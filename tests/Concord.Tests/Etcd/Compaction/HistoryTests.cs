@@ -90,6 +90,20 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public void A_store_with_much_room_is_checked_less_often_and_keeps_the_same_ten_seconds()
+    {
+        var pressure = new HistoryPressure(quotaBytes: 1000);
+        for (var second = 1; second <= 30; second++)
+        {
+            Assert.Null(pressure.Look(second, sizeBytes: 499));
+            Assert.Equal(TimeSpan.FromSeconds(1), pressure.Interval);
+        }
+
+        Assert.Equal(21L, pressure.Look(31, sizeBytes: 800));
+        Assert.Equal(TimeSpan.FromMilliseconds(250), pressure.Interval);
+    }
+
+    [Fact]
     public void Near_the_quota_history_is_given_up_but_for_the_last_seconds()
     {
         var pressure = new HistoryPressure(quotaBytes: 1000);
