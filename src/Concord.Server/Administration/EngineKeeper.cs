@@ -32,14 +32,16 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     private readonly EngineJoining _joining = new(replica, options, new(logging.CreateLogger("Concord.Server.Engine")));
     private string? _lastFailure;
 
-    /// <summary>When the state was written that this step knows.</summary>
+    /// <summary>The revision of the state that this step has read.</summary>
     private long _stateRevision;
     private (ClusterEngine? Engine, bool Leads, long Time) _risksFound;
 
     /// <summary>The store that this server is connected to. Null while the servers order the changes.</summary>
     public ClusterEngine? Engine { get; set; }
 
-    /// <summary>The risks of the store's settings, the reason why it is away, and the problems of its data.</summary>
+    /// <summary>
+    /// The risks of the store's settings, the reason why it does not answer, and the problems of its data.
+    /// </summary>
     public IEnumerable<string> Warnings =>
         (Engine?.Risks ?? [])
             .Select(static risk => risk.Text)
@@ -95,7 +97,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     }
 
     /// <summary>
-    /// If the store has lost writes that this server had applied, their histories differ, and this server stops. Its
+    /// If the store has lost writes that this server had applied, their histories differ. Then this server stops. Its
     /// next start gets everything from the store.
     /// </summary>
     private async Task DiscardAfterFailureAsync()
@@ -122,7 +124,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         var membership = replica.Membership;
         if (state?.Owner is { } owner && owner != ClusterId)
         {
-            // This is a restored backup. It must leave the store of the original alone.
+            // This is a restored backup. It must not change the store of the original cluster.
             await ForgetAsync(cancellation).ConfigureAwait(false);
             return;
         }
@@ -133,9 +135,9 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             && !membership.Learners.Contains(new(state.Store))
         )
         {
-            // The servers decide, so the state is from before. Either the cluster has just moved to them, or a server
-            // was forced to continue without the store. Then it must not go back by itself, because the store may be
-            // back too, with another history.
+            // The servers order the changes, so this state is outdated. Either the cluster has just moved to the
+            // servers, or a server was forced to continue without the store. In the second case the server must not
+            // return to the store by itself, because the store may be running again with another history.
             await (
                 Wish?.Url == state.Url ? ForgetAsync(cancellation)
                 : replica.Status.Leads ? TellAsync(new("", 0, "", IsDone: true, null), state, cancellation)
@@ -252,7 +254,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         var isThere = isInStore ? wish.Url == state?.Url || wish.Url == Engine?.Address.Url : wish.Url.Length == 0;
         if (isThere && coming.IsNone)
         {
-            // The leader that has made the last step may have ended before it could say so.
+            // The leader that made the last step may have stopped before it could report that.
             await TellAsync(Done(wish) with { Risks = isInStore ? state?.Risks : null }, state, cancellation)
                 .ConfigureAwait(false);
             return;
@@ -285,7 +287,8 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
                 )
             )
             {
-                // The operator has changed their mind before the store had a vote, or somebody has prepared it again.
+                // The operator changed the request before the store had a vote, or somebody has prepared the store
+                // again.
                 await ChangeAsync([new(MemberChangeKind.Remove, coming)], default, null, cancellation)
                     .ConfigureAwait(false);
                 await TellAsync(new("", 0, "", IsDone: true, null), state, cancellation).ConfigureAwait(false);
@@ -414,7 +417,9 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             .ConfigureAwait(false);
     }
 
-    /// <summary>Writes do not need this store yet, so its failures are not logged. The state has them.</summary>
+    /// <summary>
+    /// Writes do not need this store yet, so its failures are not logged. The state of the move reports them.
+    /// </summary>
     private ClusterEngine Open(EngineWish wish) =>
         new(
             EngineAddress.Parse(wish.Url, out var problem)
@@ -463,7 +468,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         }
     }
 
-    /// <summary>Deletes the request for a move too. The data stays where it is, until an operator moves it.</summary>
+    /// <summary>Also deletes the request for a move. The data stays where it is until an operator moves it.</summary>
     private async Task ForgetAsync(CancellationToken cancellation)
     {
         if (replica.Status.Leads)

@@ -5,7 +5,7 @@ namespace Concord.Server.Calls;
 
 /// <summary>
 /// Ends the streams that require a leader ("hasleader") if this member has known none for too long. One timer serves
-/// all streams. It repeats this for streams that come later, because another member may have a leader.
+/// all streams. The monitor also ends streams that begin later, because another member may have a leader.
 /// </summary>
 internal sealed class LeaderMonitor(IStore store, ServerOptions options) : BackgroundService
 {
@@ -18,14 +18,14 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
     private const int LooksPerAbsence = 3;
 
     /// <summary>
-    /// The part of the whole outage after which the streams are ended again. If no member has a leader, their clients
-    /// go from one member to the next without success. So this happens less often the longer the outage lasts.
+    /// The streams are ended again after this part of the outage so far. If no member has a leader, their clients go
+    /// from one member to the next without success. So the pauses grow while the outage lasts.
     /// </summary>
     private const int AgainAfterPart = 2;
 
     /// <summary>
     /// The longest of these pauses, 15 s by default. If only this member is cut off, a client that starts here has old
-    /// data for so long.
+    /// data for this time.
     /// </summary>
     private const int AgainAfterLooksMax = 15;
 
@@ -39,7 +39,9 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
     private long _looksWithout;
     private long _next = LooksPerAbsence;
 
-    /// <summary>Is cancelled when there was no leader for too long. Get a new token for each stream.</summary>
+    /// <summary>
+    /// This token is cancelled when there was no leader for too long. Get a new token for each stream.
+    /// </summary>
     public CancellationToken Lost => Volatile.Read(ref _lost).Token;
 
     /// <summary>

@@ -29,7 +29,8 @@ internal sealed class WatchOutput(PipeWriter body)
     private const byte PreviousTag = 3 << 3 | 2;
 
     /// <summary>
-    /// When this many bytes are collected, they are sent. Kestrel accepts as much before the writer has to wait.
+    /// When this many bytes are collected, they are sent. Kestrel accepts the same amount before the writer has to
+    /// wait.
     /// </summary>
     private const int GatheredBytesMax = 64 << 10;
 

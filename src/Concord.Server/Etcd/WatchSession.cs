@@ -28,7 +28,8 @@ internal sealed class WatchSession(
 ) : IDisposable
 {
     /// <summary>
-    /// The most notices that are taken from the stream at once. With more, other streams would have to wait.
+    /// The maximum number of notices that are taken from the stream at once. With more, other streams would have to
+    /// wait.
     /// </summary>
     private const int NoticesMax = 512;
 
@@ -71,7 +72,7 @@ internal sealed class WatchSession(
         finally
         {
             await ending.CancelAsync().ConfigureAwait(false);
-            // The first exception is thrown already. The other half ends with the cancellation.
+            // The first exception was thrown already. The other tasks end because of the cancellation.
             await Task.WhenAll(reading, writing, checking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -199,8 +200,8 @@ internal sealed class WatchSession(
             return _stream.Create(options, watchId);
         }
 
-        // The numbers only increase. A client may still receive events of a watch that it has ended, and must not take
-        // them for events of a new one.
+        // The numbers only increase. A client may still receive events of a watch that it has ended, and must not
+        // mistake them for events of a new one.
         while (_stream.Create(options, _nextWatchId++) is null) { }
 
         return _nextWatchId - 1;

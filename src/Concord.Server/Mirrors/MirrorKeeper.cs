@@ -15,7 +15,7 @@ using Concord.Store;
 namespace Concord.Server.Mirrors;
 
 /// <summary>
-/// Keeps all mirrors. Only the member that leads does so. If two members believe for a moment that they lead, they do
+/// Keeps all mirrors up to date. Only the leader does so. If two members believe for a moment that they lead, they do
 /// no harm: each writes whole releases, and only over older ones.
 /// </summary>
 internal sealed class MirrorKeeper(
@@ -32,7 +32,9 @@ internal sealed class MirrorKeeper(
     /// </summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(15);
 
-    /// <summary>After the first failure; doubled with each further one, up to <see cref="RetryMax"/>.</summary>
+    /// <summary>
+    /// The pause after the first failure. It doubles with each further failure, up to <see cref="RetryMax"/>.
+    /// </summary>
     private static readonly TimeSpan RetryMin = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A Redis may come back empty, and its services have no settings until the next attempt.</summary>
@@ -205,7 +207,8 @@ internal sealed class MirrorKeeper(
     }
 
     /// <summary>
-    /// A store may come back empty. A mirror that kept trying would then take the place from the Concord that owns it.
+    /// A store may come back empty. A mirror that kept trying would then take the store over from the Concord that owns
+    /// it.
     /// </summary>
     private static void RequirePlace(MirrorState? state)
     {

@@ -32,7 +32,8 @@ internal sealed class RegionKeeper(
     private const int ReadsAtOnce = 16;
 
     /// <summary>
-    /// Larger values are read one after the other. Together they could fill the line, and none would arrive in time.
+    /// Larger values are read one after the other. Together they could saturate the network link, and none would arrive
+    /// in time.
     /// </summary>
     private const int SmallBytesMax = GlobalValues.BytesMax / ReadsAtOnce;
 
@@ -45,7 +46,9 @@ internal sealed class RegionKeeper(
     private long _moving;
     private bool _isCutOff;
 
-    /// <summary>When a region has answered last, in milliseconds since 1970, or 0; and why it does not now.</summary>
+    /// <summary>
+    /// When a region last answered, in milliseconds since 1970, or 0. Also why it does not answer now.
+    /// </summary>
     public (long Heard, string Problem) Look(string region) => _looks.GetValueOrDefault(region, (0, ""));
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -113,9 +113,9 @@ internal sealed class ConfigHub : IDisposable
         }
     }
 
-    /// <summary>Begins to follow a view; the first event is on its way when this completes.</summary>
+    /// <summary>Begins to follow a view. The first event is being sent when this completes.</summary>
     /// <param name="known">What the client holds. A member that is behind it catches up before it answers.</param>
-    /// <param name="store">As the caller may use it.</param>
+    /// <param name="store">The store with the rights of the caller.</param>
     /// <exception cref="ConfigException">There is no such view, or the caller may not see it. A member that may be
     /// behind has asked for the newest state first. If it got none, the code is
     /// <see cref="ConfigErrorCode.NoLeader"/>. That ends only this subscription, because the client needs its other
@@ -185,7 +185,7 @@ internal sealed class ConfigHub : IDisposable
             {
                 if (!_connections.Contains(connection))
                 {
-                    // It ended while the store was asked. Nobody would end this subscription.
+                    // The connection ended while the store was being asked. Nobody would end this subscription.
                     throw new OperationCanceledException("The connection has ended.");
                 }
 
@@ -213,8 +213,8 @@ internal sealed class ConfigHub : IDisposable
     }
 
     /// <summary>
-    /// Resolves a view that nobody follows yet. Clients may ask for any number of views, and everybody else waits for
-    /// the lock, so this is done before.
+    /// Resolves a view that nobody follows yet. This is done before the lock is taken, because clients may ask for any
+    /// number of views and everybody else waits for the lock.
     /// </summary>
     private ReadyView? Resolve(ConfigStore store, ViewKey key, bool isHeld)
     {
@@ -328,7 +328,7 @@ internal sealed class ConfigHub : IDisposable
     }
 
     /// <summary>
-    /// The subscriptions of instances that have said who they are. Null is any application or environment.
+    /// The subscriptions of instances that have identified themselves. Null is any application or environment.
     /// </summary>
     /// <exception cref="ConfigException">There is none, and no such application or environment either.</exception>
     public IReadOnlyList<ViewSubscription> Instances(ConfigStore store, string? application, string? environment)
@@ -384,7 +384,7 @@ internal sealed class ConfigHub : IDisposable
     }
 
     /// <summary>
-    /// Is called when rights have changed. Every connection checks whether it may still see its views.
+    /// Call this when rights have changed. Every connection checks whether it may still see its views.
     /// </summary>
     public void CheckAgain()
     {
@@ -400,7 +400,7 @@ internal sealed class ConfigHub : IDisposable
         }
     }
 
-    /// <summary>Is called if a view cannot be resolved, with the reason.</summary>
+    /// <summary>The hub calls this if a view cannot be resolved, with the reason.</summary>
     public Action<ViewKey, Exception>? Failed { get; set; }
 
     /// <summary>Ends all connections, so that their calls can end.</summary>
@@ -490,7 +490,7 @@ internal sealed class ConfigHub : IDisposable
             || (ticks < ElectionTicks && (failed == 0 || _time.GetElapsedTime(failed) > TimeSpan.FromSeconds(10)));
     }
 
-    /// <returns>False if the newest state cannot be known now.</returns>
+    /// <returns>False if this member cannot get the newest state now.</returns>
     private async Task<bool> CatchUpAsync(ConfigStore store, CancellationToken cancellation)
     {
         try
@@ -519,7 +519,7 @@ internal sealed class ConfigHub : IDisposable
     {
         if (!subscription.Entry.Subscribers.Contains(subscription))
         {
-            // It has left with its connection. By now others may follow a new view under the same key.
+            // The subscription was removed with its connection. By now others may follow a new view under the same key.
             return;
         }
 
@@ -568,7 +568,9 @@ internal sealed class ConfigHub : IDisposable
     }
 }
 
-/// <summary>Follows the heads in the store and tells the hub what changed; runs the hub's senders.</summary>
+/// <summary>
+/// Watches the heads in the store and tells the hub what has changed. It also runs the senders of the hub.
+/// </summary>
 internal sealed class ConfigStoreFollower(ConfigStore store, ConfigHub hub, ILogger<ConfigStoreFollower> logger)
     : BackgroundService
 {

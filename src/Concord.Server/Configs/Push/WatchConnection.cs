@@ -54,7 +54,7 @@ internal abstract class WatchConnection
     public void AskHeartbeat(WatchEvent.Heartbeat heartbeat) => Volatile.Write(ref _heartbeat, heartbeat);
 
     /// <summary>
-    /// Says that there may be something to write; true if the caller must put the connection into the queue.
+    /// Signals that there may be something to write. Returns true if the caller must put the connection into the queue.
     /// </summary>
     public bool Signal()
     {
@@ -119,7 +119,7 @@ internal abstract class WatchConnection
         return true;
     }
 
-    /// <summary>No further write begins; <see cref="Completion"/> tells when the present one is over.</summary>
+    /// <summary>Prevents further writes. <see cref="Completion"/> tells when the present write has ended.</summary>
     public void Close()
     {
         _isClosing = true;

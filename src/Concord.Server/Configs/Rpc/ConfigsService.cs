@@ -283,8 +283,8 @@ internal sealed class ConfigsService(
     }
 
     /// <summary>
-    /// If this member loses the leader, other members may still have one and publish. So its followers are sent to
-    /// them. If nobody has a leader, they come back and get the state of this member.
+    /// If this member loses the leader, other members may still have one and publish. So the clients that watch here
+    /// are sent to those members. If nobody has a leader, they come back and get the state of this member.
     /// </summary>
     public override async Task Watch(
         IAsyncStreamReader<WatchConfigRequest> requestStream,
@@ -320,7 +320,7 @@ internal sealed class ConfigsService(
         catch (Exception e)
             when (context.CancellationToken.IsCancellationRequested && e is OperationCanceledException or IOException)
         {
-            // The client hung up.
+            // The client has disconnected.
         }
         finally
         {

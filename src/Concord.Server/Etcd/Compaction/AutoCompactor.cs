@@ -15,7 +15,7 @@ internal sealed class AutoCompactor(IStore store, ServerOptions options, ILogger
     : BackgroundService
 {
     /// <summary>
-    /// If the history was never compacted before the start, it stays for this time. Earlier versions kept the whole
+    /// If the history was never compacted before the start, it is kept for this time. Earlier versions kept the whole
     /// history by default. So people who rely on that have time to set the flag.
     /// </summary>
     internal static readonly TimeSpan OldHistoryGrace = TimeSpan.FromHours(1);

@@ -24,10 +24,10 @@ internal sealed class HistoryPressure(long quotaBytes)
     /// <summary>The time until the next check.</summary>
     public TimeSpan Interval => ShortInterval * _looks;
 
-    /// <summary>From this part of the quota on, it compacts earlier.</summary>
+    /// <summary>Above this part of the quota, the history is compacted earlier.</summary>
     private long LimitBytes => quotaBytes / 4 * 3;
 
-    /// <summary>From this part of the quota on, it keeps no history, because the next write may be refused.</summary>
+    /// <summary>Above this part of the quota, no history is kept, because the next write may be refused.</summary>
     private long LastLimitBytes => quotaBytes / 10 * 9;
 
     /// <summary>

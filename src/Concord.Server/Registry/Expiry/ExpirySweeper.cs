@@ -23,7 +23,7 @@ internal sealed class ExpirySweeper(
 ) : BackgroundService
 {
     /// <summary>
-    /// Expired instances in one transaction: each needs two comparisons, and 128 operations are allowed.
+    /// The number of expired instances in one transaction. Each needs two comparisons, and 128 operations are allowed.
     /// </summary>
     private const int PerTransaction = 32;
 
@@ -35,7 +35,7 @@ internal sealed class ExpirySweeper(
 
     /// <summary>
     /// A lost host that the gossip group no longer knows is given up after this time, which is longer than a server
-    /// takes to find the others.
+    /// needs to find the other servers.
     /// </summary>
     private static readonly TimeSpan ForgottenAfter = TimeSpan.FromMinutes(1);
 
@@ -125,7 +125,7 @@ internal sealed class ExpirySweeper(
 
     private TimeSpan Clock => time.GetElapsedTime(0);
 
-    /// <summary>An error in one service must not hold up the others, unless they would fail as well.</summary>
+    /// <summary>An error in one service must not delay the others, unless they would fail as well.</summary>
     private async Task SweepAsync(string service, RegistryState state, CancellationToken cancellation)
     {
         try
@@ -238,8 +238,8 @@ internal sealed class ExpirySweeper(
         && Clock - since >= ForgottenAfter;
 
     /// <summary>
-    /// Notes lost hosts that the gossip group no longer knows. A server cannot tell this if it hears no other one, or
-    /// if it does not gossip while others do.
+    /// Notes lost hosts that the gossip group no longer knows. A server cannot know this if it hears no other server,
+    /// or if it does not gossip while others do.
     /// </summary>
     private void NoteUnknown(IReadOnlyList<RegistryInstance> all)
     {

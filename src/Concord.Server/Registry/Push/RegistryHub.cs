@@ -9,9 +9,9 @@ namespace Concord.Server.Registry.Push;
 
 /// <summary>
 /// The views that are followed. When the store changes, each view that the change can affect is resolved once, however
-/// many clients follow it. Its followers are woken only if it looks different. There is no queue for each follower: it
-/// knows its revision, and when it is ready it takes the difference to the newest version. So a slow follower is
-/// behind, but holds up nobody.
+/// many clients follow it. Its followers are woken only if it looks different. Followers have no queues. Each knows its
+/// revision, and takes the difference to the newest version when it is ready. So a slow follower falls behind, but
+/// delays nobody.
 /// </summary>
 /// <remarks>
 /// The cost of a change with ten thousand followers: one resolution, one encoding, and for each follower a
@@ -23,7 +23,7 @@ internal sealed class RegistryHub : IDisposable
 {
     private readonly RegistryStore _store;
 
-    /// <summary>The recent refreshes that are remembered: those of more than a second.</summary>
+    /// <summary>The number of recent refreshes that are remembered. They cover more than a second.</summary>
     private const int RoundsMax = 64;
 
     private readonly Lock _lock = new();
@@ -68,7 +68,7 @@ internal sealed class RegistryHub : IDisposable
 
     public TimeProvider Time { get; }
 
-    /// <summary>Changes up to this revision of the store were taken into the views.</summary>
+    /// <summary>Changes up to this revision of the store were applied to the views.</summary>
     public long Revision => Volatile.Read(ref _revision);
 
     public CancellationToken Stopping { get; }
@@ -98,7 +98,9 @@ internal sealed class RegistryHub : IDisposable
 
     /// <summary>Begins to follow a view; <see cref="Leave"/> ends it.</summary>
     /// <param name="call">The call on whose behalf the view is kept.</param>
-    /// <param name="known">The revision of the follower's own view. The view is brought up to it.</param>
+    /// <param name="known">
+    /// The revision of the follower's own view. If the shared view is older, it is refreshed.
+    /// </param>
     /// <exception cref="StoreException">There is no memory for another view.</exception>
     public InstancesEntry Join(InstanceQuery query, FollowerSignal signal, CallShare? call, long known = 0)
     {
@@ -212,7 +214,7 @@ internal sealed class RegistryHub : IDisposable
         }
     }
 
-    /// <summary>When a follower that gets nothing from now on needs a heartbeat.</summary>
+    /// <summary>The time of the next heartbeat for a follower that gets no message from now on.</summary>
     public long HeartbeatDue() => Time.GetTimestamp() + _heartbeatTicks;
 
     public bool IsDue(FollowerSignal signal) => Time.GetTimestamp() >= signal.Due;
@@ -253,8 +255,8 @@ internal sealed class RegistryHub : IDisposable
     }
 
     /// <summary>
-    /// Resolves a view that nobody follows yet. Clients may ask for any number of views, and everybody else waits for
-    /// the lock, so this is done before.
+    /// Resolves a view that nobody follows yet. This is done before the lock is taken, because clients may ask for any
+    /// number of views and everybody else waits for the lock.
     /// </summary>
     private ResolvedInstances? Resolve(InstanceQuery query)
     {
@@ -273,7 +275,7 @@ internal sealed class RegistryHub : IDisposable
 
     /// <summary>
     /// Called under the lock. There is one view for each whole service, but any number of partial views. Clients that
-    /// follow many of the latter must not keep others from following whole services.
+    /// follow many partial views must not keep others from following whole services.
     /// </summary>
     private void RequirePlace(InstanceQuery query)
     {
@@ -289,7 +291,8 @@ internal sealed class RegistryHub : IDisposable
     }
 
     /// <summary>
-    /// Called under the lock. True if a refresh since this revision may have concerned the view, and did not find it.
+    /// Called under the lock. True if a refresh since this revision may have affected the view, which was not in the
+    /// hub yet.
     /// </summary>
     private bool HasChanged(InstanceQuery query, long revision) =>
         revision < _forgotten
@@ -340,8 +343,8 @@ internal sealed class RegistryHub : IDisposable
 /// Follows the registry's keys in the store, and signals changes to the hub, the expiry and the checks.
 /// </summary>
 /// <remarks>
-/// A single change is passed on at once. With many changes, one round takes all that came within <see cref="Window"/>,
-/// so the cost of resolving and encoding does not grow with their rate.
+/// A single change is passed on at once. With many changes, one round handles all changes that came within
+/// <see cref="Window"/>, so the cost of resolving and encoding does not grow with their rate.
 /// </remarks>
 internal sealed class RegistryFollower(
     RegistryStore store,
