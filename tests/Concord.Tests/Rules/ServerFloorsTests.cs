@@ -33,6 +33,19 @@ public sealed partial class ServerFloorsTests
         Assert.True(upwards.Count == 0, string.Join("\n", upwards));
     }
 
+    [Fact]
+    public void The_picture_has_the_order_of_the_table()
+    {
+        var picture = Repository.Read("ARCHITECTURE.md").Split("## Folders of the server")[1].Split("```")[1];
+
+        Assert.Equal(
+            FromTheTop,
+            picture
+                .Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)
+                .Where(static word => char.IsUpper(word[0]))
+        );
+    }
+
     /// <summary>The compiler copies the values of constants, so the assembly does not show such a use.</summary>
     [Fact]
     public void The_source_of_a_folder_names_no_namespace_above_it()
