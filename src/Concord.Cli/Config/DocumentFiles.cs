@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Unicode;
 using Concord.Client.Configs;
 using Concord.Routing;
 
@@ -9,6 +10,9 @@ namespace Concord.Cli.Config;
 /// <param name="References">keep, fill or null (<see cref="ConfigurationDocument.KeepsReferences"/>).</param>
 internal sealed record DocumentReading(DocumentFormat Format, string? Encoding, string? References)
 {
+    /// <summary>True if the encoding was named for several files. It may be meant for another one of them.</summary>
+    public bool IsOneOfSeveral { get; init; }
+
     public bool? KeepsReferences => References is null ? null : References == "keep";
 }
 
@@ -85,7 +89,23 @@ internal static class DocumentFiles
         var bytes = await ReadBytesAsync(call, file, stop);
         try
         {
-            return new(format, DocumentBytes.Decode(bytes.Span, DocumentFormats.NameOf(format), reading.Encoding))
+            var text = DocumentBytes.Decode(bytes.Span, DocumentFormats.NameOf(format), reading.Encoding);
+            if (
+                reading is { IsOneOfSeveral: true, Encoding: not null }
+                && OwnText(bytes.Span, format) is { } own
+                && own != text
+            )
+            {
+                throw new CommandException(
+                    ExitCode.Usage,
+                    $"'{file}' is UTF-8 or declares its encoding. "
+                        + $"--encoding {reading.Encoding} would change its letters.",
+                    "Import the directory without --encoding. "
+                        + "Save the files that need this option as UTF-8, or import each of them alone."
+                );
+            }
+
+            return new(format, text)
             {
                 KeepsReferences = reading.KeepsReferences ?? (File.Exists(KeepMarkOf(file)) ? true : null),
             };
@@ -121,6 +141,23 @@ internal static class DocumentFiles
     /// <summary>The format by the name of a file, or <see cref="DocumentFormat.Unspecified"/>.</summary>
     public static DocumentFormat FormatByName(string file) =>
         IsEnv(file) ? DocumentFormat.Env : DocumentFormats.FromExtension(Path.GetExtension(file));
+
+    /// <summary>The text of a file that shows its encoding, or null.</summary>
+    private static string? OwnText(ReadOnlySpan<byte> bytes, DocumentFormat format)
+    {
+        try
+        {
+            // For .properties, ISO 8859-1 is only a custom, which a named encoding replaces.
+            return format == DocumentFormat.Properties && !Utf8.IsValid(bytes)
+                ? null
+                : DocumentBytes.Decode(bytes, DocumentFormats.NameOf(format));
+        }
+        catch (DocumentEncodingException)
+        {
+            // The encoding was named for such files.
+            return null;
+        }
+    }
 
     private static DocumentFormat FormatOf(string file)
     {

@@ -117,13 +117,16 @@ internal sealed class ImportCommand : CliCommand
 
         var files = isSpringCloud
             ? SpringCloudFolder.Find(source, call.Get(_format), scope)
-            : ImportFiles.Find(source, call.Get(_format), scope);
+            : await ImportFiles.FindAsync(call, source, call.Get(_format), scope, stop);
         var failed = new List<FailedFile>();
         var exitCode = ExitCode.Ok;
         var parts = new List<ImportPart>();
         foreach (var file in files.Found)
         {
-            var reading = new DocumentReading(file.Format, call.Get(_encoding), call.Get(_references));
+            var reading = new DocumentReading(file.Format, call.Get(_encoding), call.Get(_references))
+            {
+                IsOneOfSeveral = files.Found.Count > 1,
+            };
             await TryAsync(file.File, async () =>
                 parts.AddRange(YamlParts.Of(file, await DocumentFiles.ReadAsync(call, file.File, reading, stop), scope))
             );
@@ -189,13 +192,8 @@ internal sealed class ImportCommand : CliCommand
 
     private static async Task<ImportedFile> PutAsync(Invocation call, ImportPart part, CancellationToken stop)
     {
-        var (path, literal, _) = part.Target;
-        if (!path.Equals(literal) && await ReplacedDocument.FindAsync(call, literal, stop) is not null)
-        {
-            // The configuration was imported before under the name of the file, and services ask for that name.
-            path = literal;
-        }
-
+        // The entries of a ConfigMap were not known yet when the files got their targets.
+        var path = (part.IsOfConfigMap ? await part.Target.OrExistingAsync(call, stop) : part.Target).Path;
         await ReplacedDocument.ConfirmAsync(call, path, part.Document.Format, stop);
         var lost = await LostOfListsAsync(call, part, stop);
         var draft = await call.Client.Configs.PutDraftAsync(path, part.Document, call.Author, stop);

@@ -11,12 +11,18 @@ internal readonly record struct SkippedFile(string File, string Reason);
 /// <summary>The files to import, in order of their names, and those that are left out.</summary>
 internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyList<SkippedFile> Skipped)
 {
-    public static ImportFiles Find(string source, DocumentFormat format, Scope scope)
+    public static async Task<ImportFiles> FindAsync(
+        Invocation call,
+        string source,
+        DocumentFormat format,
+        Scope scope,
+        CancellationToken stop
+    )
     {
         if (File.Exists(source))
         {
             var known = format != DocumentFormat.Unspecified ? format : DocumentFiles.FormatByName(source);
-            var target = ImportTarget.Of(source, scope);
+            var target = await ImportTarget.Of(source, scope).OrExistingAsync(call, stop);
             return target.IsInScope(scope)
                 ? new([new(source, target, known)], [])
                 : throw new CommandException(
@@ -41,14 +47,19 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
             );
         }
 
-        return FindIn(source, scope);
+        return await FindInAsync(call, source, scope, stop);
     }
 
     /// <summary>
     /// Finds the files of a directory, without its subdirectories. Names with a dot at the start belong to editors and
     /// version control.
     /// </summary>
-    private static ImportFiles FindIn(string directory, Scope scope)
+    private static async Task<ImportFiles> FindInAsync(
+        Invocation call,
+        string directory,
+        Scope scope,
+        CancellationToken stop
+    )
     {
         var found = new List<ImportFile>();
         var skipped = SkippedFolders(directory, scope);
@@ -75,14 +86,18 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
             if (format == DocumentFormat.Unspecified)
             {
                 skipped.Add(new(file, "its format is not clear from its extension"));
+                continue;
             }
-            else if (ImportTarget.Of(file, scope) is var target && !target.IsInScope(scope))
+
+            var target = await ImportTarget.Of(file, scope).OrExistingAsync(call, stop);
+            if (!target.IsInScope(scope))
             {
                 skipped.Add(
                     new(
                         file,
                         $"it is for the environment {target.Path.Environment}; "
-                            + $"import to {scope.Application}/default to take the files of all environments"
+                            + $"import to {scope.Application}/default to take the files of all environments. "
+                            + $"To keep its name: concord config put {target.Literal} --file {file}"
                     )
                 );
             }

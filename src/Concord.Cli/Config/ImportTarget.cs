@@ -42,6 +42,14 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
         return new(path, isEnv ? path : literal, isOfEnvironment);
     }
 
+    /// <summary>
+    /// The target by the name of the file alone, if that configuration exists: services ask for that name.
+    /// </summary>
+    public async Task<ImportTarget> OrExistingAsync(Invocation call, CancellationToken stop) =>
+        !Path.Equals(Literal) && await ReplacedDocument.ExistsAsync(call, Literal, stop)
+            ? new(Literal, Literal, false)
+            : this;
+
     /// <summary>The same text for all spellings of one configuration.</summary>
     public string Identity =>
         $"{Path.Application.ToLowerInvariant()}/{EnvironmentOf(Path.Environment)}/{Path.Name.ToLowerInvariant()}"

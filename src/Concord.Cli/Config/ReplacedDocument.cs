@@ -44,6 +44,11 @@ internal static class ReplacedDocument
         }
     }
 
+    /// <summary>True if the configuration has a document that the user may read, as a draft or published.</summary>
+    public static async Task<bool> ExistsAsync(Invocation call, ConfigurationPath path, CancellationToken stop) =>
+        await FindAsync(call, path, stop) is { } state
+        && (state.Draft?.Document ?? state.Published?.Document) is not null;
+
     /// <summary>Null if the configuration does not exist, or if the user may not read it.</summary>
     public static async Task<ConfigurationState?> FindAsync(
         Invocation call,

@@ -64,7 +64,7 @@ internal static class SpringCloudFolder
     /// right for the files of an export, so the name alone does not decide.
     /// </summary>
     /// <returns>The parts, with a note for each that may be such a file.</returns>
-    /// <exception cref="CommandException">The source is probably such a folder.</exception>
+    /// <exception cref="CommandException">The source has shared files and profiles, as such a folder has.</exception>
     public static async Task<List<ImportPart>> RecogniseAsync(
         Invocation call,
         string source,
@@ -73,21 +73,25 @@ internal static class SpringCloudFolder
         CancellationToken stop
     )
     {
-        var hasShared = parts.Exists(static part => IsNamedAfter(part, ConfigurationPath.DefaultName));
+        var isSpringCloud =
+            parts.Exists(static part => IsNamedAfter(part, ConfigurationPath.DefaultName))
+            && parts.Exists(part =>
+                IsOfUsualProfile(part, ConfigurationPath.DefaultName) || IsOfUsualProfile(part, scope.Application!)
+            );
         var noted = new List<ImportPart>();
         foreach (var part in parts)
         {
             if (
                 part.Target.Path.Name == ConfigurationPath.DefaultName
                 || !IsNamedAfter(part, scope.Application!)
-                || (!hasShared && await ExistsAsync(call, part.Target.Path, stop))
+                || await ReplacedDocument.ExistsAsync(call, part.Target.Path, stop)
             )
             {
                 noted.Add(part);
                 continue;
             }
 
-            if (Directory.Exists(source) && (hasShared || ImportTarget.EnvironmentOf(scope.Environment!) == "default"))
+            if (isSpringCloud)
             {
                 throw new CommandException(
                     ExitCode.Usage,
@@ -101,7 +105,8 @@ internal static class SpringCloudFolder
             noted.Add(
                 part.WithNotes([
                     $"It becomes the configuration '{part.Target.Path.Name}', which services must ask for by name. "
-                        + $"For a folder of Spring Cloud Config: {Command("DIR", scope)}",
+                        + "For a folder of Spring Cloud Config: "
+                        + Command(Directory.Exists(source) ? source : "DIR", scope),
                 ])
             );
         }
@@ -127,9 +132,13 @@ internal static class SpringCloudFolder
         }
 
         RefuseOtherOrder(own, shared, scope);
-        List<ImportPart> linked = [.. shared, .. own.Select(part => part.WithNotes(OtherSpellings(part, shared)))];
+        List<ImportPart> linked =
+        [
+            .. shared,
+            .. own.Select(part => part.WithNotes(OtherSpellings(part, shared)).WithNotes(LostOfShared(part, shared))),
+        ];
         var imports = new ConfigurationPath(scope.Application!, ConfigurationPath.DefaultEnvironment, "imports");
-        if (await ExistsAsync(call, imports, stop))
+        if (await ReplacedDocument.ExistsAsync(call, imports, stop))
         {
             linked[0] = linked[0].WithNotes([$"{imports} exists and is not changed. It must list '{Shared}'."]);
         }
@@ -188,12 +197,7 @@ internal static class SpringCloudFolder
     private static IEnumerable<string> OtherSpellings(ImportPart part, List<ImportPart> shared)
     {
         var own = FileSettings.Of(part.Document).ToLookup(static one => one.SpringKey, static one => one.Key);
-        return shared
-            .Where(lower =>
-                lower.Target.IsForAllEnvironments
-                || part.Target.IsForAllEnvironments
-                || lower.Target.Path.Environment == part.Target.Path.Environment
-            )
+        return Below(part, shared)
             .SelectMany(lower =>
                 FileSettings
                     .Of(lower.Document)
@@ -208,13 +212,64 @@ internal static class SpringCloudFolder
             );
     }
 
+    /// <summary>
+    /// Spring keeps logging.level.org beside logging.level.org.hibernate. Here the higher layer replaces the other. The
+    /// server cannot warn of this, because the list of imports is not published yet.
+    /// </summary>
+    private static IEnumerable<string> LostOfShared(ImportPart part, List<ImportPart> shared)
+    {
+        var (values, groups) = KeysOf(part);
+        foreach (var lower in Below(part, shared))
+        {
+            var (lowerValues, lowerGroups) = KeysOf(lower);
+            var lost = values
+                .Where(key => !groups.Contains(key) && lowerGroups.Contains(key) && !lowerValues.Contains(key))
+                .Concat(
+                    groups.Where(key =>
+                        !values.Contains(key) && lowerValues.Contains(key) && !lowerGroups.Contains(key)
+                    )
+                );
+            foreach (var key in lost)
+            {
+                yield return $"Services will lose what {lower.File} has at '{key}', because one file has a single "
+                    + "value there and the other has a group. To keep it, write it here too.";
+            }
+        }
+
+        static (HashSet<string> Values, HashSet<string> Groups) KeysOf(ImportPart one)
+        {
+            var values = FileSettings
+                .Of(one.Document)
+                .Select(static setting => setting.ListOrKey)
+                .ToHashSet(StringComparer.OrdinalIgnoreCase);
+            var groups = values.SelectMany(static key =>
+                Enumerable.Range(0, key.Length).Where(at => key[at] == ':').Select(at => key[..at])
+            );
+            return (values, groups.ToHashSet(values.Comparer));
+        }
+    }
+
+    /// <summary>The shared parts that some service gets together with this one.</summary>
+    private static IEnumerable<ImportPart> Below(ImportPart part, List<ImportPart> shared) =>
+        shared.Where(lower =>
+            lower.Target.IsForAllEnvironments
+            || part.Target.IsForAllEnvironments
+            || lower.Target.Path.Environment == part.Target.Path.Environment
+        );
+
     /// <summary>A ConfigMap is often named after its application too, but its parts have other names.</summary>
     private static bool IsNamedAfter(ImportPart part, string name) =>
         !part.IsOfConfigMap && ImportTarget.ProfileOf(part.Source, name) is not null;
 
-    private static async Task<bool> ExistsAsync(Invocation call, ConfigurationPath path, CancellationToken stop) =>
-        await ReplacedDocument.FindAsync(call, path, stop) is { } state
-        && (state.Draft?.Document ?? state.Published?.Document) is not null;
+    /// <summary>
+    /// True for a file such as orders-prod.yml. A name such as orders-db.yml may be that of a configuration, and an
+    /// export writes .yaml, never .yml.
+    /// </summary>
+    private static bool IsOfUsualProfile(ImportPart part, string name) =>
+        !part.IsOfConfigMap
+        && Path.GetExtension(part.Source).Equals(".yml", StringComparison.OrdinalIgnoreCase)
+        && ImportTarget.ProfileOf(part.Source, name) is { } profile
+        && ImportTarget.EnvironmentOf(profile) is "dev" or "test" or "staging" or "prod";
 
     private static string Command(string directory, Scope scope) =>
         $"concord config import {directory} {scope.Application}/default --spring-cloud";

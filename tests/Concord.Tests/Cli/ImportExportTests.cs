@@ -354,6 +354,7 @@ public sealed class ImportExportTests : CliTests
     [InlineData("application.properties", "spring.profiles.include=common\n", "further profiles")]
     public async Task Parts_that_would_be_lost_or_misplaced_are_refused(string name, string text, string expected)
     {
+        Server.Configs.On<GetConfigurationRequest>(_ => new GetConfigurationResponse());
         using var directory = new TemporaryDirectory();
 
         var run = await RunAsync("config", "import", directory.Write(name, text), "orders/default");

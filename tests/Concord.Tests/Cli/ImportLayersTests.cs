@@ -9,9 +9,8 @@ public sealed class ImportLayersTests : CliTests
     private IEnumerable<PutDraftRequest> Puts => Server.Configs.Requests.OfType<PutDraftRequest>();
 
     [Theory]
-    [InlineData("orders/prod", "application.yml", "orders.yml")]
-    [InlineData("orders/default", "orders.yml", "orders-prod.yml", "billing.yml")]
-    [InlineData("Orders/default", "orders-prod.properties")]
+    [InlineData("orders/prod", "application-prod.yml", "orders.yml")]
+    [InlineData("Orders/default", "application.yml", "orders.yml", "orders-prod.yml", "billing.yml")]
     public async Task A_folder_of_spring_cloud_config_is_refused_with_the_option_that_imports_it(
         string scope,
         params string[] names
@@ -24,6 +23,65 @@ public sealed class ImportLayersTests : CliTests
         Assert.Equal(2, run.ExitCode);
         Assert.Contains("rders/default --spring-cloud", run.Error, StringComparison.Ordinal);
         Assert.Empty(Puts);
+    }
+
+    /// <summary>An export writes such folders, and the first release imported them.</summary>
+    [Theory]
+    [InlineData("orders/default", "orders.yaml")]
+    [InlineData("orders/default", "orders-prod.properties")]
+    [InlineData("orders/default", "orders-prod.yml", "orders.yml")]
+    [InlineData("orders/default", "application.yml", "orders-db.yml")]
+    [InlineData("orders/prod", "application.yaml", "orders-test.yaml", "orders.yaml")]
+    public async Task A_folder_that_may_hold_configurations_is_taken_with_a_note(string scope, params string[] names)
+    {
+        using var directory = Folder([.. names.Select(static name => (name, "a: 1\n"))]);
+
+        var run = await RunAsync("config", "import", directory.Path, scope);
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Contains($"{directory.Path} orders/default --spring-cloud", run.Error, StringComparison.Ordinal);
+        Assert.Equal(
+            names.Select(name => Id($"{scope}/{Path.GetFileNameWithoutExtension(name)}")),
+            Puts.Select(static put => put.Id)
+        );
+    }
+
+    [Theory]
+    [InlineData("application-rules.yaml")]
+    [InlineData("appsettings.json")]
+    [InlineData("appsettings.Production.json")]
+    [InlineData("orders-prod.yml")]
+    public async Task A_file_goes_to_the_configuration_with_its_name_if_that_exists(string name)
+    {
+        using var directory = Folder(("application.yml", "{}"), (name, "{}"));
+        var path = $"orders/prod/{Path.GetFileNameWithoutExtension(name)}";
+        Server.Configs.On<DiffRequest>(_ => new DiffResponse());
+        await RunAsync("config", "put", path, "--file", Path.Combine(directory.Path, name));
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/prod");
+
+        Assert.Equal((0, ""), (run.ExitCode, run.Error));
+        Assert.Equal(2, Puts.Count(put => put.Id.Equals(Id(path))));
+        Assert.Single(Puts, static put => put.Id.Equals(Id("orders/prod")));
+    }
+
+    [Fact]
+    public async Task The_encoding_that_one_file_needs_does_not_change_the_letters_of_another()
+    {
+        using var directory = Folder(("ascii.ini", "a=b"), ("new.ini", "a=Zürich"));
+        await WriteAsync("old.ini", [.. "a="u8, 0xC6]);
+        await WriteAsync("older.properties", [.. "a="u8, 0xC6]);
+        await WriteAsync("own.xml", [.. "<?xml version='1.0' encoding='iso-8859-1'?><a b='"u8, 0xC6, .. "'/>"u8]);
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/prod", "--encoding", "windows-1251");
+
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains("new.ini' is UTF-8 or declares", run.Error, StringComparison.Ordinal);
+        Assert.Contains("own.xml' is UTF-8 or declares", run.Error, StringComparison.Ordinal);
+        Assert.Equal(["a=b", "a=Ж", "a=Ж"], Puts.Select(static put => put.Document.Content));
+
+        Task WriteAsync(string name, byte[] bytes) =>
+            File.WriteAllBytesAsync(Path.Combine(directory.Path, name), bytes, TestContext.Current.CancellationToken);
     }
 
     [Fact]
@@ -81,6 +139,23 @@ public sealed class ImportLayersTests : CliTests
         Assert.Contains("'pool:max-size' does not replace 'pool:maxSize'", run.Error, StringComparison.Ordinal);
         Assert.Contains("billing.yml: Spring Cloud Config does not read it", run.Error, StringComparison.Ordinal);
         Assert.Contains("orders: subdirectories are not searched", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Shared_settings_that_a_value_or_a_group_replaces_are_named()
+    {
+        using var directory = Folder(
+            ("application.properties", "level.org=WARN\nx.y.z=1\nkept=1\nsame.a=1\n"),
+            ("orders.properties", "level.org.hibernate=DEBUG\nx.y=2\nkept=1\nkept.a=2\nsame.b=2\n")
+        );
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+
+        Assert.Collection(
+            run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries),
+            static note => Assert.Contains("has at 'x:y'", note, StringComparison.Ordinal),
+            static note => Assert.Contains("has at 'level:org'", note, StringComparison.Ordinal)
+        );
     }
 
     [Fact]

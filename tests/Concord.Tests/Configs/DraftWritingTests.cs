@@ -678,6 +678,28 @@ public sealed class DraftWritingTests
         Assert.Empty((await centre.PutAsync("orders/prod/imports", ConfigFormat.Text, "shared\nextra\n")).Notes);
     }
 
+    [Theory]
+    [InlineData("level.org.hibernate=DEBUG\n", true)]
+    [InlineData("level.org=WARN\nlevel.org.hibernate=DEBUG\n", false)]
+    [InlineData("level.com.shop.cart=DEBUG\nempty.a=1\nhosts[0]=a\n", false)]
+    public async Task A_note_warns_when_a_group_hides_a_value_of_the_defaults(string text, bool isLost)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync(
+            "orders/default",
+            "level.org=WARN\nlevel.com=WARN\nlevel.com.a=INFO\nempty=\nhosts=a,b\n"
+        );
+
+        var draft = await centre.PutAsync("orders/prod", text);
+
+        Assert.Equal(
+            isLost ? ["'level:org'"] : [],
+            draft
+                .Notes.Where(static note => note.Contains("is a group here", StringComparison.Ordinal))
+                .Select(static note => note.Split(' ')[0])
+        );
+    }
+
     /// <summary>A YAML key whose settings are all commented out is null, and null replaces what is below it.</summary>
     [Theory]
     [InlineData("orders/prod", "logging:\n#  level: debug\n", "'logging' is a single value here", "'logging:format'")]

@@ -8,7 +8,8 @@ namespace Concord.Server.Configs.Editing;
 /// Finds places where a document has a single value and a lower layer has a group of settings. There the value replaces
 /// the whole group. This happens easily by mistake: a YAML key is null if all settings below it are commented out.
 /// Likewise <c>servers:0:port</c> replaces a whole list, although in .NET's own configuration sources it changes only
-/// that one value.
+/// that one value. And a group replaces a single value, although Spring and .NET keep <c>logging.level.org</c> beside
+/// <c>logging.level.org.hibernate</c>.
 /// </summary>
 internal static class HiddenGroups
 {
@@ -43,6 +44,12 @@ internal static class HiddenGroups
                     : $"'{ConfigNames.Shorten(key)}' is a single value here, and a group in {lower}. "
                         + $"Services will lose the group, such as '{ConfigNames.Shorten(hidden)}'. "
                         + $"To keep it, leave '{ConfigNames.Shorten(key)}' out.";
+            }
+
+            foreach (var key in ValuesUnderGroups(tree, below, null).Take(NotesMax))
+            {
+                yield return $"'{ConfigNames.Shorten(key)}' is a group here, and a single value in {lower}. "
+                    + "Services will lose that value. To keep it, write it here too.";
             }
         }
     }
@@ -120,6 +127,29 @@ internal static class HiddenGroups
             }
 
             foreach (var found in child.IsList ? [] : Find(child, below, place, keys))
+            {
+                yield return found;
+            }
+        }
+    }
+
+    /// <summary>The keys whose value a group replaces. An empty value or null only keeps a place for it.</summary>
+    private static IEnumerable<string> ValuesUnderGroups(ConfigNode upper, ConfigNode lower, string? key)
+    {
+        foreach (var child in upper.Children.Where(static child => !child.IsList && !LayerMerge.SaysNothing(child)))
+        {
+            if (!lower.TryGet(child.Name, out var below) || below.IsList)
+            {
+                continue;
+            }
+
+            var place = KeyText.Join(key, child.Name);
+            if (child.Value is null && below is { Value.Text.Length: > 0, Children.Count: 0 })
+            {
+                yield return place;
+            }
+
+            foreach (var found in ValuesUnderGroups(child, below, place))
             {
                 yield return found;
             }

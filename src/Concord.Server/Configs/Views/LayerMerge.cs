@@ -38,7 +38,7 @@ internal static class LayerMerge
         }
     }
 
-    private static bool SaysNothing(ConfigNode node) =>
+    public static bool SaysNothing(ConfigNode node) =>
         !node.IsList && node.Value is null && node.Children.All(SaysNothing);
 
     private static bool IsObject(ConfigNode merged) =>
