@@ -38,7 +38,8 @@ internal sealed class ViewCheck(
 
     /// <summary>
     /// Checks an importer in the environments that only defaults serve. If defaults had problems before, their authors
-    /// expect environments to complete them. The same may be true for the defaults of the imported application.
+    /// expect environments to complete them. The same may be true for a new shared setting. But a shared setting that
+    /// was filled in must stay so.
     /// </summary>
     /// <inheritdoc cref="Check(Scope)"/>
     public void CheckDefaults(string importer)
@@ -69,7 +70,7 @@ internal sealed class ViewCheck(
             );
         }
 
-        return view;
+        return CheckLost(view, path => path.Application != key.Application);
     }
 
     /// <summary>
@@ -129,28 +130,30 @@ internal sealed class ViewCheck(
             var names = all.Names.Where(one => one == ConfigNames.DefaultName || one == name).ToList();
             if (names.Count < all.Names.Count)
             {
-                CheckWithOverlays(new(scope.Application, scope.Environment, names, Labels.Empty), CheckLost);
+                CheckWithOverlays(new(scope.Application, scope.Environment, names, Labels.Empty), CheckOthers);
             }
         }
+
+        // Documents of the release itself may refer to other configurations: their writer got a note at the upload.
+        ResolvedView CheckOthers(ViewKey key) =>
+            CheckLost(ResolvedView.Of(after, key), path => !steps.Any(step => step.Path.Equals(path)));
     }
 
     /// <summary>
-    /// Refuses the release if a setting was filled in before it and is not afterwards. Documents of the release itself
-    /// may refer to other configurations: their writer got a note about that at the upload.
+    /// Refuses the release if a setting was filled in before it and is not afterwards.
     /// </summary>
     /// <remarks>
     /// References to hidden keys do not count as filled in. Otherwise the refusal would tell whether a nested reference
     /// had found its key, and so what the hidden value is. References in foreign configurations do count, because the
     /// publisher cannot have written them.
     /// </remarks>
-    private ResolvedView CheckLost(ViewKey key)
+    /// <param name="isChecked">Selects the configurations whose settings count.</param>
+    private ResolvedView CheckLost(ResolvedView view, Func<ConfigPath, bool> isChecked)
     {
-        var view = ResolvedView.Of(after, key);
+        var key = view.Key;
         var seen = sight.MaySeeAll(view) ? view : ResolvedView.Of(after, key, sight.MaySee, sight.IsForeign);
         var broken = seen
-            .Problems.Where(problem =>
-                problem.Layer >= 0 && !steps.Any(step => step.Path.Equals(seen.Layers.Layers[problem.Layer].Head.Path))
-            )
+            .Problems.Where(problem => problem.Layer >= 0 && isChecked(seen.Layers.Layers[problem.Layer].Head.Path))
             .ToList();
         if (broken.Count > 0)
         {
