@@ -21,14 +21,15 @@ internal static class StoredSecrets
     /// <summary>The keys that protect the forms of the web console.</summary>
     public const string FormKeys = "/concord/console/form-keys";
 
-    private static readonly byte[] NextRegions = Bytes("/" + RegionKeys.Next);
-
     /// <summary>Where secrets are, and how they are removed. A value that cannot be read becomes empty.</summary>
     private static readonly Place[] Places =
     [
         new(KeyRange.Single(Bytes(FormKeys)), static _ => []),
         new(KeyRange.Single(Bytes(RegionKeys.List)), static value => Without(RegionList.Decode(value)).Encode()),
-        new(KeyRange.Prefix(Bytes(RegionKeys.AllAccepted)), static _ => [], NextRegions),
+        // These have the next list of regions, and copies of the releases for all regions.
+        new(KeyRange.Prefix(Bytes(RegionKeys.AllAccepted)), static _ => []),
+        // Services may read the shared values, but a release has the documents of any application.
+        new(KeyRange.Prefix(Bytes(RegionKeys.Values + RegionKeys.Releases)), static _ => []),
         new(KeyRange.Single(Bytes(EngineRecords.WishKey)), static value =>
             EngineRecords.DecodeWish(value) is { } wish ? EngineRecords.Encode(wish with { Url = Show(wish.Url) }) : []
         ),
@@ -44,11 +45,7 @@ internal static class StoredSecrets
         ),
     ];
 
-    /// <param name="KeyEnd">Only the keys of the range with this suffix have secrets.</param>
-    private sealed record Place(KeyRange Range, Func<ReadOnlySpan<byte>, byte[]> Clean, byte[]? KeyEnd = null)
-    {
-        public bool Has(ReadOnlySpan<byte> key) => Range.Contains(key) && key.EndsWith(KeyEnd);
-    }
+    private sealed record Place(KeyRange Range, Func<ReadOnlySpan<byte>, byte[]> Clean);
 
     /// <summary>The pair as the caller may see it.</summary>
     public static KeyVersion Hide(AuthState auth, Caller? caller, KeyVersion pair) =>
@@ -130,7 +127,7 @@ internal static class StoredSecrets
         return Array.Exists(Places, place =>
             (range.Contains(place.Range.Start.Span) || place.Range.Contains(range.Start.Span))
             && view.Range(new(place.Range) { Revision = at }, out var found) == StoreError.None
-            && found!.Items.Any(pair => place.Has(pair.KeySpan) && range.Contains(pair.KeySpan))
+            && found!.Items.Any(pair => range.Contains(pair.KeySpan))
         );
     }
 
@@ -146,7 +143,7 @@ internal static class StoredSecrets
         {
             foreach (var place in Places)
             {
-                if (place.Has(key))
+                if (place.Range.Contains(key))
                 {
                     return place;
                 }
