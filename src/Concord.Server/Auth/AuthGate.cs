@@ -9,7 +9,7 @@ namespace Concord.Server.Auth;
 /// Checks every request on the client port: who sends it, and whether it may reach its service. The services check the
 /// rights on single keys.
 /// </summary>
-internal sealed class AuthGate(IStore store, CallerAuthenticator callers, OpenCalls calls)
+internal sealed class AuthGate(IStore store, ICluster cluster, CallerAuthenticator callers, OpenCalls calls)
 {
     /// <summary>
     /// How long an administrative call waits for the newest state, because access control may have just been switched
@@ -31,10 +31,13 @@ internal sealed class AuthGate(IStore store, CallerAuthenticator callers, OpenCa
     /// </summary>
     private async Task CatchUpAsync(HttpContext http, RequestDelegate next)
     {
-        if (store.Status.LeaderId != 0)
+        // A new member knows nothing about the users of its cluster, but it can already change the keys of gossip.
+        var status = store.Status;
+        var isNew = status.AppliedIndex == 0 || cluster.Members.All(member => member.Id != status.MemberId);
+        if (isNew || status.HasLeader)
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
-            patience.CancelAfter(CatchUpMax);
+            patience.CancelAfter(isNew ? Timeout.InfiniteTimeSpan : CatchUpMax);
             try
             {
                 if ((await store.ReadAsync(patience.Token).ConfigureAwait(false)).Auth.IsEnabled)
@@ -49,6 +52,11 @@ internal sealed class AuthGate(IStore store, CallerAuthenticator callers, OpenCa
                 )
             {
                 // There is no majority. See CatchUpMax.
+                if (isNew)
+                {
+                    await AuthRefusalAnswer.WriteAsync(http, AuthRefusal.Unavailable).ConfigureAwait(false);
+                    return;
+                }
             }
         }
 

@@ -1,3 +1,7 @@
+using Concord.Client;
+using Concord.Client.Configs;
+using Concord.Client.Kv;
+using Concord.Client.Users;
 using Concord.Protocol.Etcd;
 using Concord.Tests.Administration;
 using Grpc.Core;
@@ -27,6 +31,69 @@ public sealed class ClusterAccessTests
         await RefusedAsync(StatusCode.InvalidArgument, "etcdserver: user name is empty", () =>
             new KV.KVClient(cluster[follower]).RangeAsync(new() { Key = Bytes("a"), Serializable = true }).ResponseAsync
         );
+    }
+
+    [Fact]
+    public async Task A_new_member_takes_no_administrative_call_before_it_knows_the_users()
+    {
+        await using var cluster = await TestCluster.StartAsync(1, static options =>
+            options.Name == "n0" ? options : options with { ListenPeerUrls = [new("http://127.0.0.1:0")] }
+        );
+        var added = cluster.Add();
+        await cluster.Cluster(0).MemberAddAsync(new() { PeerURLs = { cluster.PeerUrl(added) } });
+        await EnableAsync(cluster[0]);
+
+        // It listens on another port than it was added with, so the leader cannot send it the log.
+        await cluster.StartAsync(added, "existing");
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(() =>
+            cluster.Maintenance(added).HashAsync(new()).ResponseAsync
+        );
+        Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
+    }
+
+    [Fact]
+    public async Task The_list_of_instances_has_no_hash_of_settings_that_the_user_may_not_read()
+    {
+        await using var cluster = await TestCluster.StartAsync(2);
+        await EnableAsync(cluster[0]);
+        await using var root = Client(cluster, 0, "root");
+        Assert.True(ConfigurationPath.TryParse("billing/prod", out var path, out _));
+        await root.Configs.PutDraftAsync(path, new ConfigurationDocument(DocumentFormat.Properties, "pin=1234"), "t");
+        await root.Configs.PublishAsync([new ReleaseTarget("billing", "prod")], new() { Author = "t", Message = "m" });
+        await root.Users.AddUserAsync("alice", "alice");
+        await root.Users.AddRoleAsync("r");
+        var other = KeyRange.Prefix("/concord/config/heads/billing/prod/other");
+        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, other));
+        await root.Users.GrantRoleAsync("alice", "r");
+        await using var service = root.Subscribe(new ConfigurationView("billing", "prod"));
+
+        // The first member has the connection of the service, and the second one asks it.
+        foreach (var index in (int[])[0, 1])
+        {
+            await using var administrator = Client(cluster, index, "root");
+            await using var alice = Client(cluster, index, "alice");
+            var (whole, shown) = (await AppliedAsync(administrator), await AppliedAsync(alice));
+
+            Assert.Matches("^[0-9a-f]{16}$", whole.SentVersion);
+            Assert.Equal(("hidden", "hidden"), (shown.SentVersion, shown.AppliedVersion));
+        }
+
+        static async Task<ConnectedInstance> AppliedAsync(ConcordClient client)
+        {
+            while (true)
+            {
+                var all = await client.Configs.ListInstancesAsync(
+                    "billing",
+                    "prod",
+                    TestContext.Current.CancellationToken
+                );
+                if (all is [{ AppliedVersion.Length: > 0 } one])
+                {
+                    return one;
+                }
+            }
+        }
     }
 
     [Fact]
@@ -111,4 +178,15 @@ public sealed class ClusterAccessTests
             );
         }
     }
+
+    private static async Task EnableAsync(ChannelBase member)
+    {
+        var auth = new Protocol.Etcd.Auth.AuthClient(member);
+        await auth.UserAddAsync(new() { Name = "root", Password = "root" });
+        await auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+        await auth.AuthEnableAsync(new());
+    }
+
+    private static ConcordClient Client(TestCluster cluster, int index, string user) =>
+        new(new ConcordClientOptions { Endpoints = [new(cluster.ClientUrl(index))], Credentials = new(user, user) });
 }

@@ -58,13 +58,12 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
                 IsOf(one.Status.View, application, wanted)
                 && state.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
             )
-            .Select(one =>
-                one.Status.Reason.Length > 0 && !MayRead(state, one.Status.View)
-                    ? one with
-                    {
-                        Status = one.Status with { Reason = InstanceStatus.Hidden },
-                    }
-                    : one
+            .GroupBy(static one => one.Status.View.With(Labels.Empty))
+            .SelectMany(family => ByView(state, family))
+            .SelectMany(same =>
+                MayRead(state, same.Key)
+                    ? same
+                    : same.Select(static one => one with { Status = one.Status.WithoutContent() })
             )
             .ToList();
         var own = (
@@ -129,6 +128,16 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
             || view.Environment == EnvironmentNames.Twin(environment)
         );
 
+    /// <summary>Instances may have their own labels, but only labels that overlays ask for make a difference.</summary>
+    private static IEnumerable<IGrouping<ViewKey, ConnectedInstance>> ByView(
+        ConfigState state,
+        IGrouping<ViewKey, ConnectedInstance> family
+    )
+    {
+        var asked = ViewLayers.Of(state.After(family.Key.Release), family.Key).AskedLabels;
+        return family.GroupBy(one => family.Key.With(one.Labels.Only(asked)));
+    }
+
     private static bool MayRead(ConfigState state, ViewKey view) =>
-        ViewLayers.Of(state, view).Layers.All(layer => state.Rights.MayRead(layer.Head.Path));
+        ViewLayers.Of(state.After(view.Release), view).Layers.All(layer => state.Rights.MayRead(layer.Head.Path));
 }

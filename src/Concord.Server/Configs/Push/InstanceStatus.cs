@@ -21,15 +21,17 @@ internal sealed record InstanceStatus(
     /// <summary>Stands for a reason that the caller may not see.</summary>
     public const string Hidden = "(hidden: you may not read this configuration)";
 
-    /// <param name="rights">The rights of the caller; null may see everything. The reason of a rejection may quote
-    /// values, so only callers who may read these see it.</param>
+    private const string HiddenVersion = "hidden";
+    private const string OtherHiddenVersion = "hidden-other";
+
+    /// <param name="rights">The rights of the caller; null may see everything.</param>
     public static InstanceStatus Of(ViewSubscription subscription, ConfigRights? rights = null)
     {
         var current = subscription.Entry.Published.View;
         var report = subscription.Report;
         var sent = subscription.SentVersion ?? "";
         var last = subscription.LastApplied;
-        return new(
+        var status = new InstanceStatus(
             subscription.Instance!,
             subscription.Entry.Key,
             sent,
@@ -39,10 +41,24 @@ internal sealed record InstanceStatus(
                 : last.Version == current.Version ? current.Release
                 : last.Release,
             report is { Applied: false } ? report.Release : 0,
-            report is not { Applied: false } ? ""
-                : rights is null || rights.MayReadView(current) ? report.Reason
-                : Hidden,
+            report is { Applied: false } ? report.Reason : "",
             report?.TimeUnixMs ?? 0
         );
+        return rights is null || rights.MayReadView(current) ? status : status.WithoutContent();
     }
+
+    /// <summary>
+    /// The status for a caller who may not read the view. A reason may quote values. A version is a hash of the
+    /// settings, so the caller could test guesses of a password with it. It still shows whether the two are equal.
+    /// </summary>
+    public InstanceStatus WithoutContent() =>
+        this with
+        {
+            SentVersion = SentVersion.Length == 0 ? "" : HiddenVersion,
+            AppliedVersion =
+                AppliedVersion.Length == 0 ? ""
+                : AppliedVersion == SentVersion ? HiddenVersion
+                : OtherHiddenVersion,
+            Reason = Reason.Length == 0 ? "" : Hidden,
+        };
 }
