@@ -41,14 +41,20 @@ internal sealed record Canary(
         new(
             "renew-without-quorum",
             "leases are renewed by whoever believes to lead",
-            100,
+            50,
             () => new RenewWithoutQuorum(),
-            IsRare: true
+            First: 9
         ),
         new("lease-by-local-clock", "a leader ends leases by the time since it saw them first", 10, () =>
             new LeaseByLocalClock()
         ),
-        new("tick-too-early", "the core is given ticks faster than their interval says", 10, () => new TickTooEarly()),
+        new(
+            "tick-too-early",
+            "the core is given ticks faster than their interval says",
+            10,
+            () => new TickTooEarly(),
+            First: 3
+        ),
         new("snapshot-not-loaded", "an installed snapshot's state is not loaded", 10, () => new SnapshotNotLoaded()),
         new("watch-skips-catch-up", "a watch that begins in the past starts at the present", 5, () =>
             new WatchSkipsCatchUp()
@@ -131,8 +137,12 @@ internal sealed record Canary(
             30,
             () => new LeaseFromOldView()
         ),
-        new("removed-by-one-word", "a member stops when one other says that it is removed", 30, () =>
-            new RemovedByOneWord()
+        new(
+            "removed-by-one-word",
+            "a member stops when one other says that it is removed",
+            30,
+            () => new RemovedByOneWord(),
+            First: 7
         ),
         new(
             "meaning-without-version",

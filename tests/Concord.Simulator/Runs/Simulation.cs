@@ -155,6 +155,9 @@ internal sealed class Simulation
                 case 1:
                     new ForcedByMistake(this).Run();
                     break;
+                case 2:
+                    new FrozenLeader(this).Run();
+                    break;
             }
 
             Count();
