@@ -46,6 +46,28 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
         Assert.Equal("a|1|3 b|1|5", await ChangesAsync("taken/prod"));
     }
 
+    /// <param name="edited">The environment in which the value of the defaults is changed.</param>
+    /// <param name="references">What '${…}' means in the document of 'prod'.</param>
+    [Theory]
+    [InlineData("default", "fill")]
+    [InlineData("prod", "fill")]
+    [InlineData("prod", "keep")]
+    public async Task A_changed_value_keeps_the_references_of_another_program(string edited, string references)
+    {
+        var app = $"logs-{edited}-{references}";
+        await server.ReleaseAsync($"{app}/default", "yaml&references=keep", "layout: ${date}\n");
+        await server.ReleaseAsync($"{app}/prod", $"yaml&references={references}", "a: 1\n");
+        var place = $"apps/{app}/{edited}/key";
+        var page = await _visitor.OpenAsync(place + "?key=layout");
+        var offered = ((IHtmlTextAreaElement)page.QuerySelector("textarea")!).Value;
+
+        await _visitor.SubmitAsync(page.Form(place), "Save draft", HttpStatusCode.OK, ("value", offered + " UTC"));
+        await _visitor.SubmitAsync(Publishing(await _visitor.OpenAsync($"apps/{app}/{edited}/changes")));
+
+        var view = await server.OkAsync(HttpMethod.Get, $"/v1/apps/{app}/prod/effective");
+        Assert.Equal("${date} UTC", view.GetProperty("settings").GetProperty("layout").GetString());
+    }
+
     [Fact]
     public async Task A_key_that_is_typed_with_dots_does_not_replace_an_unseen_draft()
     {

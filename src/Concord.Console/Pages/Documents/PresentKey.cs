@@ -24,13 +24,19 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
         // The version comes first. If somebody writes between these calls, the page shows a value that is newer than
         // the version, and saving finds the conflict. In the opposite order, saving would overwrite a value that nobody
         // saw.
-        var (etag, hasDraft) = await DocumentAsync(visit, id);
+        var (etag, hasDraft, keepsReferences) = await DocumentAsync(visit, id);
         if (key.Length == 0)
         {
             return new(etag, null, null, IsRemoved: false);
         }
 
         var published = await PublishedAsync(visit, id, key);
+        if (keepsReferences && published is not null)
+        {
+            // The raw value has '$${' for the text '${'. This document would give that to instances as it is.
+            published.RawValue = published.Value;
+        }
+
         var own = published is not null && IsSame(published.Source.Id, id) ? published.RawValue : null;
         return (hasDraft ? await ChangeAsync(visit, id, one => Names(key, one.Key)) : null) switch
         {
@@ -99,21 +105,25 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
         && one.Environment.Equals(other.Environment, StringComparison.OrdinalIgnoreCase)
         && one.Name.Equals(other.Name, StringComparison.OrdinalIgnoreCase);
 
-    private static async Task<(string Etag, bool HasDraft)> DocumentAsync(Visit visit, ConfigurationId id)
+    private static async Task<(string Etag, bool HasDraft, bool KeepsReferences)> DocumentAsync(
+        Visit visit,
+        ConfigurationId id
+    )
     {
         try
         {
             var found = await visit.Configs.GetConfigurationAsync(new() { Id = id }, cancellationToken: visit.Aborted);
-            return (found.Etag, found.Draft is not null);
+            var newest = found.Draft?.Document ?? found.Published?.Document;
+            return (found.Etag, found.Draft is not null, newest?.References == References.Keep);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
         {
-            return (EditorModel.Missing, false);
+            return (EditorModel.Missing, false, false);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.PermissionDenied)
         {
             // The visitor may write the document but not read it. Then there is no version to compare.
-            return ("", false);
+            return ("", false, false);
         }
     }
 
