@@ -89,10 +89,14 @@ internal sealed record ReleaseTarget(
                             : $"{target.Application}/{target.Environment} is at release "
                                 + $"{actual}{state.ByWhom(actual)}, but release {expected} was expected.",
                         "targets.expected_release",
-                        actual == 0
-                            ? "Expect 0 for the first release."
-                            : $"Review the changes (diff from {expected} to {actual}), "
-                                + $"then publish with expected release {actual}."
+                        (expected, actual) switch
+                        {
+                            (_, 0) => "Expect 0 for the first release.",
+                            // For a diff, 0 is the newest release, so it would show no change.
+                            (0, _) => $"Review the releases (history), then publish with expected release {actual}.",
+                            _ => $"Review the changes (diff from {expected} to {actual}), "
+                                + $"then publish with expected release {actual}.",
+                        }
                     )
                     {
                         ExpectedRelease = expected,
