@@ -135,6 +135,7 @@ internal sealed class ImportCommand : CliCommand
         parts = isSpringCloud
             ? await SpringCloudFolder.LinkAsync(call, source, scope, parts, stop)
             : await SpringCloudFolder.RecogniseAsync(call, source, scope, parts, stop);
+        parts = [.. parts.Select(part => part.WithNotes(SpringDocument.RelaxedSpellings(part, parts)))];
         var imported = new List<ImportedFile>();
         var taken = new Dictionary<string, string>(StringComparer.Ordinal);
 
@@ -228,8 +229,7 @@ internal sealed class ImportCommand : CliCommand
         if (
             lists.Count == 0
             || part.Target.IsForAllEnvironments
-            || await ReplacedDocument.FindAsync(call, defaults, stop) is not { } state
-            || (state.Draft?.Document ?? state.Published?.Document) is not { } lower
+            || await ReplacedDocument.PresentAsync(call, defaults, stop) is not { } lower
         )
         {
             return [];

@@ -22,8 +22,7 @@ internal static class ReplacedDocument
     {
         if (
             !Question.CanAsk(call)
-            || await FindAsync(call, path, stop) is not { } state
-            || (state.Draft?.Document ?? state.Published?.Document) is not { Content.Length: > 0 } present
+            || await PresentAsync(call, path, stop) is not { Content.Length: > 0 } present
             || present.Format == format
         )
         {
@@ -46,8 +45,14 @@ internal static class ReplacedDocument
 
     /// <summary>True if the configuration has a document that the user may read, as a draft or published.</summary>
     public static async Task<bool> ExistsAsync(Invocation call, ConfigurationPath path, CancellationToken stop) =>
-        await FindAsync(call, path, stop) is { } state
-        && (state.Draft?.Document ?? state.Published?.Document) is not null;
+        await PresentAsync(call, path, stop) is not null;
+
+    /// <summary>The draft, or else the published document. Null if there is none that the user may read.</summary>
+    public static async Task<ConfigurationDocument?> PresentAsync(
+        Invocation call,
+        ConfigurationPath path,
+        CancellationToken stop
+    ) => await FindAsync(call, path, stop) is { } state ? state.Draft?.Document ?? state.Published?.Document : null;
 
     /// <summary>Null if the configuration does not exist, or if the user may not read it.</summary>
     public static async Task<ConfigurationState?> FindAsync(

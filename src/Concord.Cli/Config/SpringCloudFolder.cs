@@ -205,10 +205,7 @@ internal static class SpringCloudFolder
                         own.Contains(one.SpringKey)
                         && !own[one.SpringKey].Contains(one.Key, StringComparer.OrdinalIgnoreCase)
                     )
-                    .Select(one =>
-                        $"'{own[one.SpringKey].First()}' does not replace '{one.Key}' of {lower.File}, as it does in "
-                        + "Spring. Services will get both keys. Write the key in the same way in both files."
-                    )
+                    .Select(one => SpringDocument.OtherSpelling(own[one.SpringKey].First(), one.Key, lower))
             );
     }
 

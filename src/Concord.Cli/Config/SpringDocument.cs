@@ -77,6 +77,43 @@ internal static partial class SpringDocument
         }
     }
 
+    /// <summary>
+    /// For Spring, maxSize in a profile replaces max-size of the defaults. Here they are two keys. The server names
+    /// keys that differ only in their dots.
+    /// </summary>
+    public static IEnumerable<string> RelaxedSpellings(ImportPart part, IEnumerable<ImportPart> all)
+    {
+        if (!part.Target.IsOfEnvironment || part.Target.IsForAllEnvironments || !IsOfSpring(part))
+        {
+            return [];
+        }
+
+        var path = part.Target.Path;
+        var own = FileSettings.Of(part.Document).ToLookup(static one => one.SpringKey, static one => one.Key);
+        return all.Where(lower => lower.Target.IsForAllEnvironments && IsOfSpring(lower))
+            .Where(lower => (lower.Target.Path.Application, lower.Target.Path.Name) == (path.Application, path.Name))
+            .SelectMany(lower =>
+                FileSettings
+                    .Of(lower.Document)
+                    .Where(one => own.Contains(one.SpringKey) && !own[one.SpringKey].Any(key => IsAlike(key, one.Key)))
+                    .DistinctBy(static one => one.ListOrKey)
+                    .Select(one => OtherSpelling(own[one.SpringKey].First(), one.Key, lower))
+            );
+
+        static bool IsOfSpring(ImportPart one) =>
+            one.Document.Format is DocumentFormat.Yaml or DocumentFormat.Properties;
+
+        // A list replaces the lower one as a whole, so the spellings inside its elements do not matter.
+        static bool IsAlike(string a, string b) =>
+            a.Split('[')[0]
+                .Replace('.', ':')
+                .Equals(b.Split('[')[0].Replace('.', ':'), StringComparison.OrdinalIgnoreCase);
+    }
+
+    public static string OtherSpelling(string key, string lowerKey, ImportPart lower) =>
+        $"'{key}' does not replace '{lowerKey}' of {lower.File}, as it does in Spring. "
+        + "Services will get both keys. Write the key in the same way in both files.";
+
     private static void RefuseOtherConditions(string label, List<FileSetting> settings)
     {
         foreach (var setting in settings)

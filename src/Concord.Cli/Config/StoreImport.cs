@@ -68,10 +68,13 @@ internal sealed class StoreImport
             );
         }
 
+        var isKept =
+            settings.Values.Any(static value => value.Contains("${", StringComparison.Ordinal))
+            && await ReplacedDocument.PresentAsync(call, path, stop) is { KeepsReferences: true };
         return await EditAsync(
             call,
             path,
-            InOrder(settings, call.Get(Separator) ?? MirrorStores.SeparatorOf(url)),
+            InOrder(settings, call.Get(Separator) ?? MirrorStores.SeparatorOf(url), isKept),
             stop
         );
     }
@@ -166,16 +169,18 @@ internal sealed class StoreImport
     /// The settings in order of their names. If a value looks like a reference, it is escaped, because in the other
     /// store it is text.
     /// </summary>
+    /// <param name="isKept">True if the configuration keeps its references. Services would get the escape too.</param>
     private static IReadOnlyList<KeyValuePair<string, string>> InOrder(
         IReadOnlyDictionary<string, string> settings,
-        string separator
+        string separator,
+        bool isKept
     )
     {
         var found = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (name, value) in settings.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
         {
             var key = name.Replace(separator, ":", StringComparison.Ordinal);
-            if (!found.TryAdd(key, value.Replace("${", "$${", StringComparison.Ordinal)))
+            if (!found.TryAdd(key, isKept ? value : value.Replace("${", "$${", StringComparison.Ordinal)))
             {
                 throw new CommandException(
                     ExitCode.Failure,

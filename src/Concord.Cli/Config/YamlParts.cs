@@ -36,16 +36,22 @@ internal static partial class YamlParts
         {
             var text = document with { Content = texts[i] };
             var label = texts.Count == 1 ? file.File : $"{file.File} (document {i + 1})";
-            if (Manifest(text) is var (top, kind))
+            var manifest = Manifest(text);
+            if (manifest is (var top, "ConfigMap"))
             {
                 parts.AddRange(
-                    OfConfigMap(label, kind == "ConfigMap" ? top : throw NotSettings(label, kind), file, document)
+                    OfConfigMap(label, top, file, document)
                         .Select(part => part with { Source = file.File, IsOfConfigMap = true })
                 );
             }
             else
             {
                 List<string> notes = [.. SpringDocument.Notes(FileSettings.Of(text))];
+                if (manifest is (_, var kind))
+                {
+                    notes.Add(NoteOfKind(label, kind, isAlone: texts.Count == 1));
+                }
+
                 parts.AddRange(
                     TargetsOf(file, SpringDocument.ProfilesOf(label, file.Target, text), scope)
                         .Select(target => new ImportPart(file.File, label, target, text) { Notes = notes })
@@ -94,17 +100,13 @@ internal static partial class YamlParts
     /// <summary>True if there are only comments, marks and directives, which are not a document.</summary>
     private static bool IsBlank(string text) => text.Split('\n').All(BlankLine().IsMatch);
 
-    /// <summary>
-    /// A manifest of Kubernetes and its kind, or null. kubectl also writes JSON, which is valid YAML. Other JSON files
-    /// with a kind are taken as settings.
-    /// </summary>
+    /// <summary>A manifest and its kind, or null. kubectl also writes JSON, which is valid YAML.</summary>
     private static (YamlMappingNode Top, string Kind)? Manifest(ConfigurationDocument document) =>
         document.Format is DocumentFormat.Yaml or DocumentFormat.Json
         && document.Content.Contains("apiVersion", StringComparison.Ordinal)
         && Top(document.Content) is { } top
         && Text(top, "apiVersion") is not null
         && Text(top, "kind") is { } kind
-        && (document.Format == DocumentFormat.Yaml || kind is "ConfigMap" or "Secret" or "List")
             ? (top, kind)
             : null;
 
@@ -291,12 +293,17 @@ internal static partial class YamlParts
                 + "\""
             : $"'{value}'";
 
-    private static CommandException NotSettings(string label, string kind) =>
-        new(
-            ExitCode.Usage,
-            $"{label} is a {kind} of Kubernetes, not settings.",
-            "Only ConfigMaps can be imported. For other kinds, copy the settings into a file and put that file."
-        );
+    /// <summary>Many programs begin their own settings with apiVersion and kind. Such a file is a document.</summary>
+    /// <exception cref="CommandException">The manifest wraps its settings, or is one of several in a file.</exception>
+    private static string NoteOfKind(string label, string kind, bool isAlone) =>
+        isAlone && kind is not ("Secret" or "List" or "SecretList" or "ConfigMapList")
+            ? $"It has the kind '{kind}' and is not a ConfigMap, so it is imported as it is. "
+                + "Services get all its keys, also 'apiVersion' and 'kind'."
+            : throw new CommandException(
+                ExitCode.Usage,
+                $"{label} is a {kind} of Kubernetes, not settings.",
+                "Only ConfigMaps are taken apart. For other kinds, copy the settings into a file and put that file."
+            );
 
     private static string? Text(YamlMappingNode map, string key) =>
         Find(map, key) is YamlScalarNode { Value: { Length: > 0 } text } ? text : null;

@@ -255,6 +255,8 @@ public sealed class ImportExportTests : CliTests
     [InlineData("a: 1\n---\nb: 2\n", "would both become orders/default/application")]
     [InlineData("a: 1\n---\nspring.config.activate.on-profile: '!prod'\n", "do not name environments")]
     [InlineData("apiVersion: v1\nkind: Secret\ndata: {}\n", "is a Secret of Kubernetes")]
+    [InlineData("apiVersion: v1\nkind: List\nitems: []\n", "is a List of Kubernetes")]
+    [InlineData("apiVersion: v1\nkind: ConfigMap\ndata: {A: b}\n---\napiVersion: v1\nkind: Pod\n", "is a Pod of")]
     public async Task Documents_that_belong_nowhere_are_refused_with_the_way(string yaml, string expected)
     {
         Server.Configs.On<GetConfigurationRequest>(_ => new GetConfigurationResponse());

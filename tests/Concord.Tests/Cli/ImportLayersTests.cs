@@ -206,6 +206,34 @@ public sealed class ImportLayersTests : CliTests
         Assert.Contains(expected, run.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("rules.yaml", "apiVersion: shop/v2\nkind: Rules\nlimit: 5\n")]
+    [InlineData("rules.json", """{"apiVersion": "shop/v2", "kind": "Rules", "limit": 5}""")]
+    public async Task A_file_with_a_kind_of_its_own_is_a_document(string name, string text)
+    {
+        using var directory = Folder((name, text));
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/prod");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Equal([(Id("orders/prod/rules"), text)], Puts.Select(static put => (put.Id, put.Document.Content)));
+        Assert.Contains("has the kind 'Rules'", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_profile_that_spells_a_key_of_the_defaults_in_another_way_gets_a_note()
+    {
+        using var directory = Folder(
+            ("application.yml", "pool: {max-size: 1, min-size: 1, hosts: [{host-name: a}]}\n"),
+            ("application-prod.properties", "pool.maxSize=2\npool.min-size=2\npool.hosts[0].hostName=b\n")
+        );
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default");
+
+        var note = Assert.Single(run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Contains("'pool:maxSize' does not replace 'pool:max-size'", note, StringComparison.Ordinal);
+    }
+
     /// <summary>Writes the files, and lets the server remember its drafts.</summary>
     private TemporaryDirectory Folder(params (string Name, string Text)[] files)
     {

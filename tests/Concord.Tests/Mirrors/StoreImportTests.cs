@@ -69,6 +69,28 @@ public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
     }
 
     [Fact]
+    public async Task A_configuration_that_keeps_its_references_gets_the_values_unchanged()
+    {
+        await using var redis = await RealStore.StartAsync("redis");
+        using var root = await RawRedisClient.ConnectAsync(new Uri(redis.Url));
+        await root.AskAsync("HSET orders layout ${date}");
+        await using var concord = await RedisPortServer.StartAsync();
+        var cli = new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() };
+        using var directory = new TemporaryDirectory();
+        var file = directory.Write("log.json", """{"file": "${basedir}"}""");
+        await cli.RunAsync("config", "put", "orders/dev", "--file", file, "--references", "keep");
+
+        await cli.RunAsync("config", "import", redis.Url, "orders/dev");
+        await cli.RunAsync("config", "publish", "orders/dev", "-m", "From the old store");
+
+        using var client = await concord.ConnectAsync();
+        Assert.Equal(
+            RawRedisClient.Encode("file", "${basedir}", "layout", "${date}"),
+            await client.AskAsync("HGETALL orders/dev")
+        );
+    }
+
+    [Fact]
     public async Task Names_that_would_collide_are_reported()
     {
         await using var etcd = await RealStore.StartAsync("etcd");
