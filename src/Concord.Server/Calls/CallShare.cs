@@ -1,8 +1,11 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using Concord.Server.Errors;
 using Concord.Server.Http.Grpc;
+using Concord.Server.Http.Http2;
 using Concord.Server.Settings;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Concord.Server.Calls;
 
@@ -35,6 +38,10 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
     private long _taken;
     private bool _isOver;
 
+    /// <summary>Over HTTP/2, the bytes of the body count with the stream until the call reads them.</summary>
+    private HeldStreams? _streams;
+    private int _stream;
+
     /// <summary>The address of the client.</summary>
     public string Address => address;
 
@@ -65,6 +72,8 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
     /// <summary>From now on the body is counted while it is read.</summary>
     public void Count(HttpContext http, bool isGrpc)
     {
+        _streams = http.Features.Get<Bypass>()?.Streams;
+        _stream = http.Features.Get<IHttp2StreamIdFeature>()?.StreamId ?? 0;
         if (isGrpc)
         {
             http.Features.Set<IRequestBodyPipeFeature>(new CountedPipe(http.Request.BodyReader, this));
@@ -123,6 +132,8 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
     public bool TryHoldWatches(int count, int rangeBytes) =>
         TrySet(ref _watches, count * Math.Max(MemoryShare.WatchBytes, rangeBytes));
 
+    private void Read(long bytes) => _streams?.Read(_stream, bytes);
+
     private bool TrySet(ref long part, long wanted)
     {
         if (wanted == Volatile.Read(ref part) && Volatile.Read(ref _taken) > 0)
@@ -158,6 +169,11 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
     /// <summary>Counts messages that are read one by one. The bytes in the pipe are the bytes in memory.</summary>
     private sealed class CountedPipe(PipeReader inner, CallShare share) : PipeReader, IRequestBodyPipeFeature
     {
+        private ReadOnlySequence<byte> _shown;
+
+        /// <summary>The bytes that the next read shows again.</summary>
+        private long _left;
+
         public PipeReader Reader => this;
 
         public override bool TryRead(out ReadResult result)
@@ -184,10 +200,13 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
             return new(result);
         }
 
-        public override void AdvanceTo(SequencePosition consumed) => inner.AdvanceTo(consumed);
+        public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
 
-        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) =>
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+        {
+            (_left, _shown) = (_shown.Slice(consumed).Length, default);
             inner.AdvanceTo(consumed, examined);
+        }
 
         public override void CancelPendingRead() => inner.CancelPendingRead();
 
@@ -204,7 +223,9 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
 
         private void Hold(in ReadResult result)
         {
-            if (!share.TryHold(result.Buffer.Length))
+            _shown = result.Buffer;
+            share.Read(_shown.Length - _left);
+            if (!share.TryHold(_shown.Length))
             {
                 throw EtcdErrors.TooManyRequests();
             }
@@ -243,6 +264,7 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
         )
         {
             var read = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            share.Read(read);
             var text = buffer.Span[..read];
             _held +=
                 ((long)copies * read)

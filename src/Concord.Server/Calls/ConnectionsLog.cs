@@ -45,7 +45,7 @@ internal sealed partial class ConnectionsLog(ILogger logger)
     [LoggerMessage(
         1115,
         LogLevel.Warning,
-        "Closed a connection from {Address} that began too many calls and did not end them: "
+        "Closed a connection from {Address} that began too many calls or sent more than they read: "
             + "the HTTP/2 streams use {Taken} of {Most} bytes. Check which client opens so many"
     )]
     public partial void StreamsRefused(string address, long taken, long most);

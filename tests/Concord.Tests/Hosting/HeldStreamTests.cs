@@ -70,6 +70,44 @@ public sealed class HeldStreamTests
     }
 
     [Fact]
+    public async Task A_body_counts_while_its_call_does_not_read_it()
+    {
+        await using var server = await AuthServer.StartAsync();
+        var memory = server.Server.Services.GetRequiredService<CallGate>().OfStreams;
+        using (var client = await ConnectAsync(new(server.Url), streamWindow: 0))
+        {
+            // This is a GET. Its answer waits for a window, so the stream stays.
+            var call = client.Begin([0x82, 0x86, 0x04, .. Text("/metrics"), 0x01, .. Text("localhost")]);
+            for (var i = 0; i < 40; i++)
+            {
+                client.Write(FrameType.Data, FrameOptions.None, call.Stream, new byte[Frame.LengthMax]);
+            }
+
+            await client.PingAsync();
+            Assert.InRange(memory.Taken, 40 * Frame.LengthMax, 1 << 20);
+        }
+
+        await Wait.UntilAsync(() => memory.Taken == 0, "the connection no longer counts");
+    }
+
+    /// <summary>Kestrel returns the window only after some hundred kilobytes, so the window says too little.</summary>
+    [Fact]
+    public async Task What_a_long_call_has_read_does_not_count()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var server = await AuthServer.StartAsync();
+        using var call = new Watch.WatchClient(server.Anonymous).Watch(cancellationToken: cancellation);
+        for (var i = 0; i < 10; i++)
+        {
+            var key = ByteString.CopyFrom(new byte[30_000]);
+            await call.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = key } }, cancellation);
+            Assert.True(await call.ResponseStream.MoveNext(cancellation));
+        }
+
+        Assert.Equal(0, server.Server.Services.GetRequiredService<CallGate>().OfStreams.Taken);
+    }
+
+    [Fact]
     public void An_answered_stream_counts_while_Kestrel_waits_for_the_end_of_its_request()
     {
         ForEach(stream =>

@@ -392,6 +392,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
             if (call.Data is not null)
             {
                 Frame.Write(_passed, FrameType.Data, FrameOptions.None, call.Stream, call.Data);
+                Streams.Received(new(call.Data.Length, FrameType.Data, FrameOptions.None, call.Stream));
             }
 
             (_lastPassedStream, _passedAt) = (call.Stream, _now);

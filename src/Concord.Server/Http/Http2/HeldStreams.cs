@@ -7,7 +7,7 @@ namespace Concord.Server.Http.Http2;
 /// <remarks>
 /// Kestrel keeps a stream longer than its call: before a thread begins the call, while the end of an answer waits for
 /// the client's window, and for some seconds after an answer if the client has not ended its side. It reports none of
-/// this, so this class follows the frames.
+/// this, so this class follows the frames. Kestrel also keeps the part of a body that its call has not read.
 /// </remarks>
 /// <param name="hold">A callback that gets the bytes. It returns false if there is no room for them.</param>
 internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
@@ -27,6 +27,9 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
     /// <summary>Memory is counted in these steps, so a connection with few streams counts for nothing.</summary>
     private const int StepBytes = 64 << 10;
 
+    /// <summary>Kestrel's window for a connection. It keeps no more of all bodies, whatever their padding is.</summary>
+    private const int UnreadBytesMax = 1 << 20;
+
     /// <summary>Smaller tables keep their size.</summary>
     private const int TableMin = 1024;
 
@@ -37,6 +40,7 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
     private readonly Dictionary<int, Held> _streams = [];
     private readonly Queue<(int Stream, long Since)> _draining = new();
     private long _bytes;
+    private long _unreadBytes;
     private long _counted;
     private int _lastStream;
     private int _begunInTurn;
@@ -60,6 +64,11 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
             {
                 (_lastStream, _begunInTurn) = (frame.Stream, _begunInTurn + 1);
                 Set(frame.Stream, default, new(StreamBytes));
+            }
+
+            if (frame.Type == FrameType.Data)
+            {
+                AddUnread(frame.Stream, frame.Length);
             }
 
             if (!Ends(frame) || !_streams.TryGetValue(frame.Stream, out var held))
@@ -121,6 +130,15 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
                 var bytes = StreamBytes + Math.Max(0, headerBytes - UsualTextBytes);
                 Set(stream, held, held with { Bytes = bytes, IsWeighed = true });
             }
+        }
+    }
+
+    /// <summary>The call of a stream has read a part of its body, and counts that part itself.</summary>
+    public void Read(int stream, long bytes)
+    {
+        lock (_lock)
+        {
+            AddUnread(stream, -bytes);
         }
     }
 
@@ -190,6 +208,15 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
         frame.Type == FrameType.Reset
         || (frame.Type is FrameType.Headers or FrameType.Data && frame.Flags.HasFlag(FrameOptions.EndStream));
 
+    /// <summary>Kestrel drops what arrives after the answer.</summary>
+    private void AddUnread(int stream, long bytes)
+    {
+        if (_streams.TryGetValue(stream, out var held) && !held.IsAnswered)
+        {
+            Set(stream, held, held with { UnreadBytes = Math.Max(0, held.UnreadBytes + bytes) });
+        }
+    }
+
     private void Set(int stream, Held before, Held after)
     {
         if (after == default)
@@ -202,12 +229,15 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
         }
 
         _bytes += after.Bytes + after.AnswerBytes - before.Bytes - before.AnswerBytes;
+        _unreadBytes += after.UnreadBytes - before.UnreadBytes;
         Count();
     }
 
     private void Count()
     {
-        var bytes = _isOver ? 0 : (_bytes + _resetBytes) / StepBytes * StepBytes;
+        var bytes = _isOver
+            ? 0
+            : (_bytes + _resetBytes + Math.Min(_unreadBytes, UnreadBytesMax)) / StepBytes * StepBytes;
         if (bytes == _counted || (IsRefused && bytes > _counted))
         {
             return;
@@ -232,6 +262,7 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
         bool IsAsked = false,
         bool IsAnswered = false,
         long SentBytes = 0,
-        long AnswerBytes = 0
+        long AnswerBytes = 0,
+        long UnreadBytes = 0
     );
 }
