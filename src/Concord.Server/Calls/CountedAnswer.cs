@@ -58,9 +58,10 @@ internal sealed class CountedAnswer(HttpContext http, IHttpResponseBodyFeature i
         _output.Advance(bytes);
     }
 
-    public override Memory<byte> GetMemory(int sizeHint = 0) => _output.GetMemory(sizeHint);
+    // After an abort within the process, Kestrel returns an empty buffer if it is asked for no particular size.
+    public override Memory<byte> GetMemory(int sizeHint = 0) => _output.GetMemory(Math.Max(1, sizeHint));
 
-    public override Span<byte> GetSpan(int sizeHint = 0) => _output.GetSpan(sizeHint);
+    public override Span<byte> GetSpan(int sizeHint = 0) => _output.GetSpan(Math.Max(1, sizeHint));
 
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
