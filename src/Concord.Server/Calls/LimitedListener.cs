@@ -24,6 +24,9 @@ internal sealed class LimitedListenerFactory(
     /// <summary>Enough for several scrapers and probes of every kind.</summary>
     private const int OperatorsMax = 32;
 
+    /// <summary>Gossip accepts 128 streams and opens 64.</summary>
+    private const int GossipStreams = 192;
+
     /// <summary>Wraps the factory that listens on sockets.</summary>
     public static void Put(IServiceCollection services, ServerOptions options, ILoggerFactory logging)
     {
@@ -32,7 +35,9 @@ internal sealed class LimitedListenerFactory(
                 ? options.MaxConnections
                 : MemoryShare.Connections(
                     ProcessLimits.MemoryBytes,
-                    ProcessLimits.Descriptors - (options.HasPeerPort ? PeerListener.ConnectionsMax : 0)
+                    ProcessLimits.Descriptors
+                        - (options.HasPeerPort ? PeerListener.ConnectionsMax : 0)
+                        - (options.GossipListen is null ? 0 : GossipStreams)
                 );
         var limit = new ConnectionLimit(most, TimeProvider.System, logging.CreateLogger<ConnectionLimit>());
         var sockets = services.Last(static service => service.ServiceType == typeof(IConnectionListenerFactory));
