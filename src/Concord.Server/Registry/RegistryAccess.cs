@@ -2,6 +2,8 @@ using Concord.Protocol.V1;
 using Concord.Server.Auth;
 using Concord.Server.Calls;
 using Concord.Server.Http.InProcess;
+using Concord.Server.Registry.Planning;
+using Concord.Server.Settings;
 
 namespace Concord.Server.Registry;
 
@@ -11,11 +13,13 @@ namespace Concord.Server.Registry;
 /// </summary>
 internal sealed class RegistryAccess(RegistryStore store, TimeProvider time)
 {
+    private readonly RegistryRoom _room = new(MemoryShare.RecordBytes(ProcessLimits.MemoryBytes), time);
+
     public RegistryStore Store(HttpContext http) =>
         store.For(http.Caller(), http.Features.Get<CallShare>(), ForwardedClient.IsForPage(http));
 
     /// <exception cref="Model.RegistryException">The agent name is invalid.</exception>
-    public RegistryWriter Writer(HttpContext http) => new(Store(http), time) { Node = NodeOf(http) };
+    public RegistryWriter Writer(HttpContext http) => new(Store(http), time) { Node = NodeOf(http), Room = _room };
 
     /// <summary>The agent that calls.</summary>
     /// <exception cref="Model.RegistryException">The caller is not an agent, or its name is invalid.</exception>

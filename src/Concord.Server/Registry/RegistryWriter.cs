@@ -21,6 +21,9 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     /// </summary>
     public string? Node { get; init; }
 
+    /// <summary>Null where memory is not counted.</summary>
+    public RegistryRoom? Room { get; init; }
+
     private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Registers an instance without a stream. If it needs renewal, it gets a lease of its own.</summary>
@@ -68,7 +71,8 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
                 },
                 generation,
                 LeaseId.None,
-                Now
+                Now,
+                Room
             )
             .IsAboutKnown;
 
@@ -101,7 +105,17 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         RegistryPlan? written = null;
         var revision = await WriteAsync(
             state =>
-                written = RegistryPlanner.Register(state, registration with { Node = Node }, generation, lease, Now),
+                written = RegistryPlanner.Register(
+                    state,
+                    registration with
+                    {
+                        Node = Node,
+                    },
+                    generation,
+                    lease,
+                    Now,
+                    Room
+                ),
             $"{registration.Service}/{registration.Id}",
             cancellation
         );

@@ -87,6 +87,11 @@ internal static class MemoryShare
     public static long HashBytes(long memoryBytes) => Math.Clamp(memoryBytes / 16, 8 << 20, 64 << 20);
 
     /// <summary>
+    /// The decoded records of the registry: a third of the memory. With 1 GiB, these are about 200,000 usual ones.
+    /// </summary>
+    public static long RecordBytes(long memoryBytes) => memoryBytes / 3;
+
+    /// <summary>
     /// The number of watches in all calls of etcd's API: an eighth of the memory. With 1 GiB, these are about 260,000.
     /// </summary>
     public static int Watches(long memoryBytes) => (int)Math.Clamp(memoryBytes / 8 / WatchBytes, 10_000, 10_000_000);

@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using Concord.Checks;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
+using Concord.Server.Calls;
 using Concord.Server.Registry;
 using Concord.Server.Registry.Checks;
 using Concord.Server.Registry.Model;
@@ -102,6 +103,21 @@ public sealed class AgentChecksTests : IAsyncDisposable
         // The agent is back.
         Say(checking: "host-a");
         await UntilAsync(() => _runner.RunningCount == 0);
+    }
+
+    [Fact]
+    public async Task The_list_of_an_agent_counts_for_its_call()
+    {
+        await StartAsync();
+        await RegisterAsync("a", "host-a");
+        await UntilAsync(() => _board.Count == 1);
+        var memory = new CallMemory(1 << 20);
+        using var share = new CallShare(memory, "agent");
+
+        using var stream = new CheckStream(new("host-a", _board, _centre.Store, _centre.Time, share: share), () => { });
+        await stream.NextAsync();
+
+        Assert.InRange(memory.Taken, CallMemory.BytesPerCall + 1, 2 * CallMemory.BytesPerCall);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Concord.Checks;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
+using Concord.Server.Calls;
 using Concord.Server.Registry.Expiry;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Planning;
@@ -19,16 +20,24 @@ namespace Concord.Server.Registry.Checks;
 /// <param name="node">The agent.</param>
 /// <param name="store">The store with the permissions of the agent.</param>
 /// <param name="agents">This is notified while the agent has something to check.</param>
+/// <param name="share">It counts the memory of the list. Null where memory is not counted.</param>
 internal sealed class AgentChecks(
     string node,
     CheckBoard board,
     RegistryStore store,
     TimeProvider time,
-    AgentPresence? agents = null
+    AgentPresence? agents = null,
+    CallShare? share = null
 )
 {
     /// <summary>Instances in one message: some hundred kilobytes.</summary>
     private const int PageInstances = 500;
+
+    /// <summary>The places of an instance in the tables of one stream.</summary>
+    private const long ToldBytes = 128;
+
+    /// <summary>The objects of an instance in a message, without its texts.</summary>
+    private const long NewsBytes = 512;
 
     private readonly Dictionary<(string Service, string Id), long> _told = [];
     private int _hidden;
@@ -49,9 +58,13 @@ internal sealed class AgentChecks(
             {
                 news.Full = isFirst;
                 _hidden = news.Hidden;
+                Hold((NewsBytes * news.Set.Count) + (sizeof(char) * (long)news.CalculateSize()));
                 await WriteAsync(news, output, cancellation);
+                news.Set.Clear();
                 await Task.Delay(RegistryFollower.Window, time, cancellation);
             }
+
+            Hold(0);
 
             // This is reported even if the agent may check none of the instances. The servers must know that they have
             // to check them.
@@ -65,6 +78,16 @@ internal sealed class AgentChecks(
             {
                 // This is a heartbeat.
                 await output.WriteAsync(new() { Hidden = _hidden }, cancellation);
+            }
+
+            void Hold(long newsBytes)
+            {
+                if (
+                    share?.TryHoldList((ToldBytes * Math.Max(instances.Count, _told.Capacity / 2)) + newsBytes) == false
+                )
+                {
+                    throw KeptMemory.NoRoom();
+                }
             }
         }
     }

@@ -28,7 +28,8 @@ internal static class RegistryPlanner
         Registration registration,
         long generation,
         LeaseId lease,
-        long now
+        long now,
+        RegistryRoom? room
     )
     {
         var (service, id) = (registration.Service, registration.Id);
@@ -71,6 +72,7 @@ internal static class RegistryPlanner
         var present = state.Get(key);
         if (present?.ValueSpan.SequenceEqual(encoded) != true)
         {
+            room?.Require(state.Store, encoded, present);
             writes.Add(new PutOperation(key, encoded));
         }
 

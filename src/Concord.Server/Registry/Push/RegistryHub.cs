@@ -418,6 +418,7 @@ internal sealed class RegistryFollower(
                 var (service, id) = RegistryKeys.NameOf(change, RegistryKeys.InstancesPrefix);
                 services?.Add(service);
                 signals.InstanceChanged(service, id);
+                RecordCache.ForgetBefore(change);
                 if (!change.IsTombstone && RecordCache.Instance(change) is null)
                 {
                     _log.NoInstance(service, id);

@@ -279,7 +279,8 @@ internal sealed class RegistryService(
         try
         {
             var http = context.GetHttpContext();
-            await new AgentChecks(RegistryAccess.Node(http), board, access.Store(http), time, agents).RunAsync(
+            var share = http.Features.Get<CallShare>();
+            await new AgentChecks(RegistryAccess.Node(http), board, access.Store(http), time, agents, share).RunAsync(
                 responseStream,
                 ending.Token
             );

@@ -6,7 +6,7 @@ namespace Concord.Server.Registry.Views;
 
 /// <summary>
 /// Caches decoded records by the version of their key. A version never changes, and many views use it, so each record
-/// is decoded only once. The cache entry disappears together with the version.
+/// is decoded only once. The cache keeps only present versions, because the history may be much larger.
 /// </summary>
 internal static class RecordCache
 {
@@ -15,6 +15,19 @@ internal static class RecordCache
     /// <summary>Null if the value of the key is not an instance.</summary>
     public static InstanceRecord? Instance(KeyVersion item) =>
         Instances.GetValue(item, static one => new(RegistryRecords.DecodeInstance(one.ValueSpan))).Record;
+
+    /// <summary>The same for a version that may have been replaced. It does not enter the cache.</summary>
+    public static InstanceRecord? Earlier(KeyVersion item) =>
+        Instances.TryGetValue(item, out var known) ? known.Record : RegistryRecords.DecodeInstance(item.ValueSpan);
+
+    /// <summary>Forgets the version that a change has replaced.</summary>
+    public static void ForgetBefore(KeyVersion change)
+    {
+        if (KeySpaceView.Before(change, compactedRevision: 0) is { } replaced)
+        {
+            Instances.Remove(replaced);
+        }
+    }
 
     private sealed record Decoded(InstanceRecord? Record);
 }

@@ -181,7 +181,9 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
         KeyVersion? beat,
         string? maintenance
     ) =>
-        IsName(service) && IsName(id) && RecordCache.Instance(item) is { } record
+        IsName(service)
+        && IsName(id)
+        && (revision == 0 ? RecordCache.Instance(item) : RecordCache.Earlier(item)) is { } record
             ? new(
                 service,
                 id,
