@@ -118,6 +118,35 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     public bool TryHoldList(HttpContext http, long bytes) => EnsureShare(http).TryHoldList(bytes);
 
     /// <summary>
+    /// Counts a list that takes more memory the longer its client needs. The call is ended when there is no room.
+    /// </summary>
+    /// <param name="growth">Returns the bytes that it has grown by. It is called now and then, on any thread.</param>
+    public void FollowList(HttpContext http, long bytes, Func<long> growth)
+    {
+        var share = EnsureShare(http);
+        var counted = 0L;
+        http.Response.RegisterForDispose(
+            new GrowingList(() =>
+            {
+                var grown = growth();
+                if (grown == counted)
+                {
+                    return;
+                }
+
+                // There must be room for three times as much. Otherwise a client that has stopped reading would have
+                // all other calls of its address refused.
+                counted = grown;
+                if (!share.TryHoldList(bytes + (3 * grown)) || !share.TryHoldList(bytes + grown))
+                {
+                    _log.AnswerRefused(share.Address, memory.Taken, memory.Most);
+                    http.Abort();
+                }
+            })
+        );
+    }
+
+    /// <summary>
     /// Returns a function that counts what waits for the client of one connection. It returns false if there is no
     /// room.
     /// </summary>
@@ -214,6 +243,49 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
                 }
             )
             : Problems.Of(StatusCodes.Status429TooManyRequests, Code, Message, "", Remedy).ExecuteAsync(http);
+    }
+
+    /// <summary>No check runs after the disposal, because Kestrel then uses the context for another call.</summary>
+    private sealed class GrowingList : IDisposable
+    {
+        private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+        private readonly Lock _lock = new();
+        private readonly Timer _timer;
+        private Action? _check;
+
+        public GrowingList(Action check)
+        {
+            _check = check;
+            _timer = new(_ => Check(), null, Interval, Interval);
+        }
+
+        public void Dispose()
+        {
+            _timer.Dispose();
+            lock (_lock)
+            {
+                _check = null;
+            }
+        }
+
+        private void Check()
+        {
+            // A check that takes long must not make the threads of later ones wait.
+            if (!_lock.TryEnter())
+            {
+                return;
+            }
+
+            try
+            {
+                _check?.Invoke();
+            }
+            finally
+            {
+                _lock.Exit();
+            }
+        }
     }
 
     /// <param name="share">Null if somebody else disposes of it.</param>

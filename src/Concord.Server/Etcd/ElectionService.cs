@@ -15,6 +15,9 @@ namespace Concord.Server.Etcd;
 internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHostApplicationLifetime lifetime)
     : Election.ElectionBase
 {
+    /// <summary>The time between two checks for a compaction while an observer does not read.</summary>
+    private static readonly TimeSpan CompactionCheck = TimeSpan.FromMilliseconds(250);
+
     public override async Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context)
     {
         var caller = store.Enter(context);
@@ -107,10 +110,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
             .ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Reads the head of the queue after each change, and sends it if it is a new version. Values between two reads are
-    /// left out.
-    /// </summary>
+    /// <summary>Waits for a slow client without a state of the store. Then it goes on with the present one.</summary>
     private async Task ObserveAsync(
         Caller? caller,
         LeaseQueue queue,
@@ -118,19 +118,57 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
         CancellationToken cancellation
     )
     {
-        var view = await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
-        using var stream = store.Raw.Watches.OpenStream();
-        stream.Create(new WatchOptions(queue.Range, view.Revision + 1) { WithViews = true });
         var sent = 0L;
         while (true)
         {
-            if (Head(caller, view, queue) is { } head && head.ModRevision != sent)
+            (var write, sent) = await FollowAsync(caller, queue, sent, output, cancellation).ConfigureAwait(false);
+            await write.ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Reads the head of the queue after each change, and sends it if it is a new version. Values between two reads are
+    /// left out. It returns a write that still waits after a compaction, because the changes that were not sent
+    /// keep all values that the store has dropped.
+    /// </summary>
+    /// <param name="sent">The revision of the version that the client has.</param>
+    private async Task<(Task Write, long Sent)> FollowAsync(
+        Caller? caller,
+        LeaseQueue queue,
+        long sent,
+        IServerStreamWriter<LeaderResponse> output,
+        CancellationToken cancellation
+    )
+    {
+        using var stream = store.Raw.Watches.OpenStream();
+        var answer = Begin(await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false));
+        while (true)
+        {
+            if (answer is not null && answer.Kv.ModRevision != sent)
             {
-                sent = head.ModRevision;
-                var answer = new LeaderResponse { Header = store.Header(view.Revision), Kv = EtcdAnswers.ToPair(head) };
-                await output.WriteAsync(answer, cancellation).ConfigureAwait(false);
+                sent = answer.Kv.ModRevision;
+                var compacted = store.View.CompactedRevision;
+                var write = output.WriteAsync(answer, cancellation);
+                while (!write.IsCompleted)
+                {
+                    await write
+                        .WaitAsync(CompactionCheck, CancellationToken.None)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    if (!write.IsCompleted && store.View.CompactedRevision > compacted)
+                    {
+                        return (write, sent);
+                    }
+                }
+
+                await write.ConfigureAwait(false);
             }
 
+            answer = await NextAsync().ConfigureAwait(false);
+        }
+
+        // An election may have no change for months, so no variable may keep a state during this wait.
+        async Task<LeaderResponse?> NextAsync()
+        {
             var notice = stream.ReadAsync(cancellation).AsTask();
             while (true)
             {
@@ -142,18 +180,26 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
                 }
             }
 
-            switch (await notice.ConfigureAwait(false))
+            return await notice.ConfigureAwait(false) switch
             {
-                case WatchNotice.Events events:
-                    view = events.View!;
-                    break;
-                case WatchNotice.Canceled:
-                    // A compaction has removed history that was not read yet, so this continues with the present state.
-                    view = store.View;
-                    stream.Create(new WatchOptions(queue.Range, view.Revision + 1) { WithViews = true });
-                    break;
-            }
+                WatchNotice.Events events => Answer(events.View!),
+
+                // A compaction has removed history that was not read yet, so this continues with the present state.
+                WatchNotice.Canceled => Begin(store.View),
+                _ => null,
+            };
         }
+
+        LeaderResponse? Begin(KeySpaceView view)
+        {
+            stream.Create(new WatchOptions(queue.Range, view.Revision + 1) { WithViews = true });
+            return Answer(view);
+        }
+
+        LeaderResponse? Answer(KeySpaceView view) =>
+            Head(caller, view, queue) is { } head
+                ? new LeaderResponse { Header = store.Header(view.Revision), Kv = EtcdAnswers.ToPair(head) }
+                : null;
     }
 
     private static KeyVersion? Head(Caller? caller, KeySpaceView view, LeaseQueue queue)

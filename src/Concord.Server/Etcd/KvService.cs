@@ -184,19 +184,32 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
 
     /// <summary>
     /// Reads a range with the rights of the caller. It counts the memory of the list, which is kept while the client
-    /// reads.
+    /// reads, and of the pairs in it that the store drops meanwhile.
     /// </summary>
     private RangeResult Find(KeySpaceView view, Caller? caller, RangeOperation operation, HttpContext? http)
     {
         EtcdStore.Require(view.CheckAccess(caller, operation));
         StoredSecrets.RequireNoComparison(view, caller, operation);
         var found = StoredSecrets.Hide(view.Auth, caller, store.Range(view, operation));
+        if (http is null || gate is null)
+        {
+            return found;
+        }
 
         // A list that was sorted and then cut to a limit still has room for the whole range.
         var bytes = (long)IntPtr.Size * (found.Items is List<KeyVersion> list ? list.Capacity : found.Items.Count);
-        return bytes > LeanCall.SmallBytes && http is not null && gate?.TryHoldList(http, bytes) == false
-            ? throw EtcdErrors.TooManyRequests()
-            : found;
+        if (bytes > LeanCall.SmallBytes && !gate.TryHoldList(http, bytes))
+        {
+            throw EtcdErrors.TooManyRequests();
+        }
+
+        if (OldValues.BytesOf(found.Items) is > LeanCall.PartBytes and var pairBytes)
+        {
+            var old = new OldValues(found.Items, pairBytes, view.CompactedRevision);
+            gate.FollowList(http, bytes, () => old.BytesAt(store.View));
+        }
+
+        return found;
     }
 
     /// <summary>

@@ -64,7 +64,20 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
         };
         while (true)
         {
-            var view = await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
+            var (ahead, revision) = Look(
+                await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false)
+            );
+            if (ahead is null)
+            {
+                return revision;
+            }
+
+            await WaitForDeleteAsync([ahead.Key, own], revision + 1, cancellation).ConfigureAwait(false);
+        }
+
+        // The wait must not keep the view, because that has all values that the store drops meanwhile.
+        (KeyVersion? Ahead, long Revision) Look(KeySpaceView view)
+        {
             if (view.Get(own.Span)?.CreateRevision != createRevision)
             {
                 throw EtcdErrors.SessionExpired();
@@ -76,12 +89,7 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
                 throw EtcdErrors.From(error);
             }
 
-            if (result!.Items.Count == 0)
-            {
-                return view.Revision;
-            }
-
-            await WaitForDeleteAsync([result.Items[0].Key, own], view.Revision + 1, cancellation).ConfigureAwait(false);
+            return (result!.Items.Count == 0 ? null : result.Items[0], view.Revision);
         }
     }
 
