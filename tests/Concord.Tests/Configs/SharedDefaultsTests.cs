@@ -25,4 +25,74 @@ public sealed class SharedDefaultsTests
         Assert.Contains("as shop/default sees it", error.Message, StringComparison.Ordinal);
         Assert.Equal("a=1 db=x url=x", centre.Settings("shop", "dev"));
     }
+
+    [Theory]
+    [InlineData("other=1\n", nameof(ConfigErrorCode.UnresolvedReference))]
+    [InlineData(null, nameof(ConfigErrorCode.UnknownImport))]
+    public async Task A_key_that_is_left_to_environments_does_not_allow_other_losses(string? shared, string code)
+    {
+        await using var centre = await ImportingAsync("url=${db}\nplace=${zone}\n");
+        await centre.ReleaseAsync("shared/default", "db=z\n");
+        var document = shared is null ? null : new ConfigDocument(ConfigFormat.Properties, shared);
+        await centre.Drafts.PutAsync(ConfigCentre.Path("shared/default"), document, "ann", default);
+
+        await ConfigErrors.Of(
+            () => centre.PublishAsync("shared/default"),
+            Enum.Parse<ConfigErrorCode>(code),
+            "targets"
+        );
+    }
+
+    [Fact]
+    public async Task An_importer_is_checked_if_its_defaults_are_in_the_same_release()
+    {
+        await using var centre = await ImportingAsync("url=${db}\n");
+        await centre.PutAsync("shared/default", "other=1\n");
+        await centre.PutAsync("shop/default", "url=${db}\nn=1\n");
+
+        await ConfigErrors.Of(
+            () => centre.PublishAsync("shared/default", "shop/default"),
+            ConfigErrorCode.UnresolvedReference,
+            "targets"
+        );
+
+        // The key may move to the importer, and the importer may leave another one to the environments.
+        await centre.PutAsync("shop/default", "url=${db}\ndb=own\nplace=${zone}\n");
+        await centre.PublishAsync("shared/default", "shop/default");
+        Assert.Equal("db=own other=1 place=eu url=own zone=eu", centre.Settings("shop", "prod"));
+    }
+
+    [Theory]
+    [InlineData("prod")]
+    [InlineData("default")]
+    public async Task Routes_are_not_withdrawn_from_a_gateway_that_has_only_imports(string environment)
+    {
+        const string Routes = "routes.a.service=a\nroutes.a.match.path=/a\n";
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync($"edge/{environment}", Routes);
+        await centre.ReleaseAsync("edge/staging", Routes);
+        await centre.PutAsync($"gateway/{environment}/imports", ConfigFormat.Text, "edge\n");
+        await centre.PublishAsync($"gateway/{environment}");
+        await centre.Drafts.PutAsync(ConfigCentre.Path($"edge/{environment}"), null, "ann", default);
+
+        await ConfigErrors.Of(
+            () => centre.PublishAsync($"edge/{environment}"),
+            ConfigErrorCode.UnknownImport,
+            "targets"
+        );
+
+        // Together with the import, they can be withdrawn.
+        await centre.Drafts.PutAsync(ConfigCentre.Path($"gateway/{environment}/imports"), null, "ann", default);
+        await centre.PublishAsync($"edge/{environment}", $"gateway/{environment}");
+    }
+
+    private static async Task<ConfigCentre> ImportingAsync(string defaults)
+    {
+        var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/default", "db=x\n");
+        await centre.ReleaseAsync("shared/prod", "db=y\nzone=eu\n");
+        await centre.PutAsync("shop/default/imports", ConfigFormat.Text, "shared\n");
+        await centre.ReleaseAsync("shop/default", defaults);
+        return centre;
+    }
 }

@@ -30,20 +30,16 @@ internal static class AffectedScopes
             .ThenBy(static scope => scope.Environment, StringComparer.Ordinal);
     }
 
-    /// <summary>The applications that import changed defaults, and whose own defaults do not change.</summary>
-    public static IEnumerable<string> ImportersOfDefaults(ConfigState before, IReadOnlyList<ReleaseStep> steps)
-    {
-        var changed = steps
+    /// <summary>The applications whose defaults import changed defaults.</summary>
+    public static IEnumerable<string> ImportersOfDefaults(ConfigState before, IReadOnlyList<ReleaseStep> steps) =>
+        steps
             .Where(static step => step.Path.Environment == ConfigNames.DefaultEnvironment)
             .Select(static step => step.Path.Application)
             .Distinct()
-            .ToList();
-        return changed
             .SelectMany(before.Importing)
             .Where(static imports => imports.Path.Environment == ConfigNames.DefaultEnvironment)
             .Select(static imports => imports.Path.Application)
-            .Except(changed);
-    }
+            .Distinct();
 
     /// <param name="seenIn">The environment whose views contain the changed configuration. The default one stands for
     /// all.</param>

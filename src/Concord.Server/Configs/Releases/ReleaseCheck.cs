@@ -14,7 +14,8 @@ internal static class ReleaseCheck
     /// <exception cref="ConfigException">The first problem that was found.</exception>
     public static IReadOnlyList<Scope> Check(ConfigState before, IReadOnlyList<ReleaseStep> steps)
     {
-        var after = before.With(steps.Select(static step => new PlannedChange(step.Path, step.After)));
+        var changes = steps.Select(static step => new PlannedChange(step.Path, step.After)).ToList();
+        var after = before.With(changes);
         var sight = new PublisherVisibility(before.Rights, steps);
         foreach (var step in steps.Where(static step => step.After is not null))
         {
@@ -28,7 +29,9 @@ internal static class ReleaseCheck
         {
             if (!affected.Contains(new(importer, ConfigNames.DefaultEnvironment)))
             {
-                views.CheckDefaults(importer);
+                // An importer may leave keys to its environments. So only what the imports change is judged here.
+                var own = before.With(changes.Where(change => change.Path.Application == importer));
+                new ViewCheck(own, after, steps, sight).CheckDefaults(importer);
             }
         }
 

@@ -73,14 +73,16 @@ internal static class TrafficCheck
         IReadOnlyList<ReleaseStep> steps
     )
     {
-        var names = after
-            .Heads(scope.Application, ConfigNames.DefaultEnvironment)
-            .Concat(after.Heads(scope.Application, scope.Environment))
-            .Where(static head => !head.Removed && !head.Path.IsImports)
-            .Select(static head => head.Path.Name)
-            .Distinct()
-            .Order(StringComparer.Ordinal)
-            .ToList();
+        var names = ViewKey.OfAll(after, scope.Application, scope.Environment).Names.ToList();
+        if (names.Count == 0)
+        {
+            // Callers and gateways follow a view even if it consists of imports alone.
+            return
+            [
+                [ConfigNames.DefaultName],
+            ];
+        }
+
         var touched = steps
             .Select(static step => step.Path)
             .Select(path =>

@@ -38,8 +38,8 @@ internal sealed class ViewCheck(
 
     /// <summary>
     /// Checks an importer in the environments that only defaults serve. If defaults had problems before, their authors
-    /// expect environments to complete them. The same may be true for a new shared setting. But a shared setting that
-    /// was filled in must stay so.
+    /// expect environments to complete them. The same may be true for a new shared setting. But a setting that was
+    /// filled in must stay so, and an import that was found too.
     /// </summary>
     /// <inheritdoc cref="Check(Scope)"/>
     public void CheckDefaults(string importer)
@@ -49,6 +49,11 @@ internal sealed class ViewCheck(
         {
             CheckWithOverlays(key, CheckImporter);
         }
+        else if (TrafficDocuments.IsJudged(importer))
+        {
+            // Callers and gateways follow a view even if it consists of imports alone.
+            CheckWithOverlays(new(importer, key.Environment, [ConfigNames.DefaultName], Labels.Empty), CheckImporter);
+        }
 
         CheckApart(new(importer, ConfigNames.DefaultEnvironment));
     }
@@ -57,20 +62,18 @@ internal sealed class ViewCheck(
     {
         var view = ResolvedView.Of(after, key);
         CheckImports(view);
-        if (view.Problems.Count > 0 && ResolvedView.Of(before, key).Problems.Count == 0)
+        if (view.Problems.Count > 0)
         {
-            RefuseAny(
-                view,
-                Seen(view),
-                [
-                    .. view.Problems.Where(problem =>
-                        problem.Layer < 0 || view.Layers.Layers[problem.Layer].Head.Path.Application == key.Application
-                    ),
-                ]
+            var known = ResolvedView.Of(before, key).Problems.Select(static problem => problem.Message).ToHashSet();
+            var fresh = view.Problems.Where(problem =>
+                known.Count == 0
+                    ? problem.Layer < 0 || view.Layers.Layers[problem.Layer].Head.Path.Application == key.Application
+                    : problem.Code == ConfigErrorCode.UnknownImport && !known.Contains(problem.Message)
             );
+            RefuseAny(view, Seen(view), [.. fresh]);
         }
 
-        return CheckLost(view, path => path.Application != key.Application);
+        return CheckLost(view, static _ => true);
     }
 
     /// <summary>
