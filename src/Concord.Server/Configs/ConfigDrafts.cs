@@ -196,6 +196,28 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
     }
 
     /// <summary>
+    /// The first draft of an environment decides which of its two names the application uses. If somebody has just
+    /// written under the other name, this draft must go there too. Otherwise there would be two environments.
+    /// </summary>
+    private static IEnumerable<Comparison> TwinStaysMissing(ConfigState state, ConfigPath path)
+    {
+        if (EnvironmentNames.Twin(path.Environment) is not { } twin || state.Exists(path.Application, twin))
+        {
+            return [];
+        }
+
+        return
+        [
+            NothingNew(ConfigKeys.Drafts(path.Application, twin)),
+            NothingNew(ConfigKeys.Heads(path.Application, twin)),
+        ];
+
+        // The range need not be empty: it may hold keys that name no configuration.
+        Comparison NothingNew(KeyRange range) =>
+            new(range, ComparisonTarget.ModRevision, ComparisonResult.Less) { Number = state.Store.Revision + 1 };
+    }
+
+    /// <summary>
     /// Writes the draft that <paramref name="make"/> makes from the state. If somebody else wrote in between, it is
     /// made again.
     /// </summary>
@@ -229,6 +251,7 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                         [
                             ReleasePlan.At(key, state.Draft(path)?.Revision ?? 0),
                             ReleasePlan.At(ConfigKeys.Head(path), head?.Revision ?? 0),
+                            .. TwinStaysMissing(state, path),
                         ],
                         [new PutOperation(key, Records.Encode(draft))],
                         []

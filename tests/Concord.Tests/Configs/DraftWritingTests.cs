@@ -25,6 +25,51 @@ public sealed class DraftWritingTests
         Assert.Equal("a=2 b=2", centre.Settings("orders", "prod"));
     }
 
+    [Theory]
+    [InlineData("prod", "production", false)]
+    [InlineData("development", "dev", true)]
+    public async Task First_writes_to_both_names_of_an_environment_make_one_environment(
+        string first,
+        string second,
+        bool isPublished
+    )
+    {
+        await using var centre = new ConfigCentre();
+        centre.BeforeApply = () =>
+        {
+            centre.PutAsync($"orders/{first}", "a=1\n").GetAwaiter().GetResult();
+            if (isPublished)
+            {
+                centre.PublishAsync($"orders/{first}").GetAwaiter().GetResult();
+            }
+        };
+
+        var path = ConfigCentre.Path($"orders/{second}");
+        var draft = await centre.Drafts.EditAsync(path, [new("b", "2")], [], null, "bob", default);
+
+        Assert.Equal((first, "a=1\nb=2\n"), (draft.Path.Environment, draft.Record.Content));
+        Assert.False(centre.Store.State().Exists("orders", second));
+    }
+
+    [Theory]
+    [InlineData("root@two", null, "This replaces what root@one had drafted: a.")]
+    [InlineData("root@two", "1", "This replaces what root@one had drafted: a.")]
+    [InlineData("root@one", null, null)]
+    public async Task A_writer_is_told_what_the_same_name_on_another_host_had_drafted(
+        string author,
+        string? match,
+        string? note
+    )
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
+        await PutAsync(centre, "root@one", "a=2\nb=1\n");
+
+        var draft = await PutAsync(centre, author, "a=1\nb=2\n", match);
+
+        Assert.Equal(("a=1\nb=2\n", note), (draft.Record.Content, draft.Notes.SingleOrDefault()));
+    }
+
     [Fact]
     public async Task Two_who_change_the_same_key_are_shown_both_sides()
     {

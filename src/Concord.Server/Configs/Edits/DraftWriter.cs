@@ -71,6 +71,11 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             _ when IsPresent(match) => Rebase(document, MatchField),
             _ => Merge(Read(match), document, MatchField, replacesOwn: IsOwnDraft && IsRelease(match), settled),
         };
+        if (written is not null && IsOwnDraft && (match is null || IsRelease(match)))
+        {
+            NoteReplaced(written);
+        }
+
         DraftWarnings.CompareFormats(Present, written, _notes);
         return Record(written, match is Anything or Overwrite ? [] : Contributors(written));
     }
@@ -228,13 +233,15 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     }
 
     /// <summary>
-    /// Single keys are set without a check. If somebody else had just drafted them, the writer gets a note.
+    /// Single keys are set without a check, and so is a document that replaces the writer's own draft. If somebody else
+    /// had just drafted the keys, the writer gets a note. That includes the same name on another host, because
+    /// <c>root@one</c> and <c>root@two</c> may be two people.
     /// </summary>
     private void NoteReplaced(ConfigDocument written)
     {
         if (
             _draft?.Record.Document is not { } drafted
-            || IsOwnDraft
+            || (IsOwnDraft && _draft.Record.Author == author)
             || !state.Rights.MayRead(path)
             || !state.Rights.MayReadDraft(path)
         )
@@ -252,11 +259,10 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             .FindAll(key => there.GetValueOrDefault(key) != old.GetValueOrDefault(key));
         if (replaced.Count > 0)
         {
-            _notes.Add(
-                "This replaces what "
-                    + string.Join(", ", People.Others([_draft.Record.Author, .. _draft.Record.Others ?? []], author))
-                    + $" had drafted: {Keys(replaced)}."
-            );
+            var writers = IsOwnDraft
+                ? _draft.Record.Author
+                : string.Join(", ", People.Others([_draft.Record.Author, .. _draft.Record.Others ?? []], author));
+            _notes.Add($"This replaces what {writers} had drafted: {Keys(replaced)}.");
         }
     }
 
