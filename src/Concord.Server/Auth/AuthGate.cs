@@ -9,7 +9,7 @@ namespace Concord.Server.Auth;
 /// Checks every request on the client port: who sends it, and whether it may reach its service. The services check the
 /// rights on single keys.
 /// </summary>
-internal sealed class AuthGate(IStore store, ICluster cluster, CallerAuthenticator callers, OpenCalls calls)
+internal sealed class AuthGate(IStore store, NewMember newMember, CallerAuthenticator callers, OpenCalls calls)
 {
     /// <summary>
     /// How long an administrative call waits for the newest state, because access control may have just been switched
@@ -17,7 +17,33 @@ internal sealed class AuthGate(IStore store, ICluster cluster, CallerAuthenticat
     /// </summary>
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(1);
 
-    public Task InvokeAsync(HttpContext http, RequestDelegate next)
+    public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
+        newMember.IsBehind && Guards.NeedsPresentRights(http.Request.Path)
+            ? JoinAsync(http, next)
+            : PassAsync(http, next);
+
+    /// <summary>A new member does not know the present users yet. See <see cref="NewMember"/>.</summary>
+    private async Task JoinAsync(HttpContext http, RequestDelegate next)
+    {
+        try
+        {
+            await store.ReadAsync(http.RequestAborted).ConfigureAwait(false);
+        }
+        catch (StoreException)
+        {
+            if (newMember.IsBehind)
+            {
+                await AuthRefusalAnswer.WriteAsync(http, AuthRefusal.Unavailable).ConfigureAwait(false);
+                return;
+            }
+        }
+
+        // The store completes many calls on one thread, and the work of this call would delay the others.
+        await Task.Yield();
+        await PassAsync(http, next).ConfigureAwait(false);
+    }
+
+    private Task PassAsync(HttpContext http, RequestDelegate next)
     {
         var guard = Guards.Of(http.Request.Path);
         return store.View.Auth.IsEnabled ? CheckAsync(http, next, guard)
@@ -31,9 +57,9 @@ internal sealed class AuthGate(IStore store, ICluster cluster, CallerAuthenticat
     /// </summary>
     private async Task CatchUpAsync(HttpContext http, RequestDelegate next)
     {
-        // A new member knows nothing about the users of its cluster, but it can already change the keys of gossip.
+        // A founder that starts late knows nothing about the users, but it can already change the keys of gossip.
         var status = store.Status;
-        var isNew = status.AppliedIndex == 0 || cluster.Members.All(member => member.Id != status.MemberId);
+        var isNew = status.AppliedIndex == 0;
         if (isNew || status.HasLeader)
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);

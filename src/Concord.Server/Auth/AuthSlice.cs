@@ -30,6 +30,7 @@ internal static class AuthSlice
         services.AddSingleton<ConsoleSessions>();
         services.AddSingleton<OpenCalls>();
         services.AddHostedService(static provider => provider.GetRequiredService<OpenCalls>());
+        services.AddSingleton<NewMember>();
         services.AddSingleton<AuthGate>();
         return services;
     }

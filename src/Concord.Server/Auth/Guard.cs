@@ -83,6 +83,22 @@ internal static class Guards
         "/concord.v1.Registry/Register",
     ];
 
+    /// <summary>These calls show only the state of the members. Operators need them if a member cannot join.</summary>
+    private static readonly HashSet<string> AboutMembers = new(StringComparer.Ordinal)
+    {
+        "/etcdserverpb.Cluster/MemberList",
+        "/etcdserverpb.Maintenance/Status",
+        "/etcdserverpb.Maintenance/Alarm",
+        "/concord.v1.Cluster/ListMembers",
+        "/concord.v1.Gossip/ListGossipMembers",
+    };
+
+    /// <summary>True if a call can show data or change something, so that old rights must not decide it.</summary>
+    public static bool NeedsPresentRights(PathString path) =>
+        Of(path) == Guard.Open
+            ? path.StartsWithSegments("/etcdserverpb.Watch")
+            : !AboutMembers.Contains(path.Value ?? "");
+
     public static bool LooksAfterItself(PathString path)
     {
         foreach (var one in LookingAfterThemselves)

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Concord.Protocol.Etcd;
+using Concord.Server.Auth;
 using Concord.Server.Calls;
 using Concord.Server.Http.Grpc;
 using Concord.Server.Http.Http2;
@@ -46,6 +47,7 @@ internal sealed class KvFastPath
     private readonly IStore _store;
     private readonly IOptions<GrpcServiceOptions> _grpc;
     private readonly CallGate _gate;
+    private readonly NewMember _newMember;
     private readonly ILogger<KvFastPath> _logger;
     private readonly Func<object, Task> _ended;
     private readonly KvBypass _bypass;
@@ -57,10 +59,11 @@ internal sealed class KvFastPath
         IStore store,
         IOptions<GrpcServiceOptions> grpc,
         CallGate gate,
+        NewMember newMember,
         ILogger<KvFastPath> logger
     )
     {
-        (_store, _grpc, _gate, _logger, _ended) = (store, grpc, gate, logger, Ended);
+        (_store, _grpc, _gate, _newMember, _logger, _ended) = (store, grpc, gate, newMember, logger, Ended);
         _bypass = new(calls, store, AtOnceMax, grpc.Value.MaxReceiveMessageSize ?? int.MaxValue, logger);
         Methods = new Dictionary<string, ILeanCall>
         {
@@ -111,6 +114,7 @@ internal sealed class KvFastPath
             var request = http.Request;
             if (
                 !_calls.TryGetValue(request.Path.Value ?? "", out var hot)
+                || _newMember.IsBehind
                 || _store.View.Auth.IsEnabled
                 || request.Headers.Origin.Count > 0
             )

@@ -1,3 +1,4 @@
+using Concord.Server.Auth;
 using Concord.Server.Configs;
 using Concord.Server.Configs.Releases;
 using Concord.Store;
@@ -5,7 +6,7 @@ using Concord.Store;
 namespace Concord.Server.Redis;
 
 /// <summary>Follows the releases and tells the clients that listen.</summary>
-internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort) : BackgroundService
+internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewMember newMember) : BackgroundService
 {
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
 
@@ -65,7 +66,11 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort) : Ba
                     || (error is OperationCanceledException && !cancellation.IsCancellationRequested)
                 )
             {
-                if (store.State().LastRelease().Number > 0 && redisPort.Time.GetElapsedTime(since) > CatchUpMax)
+                if (
+                    !newMember.IsBehind
+                    && store.State().LastRelease().Number > 0
+                    && redisPort.Time.GetElapsedTime(since) > CatchUpMax
+                )
                 {
                     redisPort.BecomeReady();
                     return;

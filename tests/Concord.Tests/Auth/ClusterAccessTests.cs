@@ -34,7 +34,7 @@ public sealed class ClusterAccessTests
     }
 
     [Fact]
-    public async Task A_new_member_takes_no_administrative_call_before_it_knows_the_users()
+    public async Task A_new_member_shows_only_its_status_before_it_knows_the_users()
     {
         await using var cluster = await TestCluster.StartAsync(1, static options =>
             options.Name == "n0" ? options : options with { ListenPeerUrls = [new("http://127.0.0.1:0")] }
@@ -46,10 +46,22 @@ public sealed class ClusterAccessTests
         // It listens on another port than it was added with, so the leader cannot send it the log.
         await cluster.StartAsync(added, "existing");
 
-        var refusal = await Assert.ThrowsAsync<RpcException>(() =>
-            cluster.Maintenance(added).HashAsync(new()).ResponseAsync
-        );
-        Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
+        var key = Bytes("password");
+        using var watch = new Watch.WatchClient(cluster[added]).Watch();
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = key } });
+        Task[] calls =
+        [
+            cluster.Maintenance(added).HashAsync(new()).ResponseAsync,
+            new KV.KVClient(cluster[added]).RangeAsync(new() { Key = key, Serializable = true }).ResponseAsync,
+            watch.ResponseStream.MoveNext(),
+        ];
+
+        foreach (var call in calls)
+        {
+            Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => call)).StatusCode);
+        }
+
+        Assert.Equal(0UL, (await cluster.Maintenance(added).StatusAsync(new())).RaftAppliedIndex);
     }
 
     [Fact]
@@ -93,6 +105,45 @@ public sealed class ClusterAccessTests
                     return one;
                 }
             }
+        }
+    }
+
+    [Fact]
+    public async Task A_member_without_a_leader_does_not_confirm_a_guess_of_hidden_settings()
+    {
+        await using var cluster = await TestCluster.StartAsync(2);
+        await EnableAsync(cluster[0]);
+        await using var root = Client(cluster, 0, "root");
+        Assert.True(ConfigurationPath.TryParse("billing/prod", out var path, out _));
+        await root.Configs.PutDraftAsync(path, new ConfigurationDocument(DocumentFormat.Properties, "pin=1234"), "t");
+        await root.Configs.PublishAsync([new ReleaseTarget("billing", "prod")], new() { Author = "t", Message = "m" });
+        await root.Users.AddUserAsync("alice", "alice");
+        var view = new Protocol.V1.ViewId { Application = "billing", Environment = "prod" };
+        var real = await new Protocol.V1.Configs.ConfigsClient(root.Invoker).GetEffectiveAsync(new() { View = view });
+        var alice = await new Protocol.Etcd.Auth.AuthClient(cluster[0]).AuthenticateAsync(
+            new() { Name = "alice", Password = "alice" }
+        );
+        await cluster.StopAsync(1);
+
+        foreach (var guess in (string[])["0123456789abcdef", real.Version])
+        {
+            using var call = new Protocol.V1.Configs.ConfigsClient(cluster[0]).Watch(
+                new Metadata { { "token", alice.Token } }
+            );
+            await call.RequestStream.WriteAsync(
+                new()
+                {
+                    Subscribe = new()
+                    {
+                        View = view,
+                        KnownVersion = guess,
+                        KnownRevision = long.MaxValue,
+                    },
+                }
+            );
+
+            var refusal = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext());
+            Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
         }
     }
 

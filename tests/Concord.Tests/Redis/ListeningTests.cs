@@ -159,7 +159,7 @@ public sealed class ListeningTests
             heads.Add(store.View().Get(head.Span)!);
         }
 
-        using var late = new RedisNotifier(store, server.Server.Services.GetRequiredService<RedisPort>());
+        using var late = ActivatorUtilities.CreateInstance<RedisNotifier>(server.Server.Services, store);
         late.Take(new WatchNotice.Events(0, store.View().Revision, heads[1..], 0));
 
         Assert.EndsWith("hset\r\n", await client.ReadAsync(), StringComparison.Ordinal);

@@ -147,11 +147,7 @@ internal sealed class ConfigHub : IDisposable
 
         // If the client is still ahead after that, it has followed another store, which this one has replaced.
         var isNewest = MayCatchUp() && await CatchUpAsync(store, cancellation);
-        if (
-            !isNewest
-            && known.Revision > store.View().Revision
-            && ResolvedView.Of(store.State(), key).Version != known.Version
-        )
+        if (!isNewest && known.Revision > store.View().Revision && !HasVersion(store.State(), key, known.Version))
         {
             throw StoreFailures.BehindClient();
         }
@@ -488,6 +484,13 @@ internal sealed class ConfigHub : IDisposable
         var (ticks, failed) = (Volatile.Read(ref _ticksWithoutLeader), Volatile.Read(ref _failedToCatchUp));
         return (ticks > 0 && _store.HasLeader())
             || (ticks < ElectionTicks && (failed == 0 || _time.GetElapsedTime(failed) > TimeSpan.FromSeconds(10)));
+    }
+
+    /// <summary>A version is a hash of the settings, so only those who may read them can test it.</summary>
+    private static bool HasVersion(ConfigState state, ViewKey key, string version)
+    {
+        var view = ResolvedView.Of(state, key);
+        return state.Rights.MayReadView(view) && view.Version == version;
     }
 
     /// <returns>False if this member cannot get the newest state now.</returns>
