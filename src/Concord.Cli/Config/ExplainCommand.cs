@@ -80,9 +80,9 @@ internal sealed class ExplainCommand : CliCommand
                 key.Source.Path.ToString(),
                 ReleaseOf(key.Source)
             );
-            if (key.RawValue != key.Value)
+            if (key.Source.Value != key.Value)
             {
-                table.Row(Ink.Dim("  written as"), Ink.Dim(Visible.Of(key.RawValue)), "", "");
+                table.Row(Ink.Dim("  written as"), Ink.Dim(Visible.Of(key.Source.Value)), "", "");
             }
 
             foreach (var hidden in key.Hidden)

@@ -155,6 +155,7 @@ internal sealed class ConfigViews(ConfigStore store)
         {
             cancellation.ThrowIfCancellationRequested();
             var elsewhere = words.Where(word => !Holds(head.Path.Text, word)).ToList();
+            var asWritten = AsWritten(state, head);
             foreach (var setting in FlatSettings.Of(state.Tree(head)))
             {
                 var isFound =
@@ -171,7 +172,7 @@ internal sealed class ConfigViews(ConfigStore store)
                     return (found, true);
                 }
 
-                found.Add(new(head, setting.Key, setting.Value.Text));
+                found.Add(new(head, setting.Key, asWritten(setting.Value.Text)));
             }
         }
 
@@ -287,16 +288,17 @@ internal sealed class ConfigViews(ConfigStore store)
             var layer = view.Layers.Layers[number];
             var values = Settings(state, layer);
             var changes = state.LastChanges(layer.Head);
+            var asWritten = AsWritten(state, layer.Head);
             for (var i = 0; i < asked.Count; i++)
             {
                 var (key, _, raw) = asked[i];
                 if (raw.Layer == number)
                 {
-                    sources[i] = Origin(layer, changes, key, raw.Text);
+                    sources[i] = Origin(layer, changes, key, asWritten(raw.Text));
                 }
                 else if (raw.Layer > number && values.TryGetValue(key, out var value))
                 {
-                    hidden[i].Add(Origin(layer, changes, key, value));
+                    hidden[i].Add(Origin(layer, changes, key, asWritten(value)));
                     hiddenCount++;
                 }
             }
@@ -327,6 +329,21 @@ internal sealed class ConfigViews(ConfigStore store)
 
             return new(layer, value, release, author);
         }
+    }
+
+    /// <summary>
+    /// Turns parsed values back into what the document says. The parser escapes each <c>${</c> of a document that keeps
+    /// its references. The document is read only if a value has such an escape.
+    /// </summary>
+    private static Func<string, string> AsWritten(ConfigState state, PublishedHead head)
+    {
+        bool? isKept = null;
+        return text =>
+            ReferenceText.Unescape(text) is var plain
+            && plain != text
+            && (isKept ??= state.Document(head) is { KeepsReferences: true })
+                ? plain
+                : text;
     }
 
     private static ConfigException NoKey(string key, string? nearest) =>

@@ -85,6 +85,44 @@ public sealed class ForeignDocumentTests
     }
 
     [Fact]
+    public async Task Keeping_references_outlasts_a_document_without_any()
+    {
+        await using var centre = new ConfigCentre();
+        var document = new ConfigDocument(ConfigFormat.Json, """{"level": "Info"}""") { KeepsReferences = true };
+        await centre.Drafts.PutAsync(ConfigCentre.Path("orders/prod/nlog"), document, "ann", default);
+        await centre.PublishAsync("orders/prod");
+
+        await centre.PutAsync("orders/prod/nlog", ConfigFormat.Json, """{"level": "Info", "layout": "${level}"}""");
+        await centre.PublishAsync("orders/prod");
+
+        Assert.Equal("layout=${level} level=Info", centre.Settings("orders", "prod", "", "nlog"));
+    }
+
+    [Fact]
+    public async Task Explain_and_search_show_values_as_their_documents_have_them()
+    {
+        await using var centre = new ConfigCentre();
+        var kept = new ConfigDocument(ConfigFormat.Properties, "a=${date}\nb=${date} $${x}\n")
+        {
+            KeepsReferences = true,
+        };
+        await centre.Drafts.PutAsync(ConfigCentre.Path("orders/default"), kept, "ann", default);
+        await centre.PutAsync("orders/prod", "a=$${date}\n");
+        await centre.PublishAsync("orders/default", "orders/prod");
+
+        var (_, explained) = await centre.Views.ExplainAsync(
+            new("orders", "prod", ["application"], Labels.Empty),
+            "",
+            default
+        );
+        var (found, _) = await centre.Views.SearchAsync("date", 0, default);
+
+        Assert.Equal(["$${date}", "${date} $${x}"], explained.Select(static one => one.Source.Value));
+        Assert.Equal("${date}", Assert.Single(explained[0].Hidden).Value);
+        Assert.Equal(["${date}", "${date} $${x}", "$${date}"], found.Select(static one => one.Value));
+    }
+
+    [Fact]
     public async Task Keeping_references_is_kept_with_the_configuration()
     {
         await using var centre = new ConfigCentre();

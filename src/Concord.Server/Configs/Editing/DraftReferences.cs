@@ -25,10 +25,12 @@ internal static partial class DraftReferences
         }
 
         var before = state.Draft(path)?.Record.Document ?? (state.Head(path) is { } head ? state.Document(head) : null);
+
+        // A document without references has 'fill' also if nobody has chosen it. That is not so for 'keep'.
+        var isChosen = before is not null && (before.KeepsReferences is true || HasReferences(before));
         return document with
         {
-            KeepsReferences =
-                before is not null && HasReferences(before) ? before.KeepsReferences : IsForeign(state, path, document),
+            KeepsReferences = isChosen ? before!.KeepsReferences : IsForeign(state, path, document),
         };
     }
 
