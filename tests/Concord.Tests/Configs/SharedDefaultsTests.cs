@@ -86,6 +86,58 @@ public sealed class SharedDefaultsTests
         await centre.PublishAsync($"edge/{environment}", $"gateway/{environment}");
     }
 
+    [Fact]
+    public async Task An_importer_does_not_drop_an_import_that_its_defaults_refer_to()
+    {
+        await using var centre = await ImportingAsync("url=${db}\n");
+        await centre.ReleaseAsync("shop/prod", "db=own\n");
+        await centre.Drafts.PutAsync(ConfigCentre.Path("shop/default/imports"), null, "ann", default);
+
+        await ConfigErrors.Of(
+            () => centre.PublishAsync("shop/default"),
+            ConfigErrorCode.UnresolvedReference,
+            "targets"
+        );
+
+        await centre.ReleaseAsync("shop/default", "url=${db}\ndb=local\n");
+        Assert.Equal("db=local url=local", centre.Settings("shop", "dev"));
+    }
+
+    [Theory]
+    [InlineData("shop/default/orders")]
+    [InlineData("shop/default@ring=canary")]
+    public async Task Own_defaults_do_not_take_a_key_from_another_document(string referring)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/default", "db=x\n");
+        await centre.ReleaseAsync("shop/prod", "db=y\nzone=eu\n");
+        await centre.ReleaseAsync(referring, "url=${db}\n");
+
+        await ConfigErrors.Of(
+            () => centre.ReleaseAsync("shop/default", "other=1\n"),
+            ConfigErrorCode.UnresolvedReference,
+            "targets"
+        );
+
+        // The released document itself may leave a key to the environments.
+        await centre.ReleaseAsync("shop/default", "db=x\nplace=${zone}\n");
+        Assert.Equal("db=y place=eu zone=eu", centre.Settings("shop", "prod"));
+    }
+
+    [Fact]
+    public async Task A_writer_is_told_if_the_defaults_alone_no_longer_fill_in_a_setting()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/default", "db=x\nurl=${db}\n");
+        await centre.ReleaseAsync("shop/prod", "db=y\n");
+
+        var draft = await centre.PutAsync("shop/default", "url=${db}\n");
+        Assert.Contains(draft.Notes, static note => note.StartsWith("'url' now refers", StringComparison.Ordinal));
+
+        await centre.PublishAsync("shop/default");
+        Assert.Empty((await centre.PutAsync("shop/default", "url=${db}\nplace=${db}\n")).Notes);
+    }
+
     private static async Task<ConfigCentre> ImportingAsync(string defaults)
     {
         var centre = new ConfigCentre();

@@ -32,6 +32,11 @@ internal static class DraftNotes
             return notes;
         }
 
+        if (notes.Count == 0 && LostDefaults.Note(state, path, document) is { } unfilled)
+        {
+            notes.Add(unfilled);
+        }
+
         if (DraftReferences.MissingInNewEnvironment(state, path, document) is { } missing)
         {
             notes.Add(missing);

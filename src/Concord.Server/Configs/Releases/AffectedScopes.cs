@@ -30,12 +30,15 @@ internal static class AffectedScopes
             .ThenBy(static scope => scope.Environment, StringComparer.Ordinal);
     }
 
-    /// <summary>The applications whose defaults import changed defaults.</summary>
-    public static IEnumerable<string> ImportersOfDefaults(ConfigState before, IReadOnlyList<ReleaseStep> steps) =>
+    public static IEnumerable<string> WithChangedDefaults(IReadOnlyList<ReleaseStep> steps) =>
         steps
             .Where(static step => step.Path.Environment == ConfigNames.DefaultEnvironment)
             .Select(static step => step.Path.Application)
-            .Distinct()
+            .Distinct();
+
+    /// <summary>The applications whose defaults import changed defaults.</summary>
+    public static IEnumerable<string> ImportersOfDefaults(ConfigState before, IReadOnlyList<ReleaseStep> steps) =>
+        WithChangedDefaults(steps)
             .SelectMany(before.Importing)
             .Where(static imports => imports.Path.Environment == ConfigNames.DefaultEnvironment)
             .Select(static imports => imports.Path.Application)

@@ -35,6 +35,14 @@ internal static class ReleaseCheck
             }
         }
 
+        foreach (var application in AffectedScopes.WithChangedDefaults(steps))
+        {
+            if (!affected.Contains(new(application, ConfigNames.DefaultEnvironment)))
+            {
+                views.CheckOwnDefaults(application);
+            }
+        }
+
         return affected;
     }
 

@@ -58,6 +58,22 @@ internal sealed class ViewCheck(
         CheckApart(new(importer, ConfigNames.DefaultEnvironment));
     }
 
+    /// <summary>
+    /// Checks an application whose own defaults change, in the environments that only defaults serve. The released
+    /// documents may leave keys to the environments. But they must not take a key from a reference in another one.
+    /// </summary>
+    /// <inheritdoc cref="Check(Scope)"/>
+    public void CheckOwnDefaults(string application)
+    {
+        var key = ViewKey.OfAll(after, application, ConfigNames.DefaultEnvironment);
+        if (key.Names.Count > 0)
+        {
+            CheckWithOverlays(key, CheckOthers);
+        }
+
+        CheckApart(new(application, ConfigNames.DefaultEnvironment));
+    }
+
     private ResolvedView CheckImporter(ViewKey key)
     {
         var view = ResolvedView.Of(after, key);
@@ -136,11 +152,13 @@ internal sealed class ViewCheck(
                 CheckWithOverlays(new(scope.Application, scope.Environment, names, Labels.Empty), CheckOthers);
             }
         }
-
-        // Documents of the release itself may refer to other configurations: their writer got a note at the upload.
-        ResolvedView CheckOthers(ViewKey key) =>
-            CheckLost(ResolvedView.Of(after, key), path => !steps.Any(step => step.Path.Equals(path)));
     }
+
+    /// <summary>
+    /// Documents of the release itself may refer to other configurations: their writer got a note at the upload.
+    /// </summary>
+    private ResolvedView CheckOthers(ViewKey key) =>
+        CheckLost(ResolvedView.Of(after, key), path => !steps.Any(step => step.Path.Equals(path)));
 
     /// <summary>
     /// Refuses the release if a setting was filled in before it and is not afterwards.
