@@ -18,6 +18,8 @@ internal sealed class ConfigRights(AccessRights rights, string user)
 {
     public static ConfigRights Everything { get; } = new(AccessRights.Everything, "");
 
+    public bool IsSignedIn => user.Length > 0;
+
     public bool MayRead(ConfigPath path) => rights.Allows(Access.Read, Head(path));
 
     public bool MayReadDraft(ConfigPath path) => rights.Allows(Access.Read, Draft(path));

@@ -111,6 +111,39 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         Assert.Equal("someone (as bob)", release!.Release.Author);
     }
 
+    [Theory]
+    [InlineData("", "ann@b.com", "", "b=5 c=6")]
+    [InlineData("me@one", "ann@b.com", "me@one", "b=5 c=6")]
+    [InlineData("", "ann@a.com", "", "b=2 c=6")]
+    [InlineData("me@one", "ann@a.com", "me@two", "b=2 c=6")]
+    public async Task Users_whose_names_differ_after_the_at_sign_are_two_people(
+        string firstAuthor,
+        string secondUser,
+        string secondAuthor,
+        string expected
+    )
+    {
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "orders/prod/");
+        await GrantAsync(KeyAccess.Read, Heads + "orders/prod/");
+        foreach (var user in (string[])["ann@a.com", "ann@b.com"])
+        {
+            await Root.Users.AddUserAsync(user, "password");
+            await Root.Users.GrantRoleAsync(user, "r");
+        }
+
+        await WriteAsync("ann@a.com", firstAuthor, "b=5\n");
+        var draft = await WriteAsync(secondUser, secondAuthor, "b=2\nc=6\n");
+
+        Assert.Equal(expected, draft.Document!.Content.Trim().Replace('\n', ' '));
+
+        async Task<ConfigurationDraft> WriteAsync(string user, string author, string content)
+        {
+            await using var client = Server.Client(user, "password");
+            var document = new ConfigurationDocument(DocumentFormat.Properties, content);
+            return await client.Configs.PutDraftAsync(Path("orders/prod"), document, author.Length > 0 ? author : user);
+        }
+    }
+
     [Fact]
     public async Task An_unchanged_draft_stays_if_the_publisher_has_no_right_to_it()
     {

@@ -70,6 +70,23 @@ public sealed class DraftWritingTests
         Assert.Equal(("a=1\nb=2\n", note), (draft.Record.Content, draft.Notes.SingleOrDefault()));
     }
 
+    [Theory]
+    [InlineData("a=1\nb=2\nc=1\n")]
+    [InlineData("a=1\nb=1\n")]
+    public async Task A_file_is_refused_if_a_colliding_draft_would_lose_its_change(string file)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\nc=1\n");
+        await ReleaseAsync(centre, "ann", "a=2\nb=2\n");
+        await PutAsync(centre, "ann", "a=3\nb=2\n");
+        await centre.Releases.RollbackAsync(1, [ConfigCentre.Target("orders/prod")], new("ops", ""), default);
+
+        // The draft is based on release 2. A value of that release would be no change in it.
+        var refused = await Assert.ThrowsAsync<ConfigException>(() => PutAsync(centre, "bob", file, "3"));
+
+        Assert.Equal("a", Assert.Single(refused.Error.Collisions).Key);
+    }
+
     [Fact]
     public async Task Two_who_change_the_same_key_are_shown_both_sides()
     {

@@ -50,7 +50,8 @@ internal static class AssumedBase
         Found? unclear = null;
         for (var i = 1; i < releases.Count; i++)
         {
-            var isOfOthers = People.Others(WritersOf(state, head.Path, releases[i - 1]), author).Count > 0;
+            var isOfOthers =
+                People.Others(state.Rights, WritersOf(state, head.Path, releases[i - 1]), author).Count > 0;
             byOthers |= isOfOthers;
             var document = state.Document(head.Path, releases[i]);
             var old = KeyDiff.Settings(head.Path, document);

@@ -69,7 +69,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             Nothing => Present is null ? document : throw Collision([], 0, MatchField),
             null => PutUnread(document),
             _ when IsPresent(match) => Rebase(document, MatchField),
-            _ => Merge(Read(match), document, MatchField, replacesOwn: IsOwnDraft && IsRelease(match), settled),
+            _ => PutOnOlder(document, match, settled),
         };
         if (written is not null && IsOwnDraft && (match is null || IsRelease(match)))
         {
@@ -78,6 +78,23 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
         DraftWarnings.CompareFormats(Present, written, _notes);
         return Record(written, match is Anything or Overwrite ? [] : Contributors(written));
+    }
+
+    /// <summary>Handles a document whose writer had read another version than the present one.</summary>
+    private ConfigDocument? PutOnOlder(ConfigDocument? document, string match, ConflictResolution settled)
+    {
+        var start = Read(match);
+        var merged = Merge(start, document, MatchField, replacesOwn: IsOwnDraft && IsRelease(match), settled);
+        return KeepEdit(merged, Changed, MatchField, isForced: false);
+
+        // A key that the writer has left to the other person is no longer a part of the edit.
+        IEnumerable<string> Changed(Dictionary<string, Written> here)
+        {
+            var yours = KeyDiff.Settings(path, document);
+            return DocumentMerge
+                .Changes(KeyDiff.Settings(path, start), yours)
+                .Except(DocumentMerge.Changes(yours, here), KeyText.Identity);
+        }
     }
 
     /// <summary>
@@ -115,7 +132,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             written = replacesOwn ? edit(StartOfEdit(match)) : written;
         }
 
-        written = KeepEdit(written, keys, isForced: match is Anything or Overwrite);
+        written = KeepEdit(written, here => Named(keys, here), "set", isForced: match is Anything or Overwrite);
         return Record(written, Contributors(written));
     }
 
@@ -141,7 +158,13 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     /// older release, a publish would see no change there and keep the newer value. So the draft moves to the newer
     /// release now, with the value of the edit.
     /// </summary>
-    private ConfigDocument? KeepEdit(ConfigDocument? written, List<string> keys, bool isForced)
+    /// <param name="asked">Picks the keys whose values the writer has asked for.</param>
+    private ConfigDocument? KeepEdit(
+        ConfigDocument? written,
+        Func<Dictionary<string, Written>, IEnumerable<string>> asked,
+        string field,
+        bool isForced
+    )
     {
         if (!_isFromDraft || written is null || !state.Rights.MayRead(path) || Published is not { } published)
         {
@@ -152,7 +175,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         var here = KeyDiff.Settings(path, written);
         var chosen = DocumentMerge
             .Changes(KeyDiff.Settings(path, _draft!.Record.Document), here)
-            .Union(Named(keys, here), KeyText.Identity)
+            .Union(asked(here), KeyText.Identity)
             .Intersect(DocumentMerge.Changes(KeyDiff.Settings(path, published), here), KeyText.Identity)
             .Except(DocumentMerge.Changes(KeyDiff.Settings(path, before), here), KeyText.Identity)
             .ToList();
@@ -170,7 +193,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
         if (merged.Collisions.Count > 0)
         {
-            throw Collision(merged.Collisions, _draft.Record.BaseRelease, "set", isPublished: true);
+            throw Collision(merged.Collisions, _draft.Record.BaseRelease, field, isPublished: true);
         }
 
         _isFromDraft = false;
@@ -261,7 +284,10 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         {
             var writers = IsOwnDraft
                 ? _draft.Record.Author
-                : string.Join(", ", People.Others([_draft.Record.Author, .. _draft.Record.Others ?? []], author));
+                : string.Join(
+                    ", ",
+                    People.Others(state.Rights, [_draft.Record.Author, .. _draft.Record.Others ?? []], author)
+                );
             _notes.Add($"This replaces what {writers} had drafted: {Keys(replaced)}.");
         }
     }
@@ -519,7 +545,8 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     }
 
     private bool IsOwnDraft =>
-        _draft is not null && People.Others([_draft.Record.Author, .. _draft.Record.Others ?? []], author).Count == 0;
+        _draft is not null
+        && People.Others(state.Rights, [_draft.Record.Author, .. _draft.Record.Others ?? []], author).Count == 0;
 
     /// <summary>
     /// True if only a release was named. That says nothing about drafts, while an ETag also says which draft was read,
@@ -605,7 +632,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
                 .NewComments(Published, drafted)
                 .Intersect(DocumentMerge.NewComments(Published, written))
                 .Any();
-        return stays ? People.Others([_draft.Record.Author, .. _draft.Record.Others ?? []], author) : [];
+        return stays ? People.Others(state.Rights, [_draft.Record.Author, .. _draft.Record.Others ?? []], author) : [];
 
         // Elements of a list get other numbers when one before them is added or removed.
         bool HasMoved(string key) =>

@@ -3,28 +3,29 @@ using System.Text.RegularExpressions;
 namespace Concord.Server.Configs.Edits;
 
 /// <summary>
-/// Compares authors by the names that they give. The command line adds the host (<c>ann@laptop</c>). Ann is the same
-/// person on every host.
+/// Compares authors. The command line adds the host to the name that it gives (<c>ann@laptop</c>), and Ann is the same
+/// person on every host. The name of a signed-in user is compared whole, because <c>ann@a.com</c> and <c>ann@b.com</c>
+/// are two users.
 /// </summary>
 internal static partial class People
 {
-    public static bool AreSame(string one, string other) =>
-        string.Equals(Host().Replace(one, ""), Host().Replace(other, ""), StringComparison.OrdinalIgnoreCase);
-
     /// <summary>Each author once, except <paramref name="self"/>.</summary>
-    public static IReadOnlyList<string> Others(IEnumerable<string> authors, string self)
+    public static IReadOnlyList<string> Others(ConfigRights caller, IEnumerable<string> authors, string self)
     {
-        var others = new List<string>();
-        foreach (var author in authors)
-        {
-            if (!AreSame(author, self) && !others.Exists(known => AreSame(known, author)))
-            {
-                others.Add(author);
-            }
-        }
-
-        return others;
+        var known = new HashSet<(string Given, string? User)> { Person(self, caller.IsSignedIn) };
+        return authors.Where(author => known.Add(Person(author, caller.IsSignedIn))).ToList();
     }
+
+    /// <param name="isSignedIn">While people sign in, a name that stands alone is the name of a user.</param>
+    private static (string Given, string? User) Person(string author, bool isSignedIn) =>
+        WithUser().Match(author) is { Success: true } both ? (Name(both.Groups[1].Value), both.Groups[2].Value)
+        : isSignedIn ? ("", author)
+        : (Name(author), null);
+
+    private static string Name(string given) => Host().Replace(given, "").ToUpperInvariant();
+
+    [GeneratedRegex(@"\A(.+) \(as (.+)\)\z")]
+    private static partial Regex WithUser();
 
     [GeneratedRegex(@"(?<=\S)@\S+")]
     private static partial Regex Host();

@@ -43,7 +43,7 @@ internal static class PublishPlanner
             steps.Add(
                 new(draft.Path, (head?.Release ?? 0, before), after, content, draft.Revision)
                 {
-                    DraftedBy = People.Others(writers, origin.Author).Count == 0 ? null : writers,
+                    DraftedBy = People.Others(state.Rights, writers, origin.Author).Count == 0 ? null : writers,
                 }
             );
         }
@@ -95,7 +95,7 @@ internal static class PublishPlanner
             .Where(draft => state.Rights.MayReadDraft(draft.Path))
             .Select(draft => new DraftedByOthers(
                 draft.Path,
-                People.Others([draft.Record.Author, .. draft.Record.Others ?? []], publisher)
+                People.Others(state.Rights, [draft.Record.Author, .. draft.Record.Others ?? []], publisher)
             ))
             .Where(static drafted => drafted.Authors.Count > 0)
             .ToList();
