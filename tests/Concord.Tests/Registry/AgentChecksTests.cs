@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Concord.Checks;
 using Concord.Mvcc.Auth;
@@ -118,6 +119,29 @@ public sealed class AgentChecksTests : IAsyncDisposable
         await stream.NextAsync();
 
         Assert.InRange(memory.Taken, CallMemory.BytesPerCall + 1, 2 * CallMemory.BytesPerCall);
+    }
+
+    /// <summary>A wait that stays registered for a change of rights also keeps the signal of its host.</summary>
+    [Fact]
+    public async Task A_stream_leaves_none_of_its_waits_in_memory()
+    {
+        _board.Set([]);
+        WeakReference signal;
+        using (var stream = Watch("host-a"))
+        {
+            await stream.NextAsync();
+            signal = SignalOf("host-a");
+            await stream.SignOfLifeAsync();
+        }
+
+        await Wait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                return !signal.IsAlive;
+            },
+            "the signal has left the memory"
+        );
     }
 
     [Fact]
@@ -475,6 +499,13 @@ public sealed class AgentChecksTests : IAsyncDisposable
 
     private async Task<RegistryError> RefusedAsync(string id, long generation, InstanceState state) =>
         (await Assert.ThrowsAsync<RegistryException>(() => ReportAsync(id, generation, state, ""))).Error;
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private WeakReference SignalOf(string node)
+    {
+        using var following = _board.Follow(node);
+        return new(following.Look().Changed);
+    }
 
     private CheckStream Watch(string node) =>
         new(new AgentChecks(node, _board, _centre.Store, _centre.Time), () =>

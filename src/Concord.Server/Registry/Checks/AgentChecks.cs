@@ -70,13 +70,15 @@ internal sealed class AgentChecks(
             // to check them.
             presence?.Looks(instances.Count > 0);
 
-            try
+            // WhenAny stays registered with its tasks until one of them completes. Without the third one, each
+            // heartbeat would take memory until the next change, which may be months away.
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            var heartbeat = Task.Delay(RegistryHub.HeartbeatInterval, time, waiting.Token);
+            var first = await Task.WhenAny(changed, rights, heartbeat);
+            await waiting.CancelAsync();
+            cancellation.ThrowIfCancellationRequested();
+            if (first == heartbeat)
             {
-                await Task.WhenAny(changed, rights).WaitAsync(RegistryHub.HeartbeatInterval, time, cancellation);
-            }
-            catch (TimeoutException)
-            {
-                // This is a heartbeat.
                 await output.WriteAsync(new() { Hidden = _hidden }, cancellation);
             }
 
