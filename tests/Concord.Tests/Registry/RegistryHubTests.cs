@@ -380,8 +380,11 @@ public sealed class RegistryHubTests : IAsyncDisposable
         // Six services of the largest allowed size are more than one view can hold.
         await _centre.RegisterAsync("tiny", "a");
         await _centre.StartHubAsync();
-        using var all = await FollowAsync(RegistryCentre.Query());
-        using var tiny = await FollowAsync(RegistryCentre.Query("tiny"));
+
+        // These followers have no time limit, because the filling takes long on a busy machine. Each wait has its own.
+        var (hub, store, cancellation) = (_centre.Hub, _centre.Store, TestContext.Current.CancellationToken);
+        using var all = await InstancesFollowing.StartAsync(hub, store, RegistryCentre.Query(), 0, cancellation);
+        using var tiny = await InstancesFollowing.StartAsync(hub, store, RegistryCentre.Query("tiny"), 0, cancellation);
         await NextAsync(all);
         await NextAsync(tiny);
         for (var service = 0; service < 6; service++)
