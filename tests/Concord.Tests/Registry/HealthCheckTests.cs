@@ -242,6 +242,39 @@ public sealed class HealthCheckTests : IAsyncDisposable
         await runner.StopAsync(default);
     }
 
+    [Fact]
+    public async Task A_member_that_is_cut_off_does_not_blame_the_instances()
+    {
+        _answer = "HTTP/1.1 500 No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+        _centre.Bare.KnowsNoLeader = true;
+        Serve();
+        await _centre.StartHubAsync();
+        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var runner = new CheckRunner(
+            _centre.Store,
+            _centre.Signals,
+            new(),
+            probes,
+            _centre.Time,
+            NullLogger<CheckRunner>.Instance
+        );
+        await runner.StartAsync(default);
+        var check = Check(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/");
+        await _centre.Writer.RegisterAsync(
+            RegistryCentre.Instance("web", "a", persistent: true, check: check),
+            0,
+            0,
+            default
+        );
+
+        await UntilAsync(() => _asked.Count > check.FailuresBeforeCritical);
+        Assert.Equal(InstanceState.Passing, _centre.Find("web", "a")!.State);
+
+        _centre.Bare.KnowsNoLeader = false;
+        await UntilAsync(() => _centre.Find("web", "a")!.State == InstanceState.Critical);
+        await runner.StopAsync(default);
+    }
+
     private static HealthCheck Check(HealthCheckKind kind, string target) =>
         HealthCheck.From(kind, target, "", "", 0, 1000, 5000, 2, 3, [], "check");
 

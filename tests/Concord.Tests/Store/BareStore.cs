@@ -29,6 +29,9 @@ internal class BareStore : IStore, IDisposable
 
     public bool Leads { get; set; } = true;
 
+    /// <summary>The status names no leader. Calls still succeed, like those that wait until a leader is back.</summary>
+    public bool KnowsNoLeader { get; set; }
+
     public bool IsAlone => true;
 
     public TimeProvider Time { get; }
@@ -53,9 +56,12 @@ internal class BareStore : IStore, IDisposable
 
     public Task AuthChange => Volatile.Read(ref _authChange).Task;
 
-    public virtual StoreStatus Status => new(1, 7, "here", Leads ? 7u : 8u, 1, 1, 1, 0, IsLearner: false);
+    public virtual StoreStatus Status =>
+        new(1, 7, "here", KnowsNoLeader ? 0 : LeaderWhenConnected, 1, 1, 1, 0, IsLearner: false);
 
     public ulong LeaderId => Status.LeaderId;
+
+    private ulong LeaderWhenConnected => Leads ? 7u : 8u;
 
     public virtual ValueTask<KeySpaceView> ReadAsync(CancellationToken cancellation)
     {

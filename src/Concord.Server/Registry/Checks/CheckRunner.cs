@@ -221,6 +221,13 @@ internal sealed class CheckRunner(
             return;
         }
 
+        // A member without a leader may be cut off from the instance too. Its write would wait for the network to
+        // return, and then overrule the members that have taken over the check.
+        if (found.State == CheckState.Critical && !store.HasLeader())
+        {
+            return;
+        }
+
         if (count.Next(known.Record.State == InstanceState.Critical, found.State) is not { } state)
         {
             return;
