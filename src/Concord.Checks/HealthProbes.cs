@@ -26,15 +26,15 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
     public async Task<ProbeResult> RunAsync(CheckSpec check, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(check);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(check.TimeoutMs);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(check.TimeoutMs);
         try
         {
             return check.Kind switch
             {
-                CheckKind.Http => await HttpAsync(new(check.Target), patience.Token),
-                CheckKind.Tcp => await TcpAsync(check.Target, patience.Token),
-                CheckKind.Grpc => await GrpcAsync(new(check.Target), check.GrpcService, patience.Token),
+                CheckKind.Http => await HttpAsync(new(check.Target), timeLimit.Token),
+                CheckKind.Tcp => await TcpAsync(check.Target, timeLimit.Token),
+                CheckKind.Grpc => await GrpcAsync(new(check.Target), check.GrpcService, timeLimit.Token),
                 _ => throw new ArgumentOutOfRangeException(
                     nameof(check),
                     check.Kind,
@@ -42,7 +42,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
                 ),
             };
         }
-        catch (Exception) when (patience.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        catch (Exception) when (timeLimit.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
             return ProbeResult.Critical($"no answer within {check.TimeoutMs} ms");
         }

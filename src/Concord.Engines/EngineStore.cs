@@ -15,7 +15,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     /// The timeout for one request. The servers elect a leader again after a second or two, and the next leader needs
     /// the connection.
     /// </summary>
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    protected static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(3);
 
     /// <summary>Blocks that are read at once: enough to hide the latency of the store.</summary>
     protected const int BlocksPerRead = 64;
@@ -58,7 +58,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                             write.Record.FirstBlock,
                             stop
                         ),
-                        StoreRequest.Confirm confirm => ConfirmAsync(confirm.Version, confirm.ShowsLife, stop),
+                        StoreRequest.Confirm confirm => ConfirmAsync(confirm.Version, confirm.IsHeartbeat, stop),
                         StoreRequest.ReadBlocks read => ReadBlocksAsync(read.First, read.End, stop),
                         _ => throw new System.Diagnostics.UnreachableException(),
                     },
@@ -234,11 +234,11 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
         bool isWrite = false
     )
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(Patience);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(TimeLimit);
         try
         {
-            var result = await step(patience.Token).ConfigureAwait(false);
+            var result = await step(timeLimit.Token).ConfigureAwait(false);
             if (
                 _hasFailed
                 && (isWrite || !_hasRefusedWrite || Stopwatch.GetElapsedTime(Volatile.Read(ref _failedAt)) > RefusedMax)
@@ -261,7 +261,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                     IsAway = known.InnerException is IOException or SocketException or OperationCanceledException,
                 },
                 OperationCanceledException => new(
-                    $"The store did not answer within {Patience.TotalSeconds:0} seconds. "
+                    $"The store did not answer within {TimeLimit.TotalSeconds:0} seconds. "
                         + $"Check that it runs and is not overloaded."
                 )
                 {

@@ -26,7 +26,7 @@ internal sealed class EtcdStore : EngineStore
         : base(report)
     {
         _address = address;
-        _members = new(address, Patience, answerBytesMax: null);
+        _members = new(address, TimeLimit, answerBytesMax: null);
         _prefix = $"concord/engine/{cluster}/";
         _record = Key("record");
         _life = Key("life");
@@ -254,7 +254,7 @@ internal sealed class EtcdStore : EngineStore
         status switch
         {
             { StatusCode: StatusCode.DeadlineExceeded } =>
-                $"{_address} did not answer within {Patience.TotalSeconds:0} seconds. "
+                $"{_address} did not answer within {TimeLimit.TotalSeconds:0} seconds. "
                     + $"Check that it runs and is not overloaded.",
             { StatusCode: StatusCode.Unavailable } => $"{_address} cannot be reached or has no leader. "
                 + $"Check that it runs, and that this is its client port (2379); etcds:// is for TLS.",

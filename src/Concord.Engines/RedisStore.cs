@@ -206,9 +206,9 @@ internal sealed class RedisStore : EngineStore
     {
         return isRead ? connection.ReadAsync(StepAsync, stop) : connection.RunAsync(StepAsync, stop);
 
-        async Task<RespValue> StepAsync(RespClient client, CancellationToken patience)
+        async Task<RespValue> StepAsync(RespClient client, CancellationToken timeLimit)
         {
-            var answer = await client.AskAsync(command, patience).ConfigureAwait(false);
+            var answer = await client.AskAsync(command, timeLimit).ConfigureAwait(false);
             if (!answer.IsError)
             {
                 return answer;
@@ -252,7 +252,7 @@ internal sealed class RedisStore : EngineStore
         var persistence = await InfoAsync("persistence", stop).ConfigureAwait(false);
         var flushing = await _connection
             .ReadAsync(
-                (client, patience) => client.AskAsync((string[])["CONFIG", "GET", "appendfsync"], patience),
+                (client, timeLimit) => client.AskAsync((string[])["CONFIG", "GET", "appendfsync"], timeLimit),
                 stop
             )
             .ConfigureAwait(false);

@@ -31,7 +31,7 @@ internal sealed class ZooKeeperStore : EngineStore
     {
         _address = address;
         _root = $"{address.Path}/concord/{Uri.EscapeDataString(cluster)}";
-        var login = new ZooKeeperLogin(address, _root, Patience);
+        var login = new ZooKeeperLogin(address, _root, TimeLimit);
         _connection = new("zookeeper", address.ToString(), login.ConnectAsync, login.Explain);
         _pieces = new("zookeeper", address.ToString(), login.ConnectAsync, login.Explain);
     }
@@ -52,15 +52,15 @@ internal sealed class ZooKeeperStore : EngineStore
 
     protected override Task<StoreAnswer> ReadAsync(CancellationToken stop) =>
         _connection.ReadAsync<StoreAnswer>(
-            async (client, patience) =>
+            async (client, timeLimit) =>
             {
-                var record = await client.GetAsync(Record, patience).ConfigureAwait(false);
+                var record = await client.GetAsync(Record, timeLimit).ConfigureAwait(false);
                 if (record?.Data is null)
                 {
                     return Found(0, null, 0);
                 }
 
-                var life = await client.ExistsAsync(Life, patience).ConfigureAwait(false);
+                var life = await client.ExistsAsync(Life, timeLimit).ConfigureAwait(false);
                 return Found(VersionOf(record.Stat.Version), record.Data, life?.Version ?? 0);
             },
             stop
@@ -74,12 +74,12 @@ internal sealed class ZooKeeperStore : EngineStore
         CancellationToken stop
     ) =>
         _connection.RunAsync<StoreAnswer>(
-            async (client, patience) =>
+            async (client, timeLimit) =>
             {
                 if (version == 0)
                 {
-                    await CreateFoldersAsync(client, patience).ConfigureAwait(false);
-                    await RemoveLeftOnesAsync(client, patience).ConfigureAwait(false);
+                    await CreateFoldersAsync(client, timeLimit).ConfigureAwait(false);
+                    await RemoveLeftOnesAsync(client, timeLimit).ConfigureAwait(false);
                 }
 
                 List<NodeChange> changes =
@@ -92,7 +92,7 @@ internal sealed class ZooKeeperStore : EngineStore
                 {
                     // Version -1 matches anything. So the transaction also changes a second node, which lets only one
                     // server win.
-                    var turn = await client.ExistsAsync(Turn, patience).ConfigureAwait(false);
+                    var turn = await client.ExistsAsync(Turn, timeLimit).ConfigureAwait(false);
                     changes.Add(new SetNode(Turn, null, turn?.Version ?? 0));
                 }
 
@@ -101,12 +101,12 @@ internal sealed class ZooKeeperStore : EngineStore
                     changes.Add(new CreateNode(BlockPath(added.Number), added.Data, Rules));
                 }
 
-                if (!await TryCommitAsync(client, changes, patience).ConfigureAwait(false))
+                if (!await TryCommitAsync(client, changes, timeLimit).ConfigureAwait(false))
                 {
                     return new StoreAnswer.Outdated();
                 }
 
-                await RemoveOldAsync(client, firstNeeded, patience).ConfigureAwait(false);
+                await RemoveOldAsync(client, firstNeeded, timeLimit).ConfigureAwait(false);
                 return new StoreAnswer.Done(VersionOf(unchecked(NumberOf(version) + 1)));
             },
             stop
@@ -118,12 +118,12 @@ internal sealed class ZooKeeperStore : EngineStore
     /// </summary>
     protected override Task<StoreAnswer> ConfirmAsync(long version, bool showsLife, CancellationToken stop) =>
         _connection.ReadAsync<StoreAnswer>(
-            async (client, patience) =>
+            async (client, timeLimit) =>
                 !IsAny(version)
                 && await TryCommitAsync(
                         client,
                         [new CheckNode(Record, NumberOf(version)), new SetNode(Life, null, NodeChange.AnyVersion)],
-                        patience
+                        timeLimit
                     )
                     .ConfigureAwait(false)
                     ? new StoreAnswer.Done(version)
@@ -133,11 +133,11 @@ internal sealed class ZooKeeperStore : EngineStore
 
     protected override Task<StoreAnswer> ReadBlocksAsync(long first, long end, CancellationToken stop) =>
         _connection.ReadAsync(
-            async (client, patience) =>
+            async (client, timeLimit) =>
             {
                 var count = (int)Math.Min(BlocksPerRead, end - first);
                 var found = await Task.WhenAll(
-                        Enumerable.Range(0, count).Select(i => client.GetAsync(BlockPath(first + i), patience))
+                        Enumerable.Range(0, count).Select(i => client.GetAsync(BlockPath(first + i), timeLimit))
                     )
                     .ConfigureAwait(false);
 
@@ -154,18 +154,18 @@ internal sealed class ZooKeeperStore : EngineStore
         CancellationToken stop
     ) =>
         _pieces.RunAsync(
-            async (client, patience) =>
+            async (client, timeLimit) =>
             {
                 var (path, data) = (PiecePath(snapshot, number), piece.ToArray());
                 if (number == 0)
                 {
-                    await TryCommitAsync(client, [new CreateNode(SnapshotPath(snapshot), null, Rules)], patience)
+                    await TryCommitAsync(client, [new CreateNode(SnapshotPath(snapshot), null, Rules)], timeLimit)
                         .ConfigureAwait(false);
                 }
 
-                if (!await TryCommitAsync(client, [new CreateNode(path, data, Rules)], patience).ConfigureAwait(false))
+                if (!await TryCommitAsync(client, [new CreateNode(path, data, Rules)], timeLimit).ConfigureAwait(false))
                 {
-                    await CommitAsync(client, [new SetNode(path, data, NodeChange.AnyVersion)], patience)
+                    await CommitAsync(client, [new SetNode(path, data, NodeChange.AnyVersion)], timeLimit)
                         .ConfigureAwait(false);
                 }
 
@@ -176,30 +176,30 @@ internal sealed class ZooKeeperStore : EngineStore
 
     protected override Task<byte[]?> LoadPieceAsync(string snapshot, int number, CancellationToken stop) =>
         _pieces.ReadAsync(
-            async (client, patience) =>
-                (await client.GetAsync(PiecePath(snapshot, number), patience).ConfigureAwait(false))?.Data,
+            async (client, timeLimit) =>
+                (await client.GetAsync(PiecePath(snapshot, number), timeLimit).ConfigureAwait(false))?.Data,
             stop
         );
 
     protected override Task<int> CountPiecesAsync(string snapshot, CancellationToken stop) =>
         _pieces.ReadAsync(
-            async (client, patience) =>
-                (await client.ExistsAsync(SnapshotPath(snapshot), patience).ConfigureAwait(false))?.Children ?? 0,
+            async (client, timeLimit) =>
+                (await client.ExistsAsync(SnapshotPath(snapshot), timeLimit).ConfigureAwait(false))?.Children ?? 0,
             stop
         );
 
     protected override Task<long> CountBlocksAsync(long first, long end, CancellationToken stop) =>
         _connection.ReadAsync(
-            async (client, patience) =>
-                (long)((await client.ExistsAsync(Log, patience).ConfigureAwait(false))?.Children ?? 0),
+            async (client, timeLimit) =>
+                (long)((await client.ExistsAsync(Log, timeLimit).ConfigureAwait(false))?.Children ?? 0),
             stop
         );
 
     protected override Task RemoveAsync(string snapshot, CancellationToken stop) =>
         _pieces.RunAsync(
-            async (client, patience) =>
+            async (client, timeLimit) =>
             {
-                var pieces = await client.GetChildrenAsync(SnapshotPath(snapshot), patience).ConfigureAwait(false)
+                var pieces = await client.GetChildrenAsync(SnapshotPath(snapshot), timeLimit).ConfigureAwait(false)
                     ?? [];
                 foreach (var some in pieces.Chunk(DeletesMax))
                 {
@@ -211,12 +211,12 @@ internal sealed class ZooKeeperStore : EngineStore
                                     NodeChange.AnyVersion
                                 )),
                             ],
-                            patience
+                            timeLimit
                         )
                         .ConfigureAwait(false);
                 }
 
-                await TryCommitAsync(client, [new DeleteNode(SnapshotPath(snapshot), NodeChange.AnyVersion)], patience)
+                await TryCommitAsync(client, [new DeleteNode(SnapshotPath(snapshot), NodeChange.AnyVersion)], timeLimit)
                     .ConfigureAwait(false);
                 return true;
             },

@@ -26,13 +26,13 @@ internal sealed class RegistrationService(
     /// <summary>
     /// How long the health checks may take. A check that hangs must not hide the others for longer than that.
     /// </summary>
-    private static readonly TimeSpan HealthPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HealthTimeLimit = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// How long a registration may still take if the application stops meanwhile. If it were cancelled, the server
     /// would see a lost connection and mark the instance as critical.
     /// </summary>
-    private static readonly TimeSpan RegisteringPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RegisteringTimeLimit = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
@@ -133,7 +133,7 @@ internal sealed class RegistrationService(
     {
         using var registering = new CancellationTokenSource();
         using var stopping = _stop.Token.UnsafeRegister(
-            static source => ((CancellationTokenSource)source!).CancelAfter(RegisteringPatience),
+            static source => ((CancellationTokenSource)source!).CancelAfter(RegisteringTimeLimit),
             registering
         );
         try
@@ -216,7 +216,7 @@ internal sealed class RegistrationService(
     }
 
     /// <summary>Reports each change of health until the registration ends. Throws if it ended unexpectedly.</summary>
-    private async Task TellAsync(ServiceRegistration registration, HealthVerdict last)
+    private async Task TellAsync(ServiceRegistration registration, HostHealthState last)
     {
         using var timer = new PeriodicTimer(settings.HealthPeriod, client.Options.TimeProvider);
 
@@ -256,13 +256,13 @@ internal sealed class RegistrationService(
     /// Waits for a server only until the next health check is due. The registration itself sends the newest state as
     /// soon as a server can be reached.
     /// </summary>
-    private async Task SayAsync(ServiceRegistration registration, HealthVerdict verdict)
+    private async Task SayAsync(ServiceRegistration registration, HostHealthState verdict)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        patience.CancelAfter(settings.HealthPeriod);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        timeLimit.CancelAfter(settings.HealthPeriod);
         try
         {
-            await registration.SetStateAsync(verdict.State, verdict.Reason, patience.Token).ConfigureAwait(false);
+            await registration.SetStateAsync(verdict.State, verdict.Reason, timeLimit.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
         {
@@ -270,32 +270,32 @@ internal sealed class RegistrationService(
         }
     }
 
-    private async Task<HealthVerdict> JudgeAsync()
+    private async Task<HostHealthState> JudgeAsync()
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        patience.CancelAfter(HealthPatience);
-        HealthVerdict verdict;
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        timeLimit.CancelAfter(HealthTimeLimit);
+        HostHealthState verdict;
         try
         {
             // A check that hangs may ignore the cancellation. No second run is started beside it.
             if (_looking is not { IsCompleted: false })
             {
-                _looking = health.CheckHealthAsync(settings.HealthPredicate, patience.Token);
+                _looking = health.CheckHealthAsync(settings.HealthPredicate, timeLimit.Token);
             }
 
-            verdict = HealthVerdict.Of(await _looking.WaitAsync(patience.Token).ConfigureAwait(false), _wasReady);
+            verdict = HostHealthState.Of(await _looking.WaitAsync(timeLimit.Token).ConfigureAwait(false), _wasReady);
         }
         catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
         {
-            verdict = HealthVerdict.Failed(
-                $"The health checks did not answer within {HealthPatience.TotalSeconds:0} s.",
+            verdict = HostHealthState.Failed(
+                $"The health checks did not answer within {HealthTimeLimit.TotalSeconds:0} s.",
                 _wasReady
             );
             RegistrationLog.NoVerdict(log, settings.Service, verdict.Reason);
         }
         catch (Exception error) when (error is not OperationCanceledException)
         {
-            verdict = HealthVerdict.Failed(error.Message, _wasReady);
+            verdict = HostHealthState.Failed(error.Message, _wasReady);
             RegistrationLog.NoVerdict(log, settings.Service, verdict.Reason);
         }
 

@@ -11,7 +11,7 @@ namespace Concord.Mirrors;
 public sealed class EtcdKeys : IMirrorStore
 {
     /// <summary>The timeout of one step. A slower store counts as unavailable.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The most bytes of all keys under the prefix. This is more than a view can hold. A short prefix may cover all
@@ -40,7 +40,7 @@ public sealed class EtcdKeys : IMirrorStore
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         var whole = prefix.EndsWith('/') ? prefix : prefix + "/";
         _address = address;
-        _members = new(address, Patience, AnswerBytesMax);
+        _members = new(address, TimeLimit, AnswerBytesMax);
         _prefix = ByteString.CopyFromUtf8(whole);
 
         // The first key after all keys with this prefix: '0' follows '/'.
@@ -177,7 +177,7 @@ public sealed class EtcdKeys : IMirrorStore
         error.Status switch
         {
             { StatusCode: StatusCode.DeadlineExceeded } => new(
-                $"{_address} did not answer within {Patience.TotalSeconds:0} seconds.",
+                $"{_address} did not answer within {TimeLimit.TotalSeconds:0} seconds.",
                 "Check that it runs, that the servers can reach it, and that the port is right.",
                 error
             ),

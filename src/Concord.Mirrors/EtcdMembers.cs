@@ -8,9 +8,9 @@ namespace Concord.Mirrors;
 /// The members of an etcd. Calls go to the one that has answered last, and after a failure to the next one. It signs in
 /// if the address has a user.
 /// </summary>
-/// <param name="patience">The timeout for one call.</param>
+/// <param name="timeLimit">The timeout for one call.</param>
 /// <param name="answerBytesMax">The largest answer; null for no limit.</param>
-internal sealed class EtcdMembers(EtcdAddress address, TimeSpan patience, int? answerBytesMax) : IDisposable
+internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? answerBytesMax) : IDisposable
 {
     /// <summary>
     /// Callers pause between their attempts. If the channels paused longer, a call would fail although etcd is there
@@ -59,7 +59,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan patience, int? a
             var isSignedInBefore = headers is not null;
             try
             {
-                var deadline = DateTime.UtcNow + (isRead ? patience / _channels.Length : patience);
+                var deadline = DateTime.UtcNow + (isRead ? timeLimit / _channels.Length : timeLimit);
                 if (address.User.Length > 0 && headers is null)
                 {
                     var token = await new Auth.AuthClient(_channels[member]).AuthenticateAsync(

@@ -19,7 +19,7 @@ internal sealed class StoreConnection<TClient>(
     where TClient : class, IAsyncDisposable
 {
     /// <summary>The timeout of one step. A slower store counts as unavailable.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
     private readonly SemaphoreSlim _turn = new(1);
     private TClient? _client;
@@ -50,12 +50,12 @@ internal sealed class StoreConnection<TClient>(
     public async Task<T> RunAsync<T>(Func<TClient, CancellationToken, Task<T>> step, CancellationToken cancellation)
     {
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(Patience);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(TimeLimit);
         try
         {
-            _client ??= await connect(patience.Token).ConfigureAwait(false);
-            return await step(_client, patience.Token).ConfigureAwait(false);
+            _client ??= await connect(timeLimit.Token).ConfigureAwait(false);
+            return await step(_client, timeLimit.Token).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -87,7 +87,7 @@ internal sealed class StoreConnection<TClient>(
         error switch
         {
             OperationCanceledException => new(
-                $"{address} did not answer within {Patience.TotalSeconds:0} seconds.",
+                $"{address} did not answer within {TimeLimit.TotalSeconds:0} seconds.",
                 "Check that it runs, that the servers can reach it, and that the port is right.",
                 error
             ),

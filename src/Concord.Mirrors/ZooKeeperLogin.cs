@@ -4,8 +4,8 @@ namespace Concord.Mirrors;
 
 /// <summary>Opens sessions with one of the servers of a ZooKeeper, and explains its refusals.</summary>
 /// <param name="root">The path that is used, for messages.</param>
-/// <param name="patience">The timeout for one connection. It is shared among the servers.</param>
-internal sealed class ZooKeeperLogin(ZooKeeperAddress address, string root, TimeSpan patience)
+/// <param name="timeLimit">The timeout for one connection. It is shared among the servers.</param>
+internal sealed class ZooKeeperLogin(ZooKeeperAddress address, string root, TimeSpan timeLimit)
 {
     /// <summary>
     /// This is longer than the pause between two comparisons of a mirror, so that many comparisons use the same
@@ -28,7 +28,7 @@ internal sealed class ZooKeeperLogin(ZooKeeperAddress address, string root, Time
             var (host, port) = address.Servers[_next];
             _next = (_next + 1) % address.Servers.Count;
             using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            attempt.CancelAfter(patience / address.Servers.Count);
+            attempt.CancelAfter(timeLimit / address.Servers.Count);
             try
             {
                 var stream = await StoreSocket

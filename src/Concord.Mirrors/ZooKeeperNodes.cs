@@ -29,7 +29,7 @@ public sealed class ZooKeeperNodes : IMirrorStore
         ArgumentNullException.ThrowIfNull(key);
         _address = address;
         _root = PathOf(address, key);
-        var login = new ZooKeeperLogin(address, _root, StoreConnection<ZooKeeperClient>.Patience);
+        var login = new ZooKeeperLogin(address, _root, StoreConnection<ZooKeeperClient>.TimeLimit);
         _connection = new("zookeeper", address.ToString(), login.ConnectAsync, login.Explain);
         _mark = _root + ".concord";
     }

@@ -169,7 +169,7 @@ public sealed class NodeCore
         IsLeading
         && _raft.Membership is { IsJoint: false, Voters: [var only] }
         && only == _raft.Id
-        && (_raft.Membership.Learners.Count == 0 || _options.Broken.HasFlag(BrokenNode.ReadsAloneBesideLearners));
+        && (_raft.Membership.Learners.Count == 0 || _options.Broken.HasFlag(BrokenNodeRules.ReadsAloneBesideLearners));
 
     /// <summary>
     /// The largest command that the store of the cluster takes. The leader has to check it, because the member that a
@@ -429,7 +429,7 @@ public sealed class NodeCore
     public (SnapshotMetadata Metadata, KeySpaceView View) BeginExport()
     {
         Invariant.Check(
-            !_options.Broken.HasFlag(BrokenNode.ExportsByLog) || _raft.DescribeSnapshot(AppliedIndex) is not null,
+            !_options.Broken.HasFlag(BrokenNodeRules.ExportsByLog) || _raft.DescribeSnapshot(AppliedIndex) is not null,
             "the log does not describe the state"
         );
         return (new(AppliedIndex, _appliedTerm, _members.Applied), _state.BeginReading());
@@ -656,7 +656,7 @@ public sealed class NodeCore
     private HashSet<LeaseId> RevokedUnderWay()
     {
         var revoked = new HashSet<LeaseId>();
-        if (_options.Broken.HasFlag(BrokenNode.ExpiresRevoked))
+        if (_options.Broken.HasFlag(BrokenNodeRules.ExpiresRevoked))
         {
             return revoked;
         }

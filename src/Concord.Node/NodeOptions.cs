@@ -57,5 +57,5 @@ public sealed record NodeOptions
     internal Func<ReadOnlyMemory<byte>, Command> Decode { get; init; } = CommandCodec.Decode;
 
     /// <summary>Only tests set it.</summary>
-    internal BrokenNode Broken { get; init; }
+    internal BrokenNodeRules Broken { get; init; }
 }

@@ -11,7 +11,7 @@ namespace Concord.Node;
 /// index: until that is committed, the earlier leader can win another election and commit its own entry (figure 8 of
 /// the Raft paper). So callers with commands of several terms may wait at one index.
 /// </remarks>
-internal sealed class PendingCommands(BrokenNode broken = BrokenNode.None)
+internal sealed class PendingCommands(BrokenNodeRules broken = BrokenNodeRules.None)
 {
     private static readonly LogIndex Anywhere = new(long.MaxValue);
 
@@ -36,7 +36,7 @@ internal sealed class PendingCommands(BrokenNode broken = BrokenNode.None)
             _terms.Insert(at++, new(term));
         }
 
-        if (broken.HasFlag(BrokenNode.SettlesByAppend))
+        if (broken.HasFlag(BrokenNodeRules.SettlesByAppend))
         {
             _terms.Where(queue => queue.Term < term).ToList().ForEach(queue => queue.TakeFrom(index, _superseded));
         }

@@ -14,7 +14,7 @@ internal sealed class Roles
     private readonly ForwardedReads _forwarded;
     private readonly LeadershipTransfer _transfer;
     private readonly QuickElection _quick;
-    private readonly SlowDisk _disk;
+    private readonly SlowDiskDetector _disk;
     private MemberId _leaderOfTerm;
     private int _heartbeatElapsed;
     private int _ticksSinceStart;
@@ -29,7 +29,7 @@ internal sealed class Roles
         _forwarded = new ForwardedReads(state);
         _transfer = new LeadershipTransfer(state, _replication, _reads);
         _quick = new QuickElection(state);
-        _disk = new SlowDisk(state);
+        _disk = new SlowDiskDetector(state);
     }
 
     public Replication Replication => _replication;

@@ -6,7 +6,7 @@ namespace Concord.Replica;
 /// <summary>
 /// Stops a replica so that no call of another member is lost. A member that learns late of the new leader still
 /// forwards calls to the former one. If that one no longer reads, it is unknown whether they were applied. So a replica
-/// tells the others that it is leaving, and answers their calls until each of them has confirmed with a Farewell
+/// tells the others that it is leaving, and answers their calls until each of them has confirmed with a LeavingAck
 /// message that no more calls follow. Only the replica's turns use this class.
 /// </summary>
 internal sealed class GracefulLeave(IPeerNetwork network)
@@ -25,9 +25,9 @@ internal sealed class GracefulLeave(IPeerNetwork network)
         EndIfAllAnswered();
     }
 
-    public void Receive(PeerMessage.Farewell farewell) => Forget(farewell.From);
+    public void Receive(PeerMessage.LeavingAck leavingAck) => Forget(leavingAck.From);
 
-    /// <summary>Stops waiting for the Farewell message of a member whose connection has ended.</summary>
+    /// <summary>Stops waiting for the LeavingAck message of a member whose connection has ended.</summary>
     public void ConnectionLost(MemberId member) => Forget(member);
 
     public void End() => _done?.TrySetResult();

@@ -28,7 +28,7 @@ internal sealed class LeaderCalls
     private readonly Dictionary<long, MemberId> _sent = [];
 
     /// <summary>
-    /// Members that are shutting down. This replica has sent them a Farewell message, so it sends them no more calls.
+    /// Members that are shutting down. This replica has sent them a LeavingAck message, so it sends them no more calls.
     /// </summary>
     private readonly HashSet<MemberId> _leaving = [];
 
@@ -194,15 +194,15 @@ internal sealed class LeaderCalls
     }
 
     /// <summary>
-    /// A member is shutting down. It still answers the calls that it was sent. The Farewell message tells it that no
+    /// A member is shutting down. It still answers the calls that it was sent. The LeavingAck message tells it that no
     /// more will come.
     /// </summary>
     public void Leaves(MemberId member)
     {
-        const int FarewellBytes = 16;
+        const int LeavingAckBytes = 16;
         Flush();
         _leaving.Add(member);
-        _network!.Send(member, new PeerMessage.Farewell(), FarewellBytes);
+        _network!.Send(member, new PeerMessage.LeavingAck(), LeavingAckBytes);
     }
 
     /// <summary>A member has connected, perhaps again.</summary>

@@ -44,7 +44,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     private readonly ReplicaOptions _options;
     private readonly ReplicaEngine _engine;
-    private readonly ReplicaShared _shared;
+    private readonly ReplicaSharedState _shared;
     private readonly long _timeoutTimestamps;
     private volatile bool _refusesGrowth;
     private volatile int _requestBytesMax;
@@ -452,7 +452,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
                 && others
                     .SelectMany(member => member.PeerUrls)
                     .Any(url =>
-                        ClusterFacts.Ask(new(url), peers, cancellation).Facts
+                        ClusterInfo.Ask(new(url), peers, cancellation).Facts
                             is { Membership: { Voters.Count: > 0 } applied } facts
                         && facts.ClusterId == _options.Identity.ClusterId
                         && facts.Applied.Value > since

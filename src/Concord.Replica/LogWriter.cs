@@ -240,10 +240,10 @@ internal sealed class LogWriter
             return;
         }
 
-        SnapshotShortcut.Skip(_writes);
+        LogWriteTrimmer.Skip(_writes);
         if (_received is { } snapshot && snapshot.Index > _log.Snapshot.Index && _writes.Count > 0)
         {
-            SnapshotShortcut.ContinueFrom(snapshot, _writes, _log.HardState);
+            LogWriteTrimmer.ContinueFrom(snapshot, _writes, _log.HardState);
         }
     }
 

@@ -88,8 +88,8 @@ internal sealed class PeerMessageHandler(
             case PeerMessage.Leaving:
                 leader.Leaves(message.From);
                 break;
-            case PeerMessage.Farewell farewell:
-                leave.Receive(farewell);
+            case PeerMessage.LeavingAck leavingAck:
+                leave.Receive(leavingAck);
                 break;
         }
     }

@@ -6,7 +6,7 @@ namespace Concord.Replica;
 /// The calls that the replica has accepted and not answered yet, by number, with their deadlines. Only the replica's
 /// turns use this class.
 /// </summary>
-internal sealed class ReplicaCalls(ReplicaShared shared, ReplicaOptions options)
+internal sealed class ReplicaCalls(ReplicaSharedState shared, ReplicaOptions options)
 {
     /// <summary>
     /// Reads that take longer are counted as slow. A read round usually takes one round trip; this is several

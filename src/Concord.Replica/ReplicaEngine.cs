@@ -35,7 +35,7 @@ internal sealed class ReplicaEngine : IDisposable
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromMilliseconds(700);
 
     /// <summary>
-    /// How long a stop waits for the Farewell messages of the others. That takes one round trip, unless a member is
+    /// How long a stop waits for the LeavingAck messages of the others. That takes one round trip, unless a member is
     /// frozen or cut off and its connection still seems to exist.
     /// </summary>
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromMilliseconds(300);
@@ -127,7 +127,7 @@ internal sealed class ReplicaEngine : IDisposable
         _others?.Follow(node.Membership);
     }
 
-    public ReplicaShared Shared { get; }
+    public ReplicaSharedState Shared { get; }
 
     public PeerNetwork? Network => _network;
 

@@ -208,16 +208,16 @@ internal sealed class ReplicaInbox(long messageBytesMax)
         }
     }
 
-    /// <summary>Waits until there is input, but no longer than <paramref name="patience"/>.</summary>
-    public void Wait(TimeSpan patience)
+    /// <summary>Waits until there is input, but no longer than <paramref name="timeLimit"/>.</summary>
+    public void Wait(TimeSpan timeLimit)
     {
         lock (_lock)
         {
             // One wake-up is enough. A needless one costs the loop an empty turn.
-            if (patience > TimeSpan.Zero && !HasWorkNow && !_isTurnForced && !_isStopping)
+            if (timeLimit > TimeSpan.Zero && !HasWorkNow && !_isTurnForced && !_isStopping)
             {
                 _isWaiting = true;
-                Monitor.Wait(_lock, patience);
+                Monitor.Wait(_lock, timeLimit);
                 _isWaiting = false;
             }
 

@@ -52,7 +52,7 @@ internal sealed class ReplicaLoop
     private readonly ReplicaOptions _options;
     private readonly ReplicaMetrics _metrics;
     private readonly NodeCore _node;
-    private readonly ReplicaShared _shared;
+    private readonly ReplicaSharedState _shared;
     private readonly ReplicaParts _parts;
     private readonly LogWriter _writer;
     private readonly IPeerNetwork? _network;
@@ -99,7 +99,7 @@ internal sealed class ReplicaLoop
     public ReplicaLoop(
         ReplicaOptions options,
         NodeCore node,
-        ReplicaShared shared,
+        ReplicaSharedState shared,
         ReplicaParts parts,
         ReplicaLog events
     )

@@ -24,7 +24,7 @@ public sealed class StateDivergedException(string message) : Exception(message);
 /// </remarks>
 /// <param name="runOnThread">See <see cref="ReplicaSteps.RunOnThread"/>.</param>
 internal sealed class StateCheck(
-    ReplicaShared shared,
+    ReplicaSharedState shared,
     IPeerNetwork network,
     MemberId self,
     ReplicaLog events,

@@ -9,7 +9,7 @@ using Concord.Server.Settings;
 using Concord.Server.Tls;
 using Concord.Storage;
 
-ProcessEnd.Watch();
+FatalErrorHandler.Watch();
 
 // The web host handles signals: it stops accepting calls first. The parser must not end the process before that, and
 // must not report a bug as a wrong command line.
@@ -55,7 +55,7 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
         {
             await DemonstrationApplication.SeedAsync(server.Services, cancellation);
             Console.WriteLine(
-                ThingsToTry.For(
+                QuickStartText.For(
                     server.ClientUrls[0],
                     Directory.GetCurrentDirectory(),
                     Environment.GetEnvironmentVariable("PWD")
@@ -68,7 +68,7 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
         if (exitCode != ExitCode.Stopped)
         {
             // The part that has failed may hang. Then nobody would restart the process.
-            ProcessEnd.Within(TimeSpan.FromSeconds(15), exitCode);
+            FatalErrorHandler.Within(TimeSpan.FromSeconds(15), exitCode);
         }
 
         return exitCode;

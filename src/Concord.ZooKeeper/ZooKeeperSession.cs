@@ -22,7 +22,7 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
     private const int AuthId = -4;
 
     /// <summary>How long to wait for a server that does not take the last message.</summary>
-    private static readonly TimeSpan FarewellMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CloseTimeLimit = TimeSpan.FromSeconds(1);
 
     private readonly Stream _stream;
     private readonly TimeSpan _pause;
@@ -114,7 +114,7 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
     /// <summary>Closes the session, so that the server does not wait for its time-out.</summary>
     public async ValueTask DisposeAsync()
     {
-        _ending.CancelAfter(FarewellMax);
+        _ending.CancelAfter(CloseTimeLimit);
         try
         {
             if (_end is null && await _writing.WaitAsync(0).ConfigureAwait(false))

@@ -282,7 +282,7 @@ internal sealed class CheckList(Upstream upstream) : ReconnectingStream<WatchChe
         }
     }
 
-    protected override OpenStream Open(EndpointVisit visit, CancellationTokenSource end, CancellationToken stop)
+    protected override OpenStream Open(StreamAttempt visit, CancellationTokenSource end, CancellationToken stop)
     {
         var call = new Registry.RegistryClient(Invoker.At(visit.At)).WatchChecks(
             new(),

@@ -77,11 +77,11 @@ internal sealed class AgentGossip(
     {
         if (Member is { } member)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(GoodbyeMax);
+            using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeLimit.CancelAfter(GoodbyeMax);
             try
             {
-                await member.LeaveAsync(patience.Token);
+                await member.LeaveAsync(timeLimit.Token);
             }
             catch (Exception e) when (e is OperationCanceledException or GossipBusyException)
             {

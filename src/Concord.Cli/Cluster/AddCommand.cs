@@ -5,7 +5,7 @@ namespace Concord.Cli.Cluster;
 
 internal sealed class AddCommand : CliCommand
 {
-    private readonly Argument<NewcomerText> _member = MemberArguments.Newcomer();
+    private readonly Argument<NewMemberArgument> _member = MemberArguments.Newcomer();
     private readonly Option<bool> _learner = new("--learner")
     {
         Description = "Do not give it a vote until 'concord cluster promote'",

@@ -11,7 +11,7 @@ internal static class MemberArguments
     private const string NewMemberForm = "NAME=URL[,URL…]";
 
     /// <summary>A member that is to be added.</summary>
-    public static Argument<NewcomerText> Newcomer() =>
+    public static Argument<NewMemberArgument> Newcomer() =>
         new(NewMemberForm)
         {
             Description = "Name of the new member, and where the other members will reach it: n4=http://10.0.0.4:2380",
@@ -19,7 +19,7 @@ internal static class MemberArguments
         };
 
     /// <summary>Several members that are to be added.</summary>
-    public static Option<NewcomerText[]> Newcomers(string description) =>
+    public static Option<NewMemberArgument[]> Newcomers(string description) =>
         new("--add")
         {
             Description = description,
@@ -56,7 +56,7 @@ internal static class MemberArguments
 
     public static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
 
-    private static NewcomerText ParseNewcomer(string text, ArgumentResult result)
+    private static NewMemberArgument ParseNewcomer(string text, ArgumentResult result)
     {
         var equals = text.IndexOf('=', StringComparison.Ordinal);
         if (equals <= 0)
@@ -85,4 +85,4 @@ internal static class MemberArguments
 /// <summary>
 /// A new member as it was written: the name to start it with, and the addresses for the other members.
 /// </summary>
-internal sealed record NewcomerText(string Name, IReadOnlyList<string> PeerUrls);
+internal sealed record NewMemberArgument(string Name, IReadOnlyList<string> PeerUrls);

@@ -9,7 +9,7 @@ internal static class MembershipReport
     /// <param name="newcomers">The members to add, each with the voter that it replaces or null.</param>
     public static async Task<ExitCode> ChangeAsync(
         Invocation call,
-        IReadOnlyList<(NewcomerText Text, bool IsLearner, Member? Replaces)> newcomers,
+        IReadOnlyList<(NewMemberArgument Text, bool IsLearner, Member? Replaces)> newcomers,
         IReadOnlyList<Member> leaving,
         CancellationToken stop
     )
@@ -32,7 +32,7 @@ internal static class MembershipReport
                         one.Text.Name,
                         one.Text.PeerUrls,
                         one.Replaces is { } replaced ? MemberArguments.Hex(replaced.Id) : null,
-                        StartLine.Of(one.Text, members)
+                        MemberStartCommand.Of(one.Text, members)
                     )
             ),
         ];

@@ -9,7 +9,7 @@ internal sealed class ReplaceCommand : CliCommand
     {
         Description = "Name or id of the member that leaves, running or lost",
     };
-    private readonly Argument<NewcomerText> _member = MemberArguments.Newcomer();
+    private readonly Argument<NewMemberArgument> _member = MemberArguments.Newcomer();
 
     public ReplaceCommand()
         : base("replace", "Replace a member. The new one catches up first; then it takes over the vote in one step.")

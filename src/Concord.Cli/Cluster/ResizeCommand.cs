@@ -9,7 +9,9 @@ internal sealed class ResizeCommand : CliCommand
         "SIZE",
         "The number of voters afterwards: 1, 3, 5 or 7"
     );
-    private readonly Option<NewcomerText[]> _add = MemberArguments.Newcomers("A member to add; repeat it for several");
+    private readonly Option<NewMemberArgument[]> _add = MemberArguments.Newcomers(
+        "A member to add; repeat it for several"
+    );
     private readonly Option<string[]> _remove = new("--remove")
     {
         Description = "Name or id of a member to remove; repeat it for several",

@@ -8,7 +8,7 @@ namespace Concord.Cli.Config;
 /// <summary>How to read the documents of a command, if their files do not say it.</summary>
 /// <param name="Encoding">The name of an encoding. Null if the file shows it.</param>
 /// <param name="References">keep, fill or null (<see cref="ConfigurationDocument.KeepsReferences"/>).</param>
-internal sealed record DocumentReading(DocumentFormat Format, string? Encoding, string? References)
+internal sealed record DocumentReadOptions(DocumentFormat Format, string? Encoding, string? References)
 {
     /// <summary>True if the encoding was named for several files. It may be meant for another one of them.</summary>
     public bool IsOneOfSeveral { get; init; }
@@ -81,7 +81,7 @@ internal static class DocumentFiles
     public static async Task<ConfigurationDocument> ReadAsync(
         Invocation call,
         string file,
-        DocumentReading reading,
+        DocumentReadOptions reading,
         CancellationToken stop
     )
     {

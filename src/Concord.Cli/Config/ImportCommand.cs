@@ -123,7 +123,7 @@ internal sealed class ImportCommand : CliCommand
         var parts = new List<ImportPart>();
         foreach (var file in files.Found)
         {
-            var reading = new DocumentReading(file.Format, call.Get(_encoding), call.Get(_references))
+            var reading = new DocumentReadOptions(file.Format, call.Get(_encoding), call.Get(_references))
             {
                 IsOneOfSeveral = files.Found.Count > 1,
             };

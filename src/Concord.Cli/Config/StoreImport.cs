@@ -33,7 +33,7 @@ internal sealed class StoreImport
         Invocation call,
         string url,
         Scope scope,
-        DocumentReading reading,
+        DocumentReadOptions reading,
         CancellationToken stop
     )
     {

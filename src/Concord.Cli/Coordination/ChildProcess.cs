@@ -16,10 +16,10 @@ internal sealed partial class ChildProcess : IDisposable
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly Process _process;
-    private readonly ProcessFamily _family;
+    private readonly ProcessTree _family;
 
     private ChildProcess(Process process, string mark) =>
-        (_process, _family) = (process, new ProcessFamily(process.Id, mark));
+        (_process, _family) = (process, new ProcessTree(process.Id, mark));
 
     /// <param name="mark">The name of a variable in <paramref name="environment"/>. Its value is unique, so it
     /// identifies the processes of this command.</param>
@@ -72,8 +72,8 @@ internal sealed partial class ChildProcess : IDisposable
         if (grace > TimeSpan.Zero && !OperatingSystem.IsWindows())
         {
             using var over = new CancellationTokenSource(grace, time);
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(over.Token, hurry);
-            await AskAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(over.Token, hurry);
+            await AskAsync(timeLimit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         if (!_process.HasExited)
@@ -94,23 +94,23 @@ internal sealed partial class ChildProcess : IDisposable
 
     public void Dispose() => _process.Dispose();
 
-    private async Task AskAsync(CancellationToken patience)
+    private async Task AskAsync(CancellationToken timeLimit)
     {
         if (!_process.HasExited)
         {
             Signal([_process.Id], SigTerm);
         }
 
-        await _process.WaitForExitAsync(patience);
+        await _process.WaitForExitAsync(timeLimit);
         var asked = new HashSet<int>();
         while (Family() is { Count: > 0 } left)
         {
             Signal([.. left.Where(asked.Add)], SigTerm);
-            await Task.Delay(LookInterval, patience);
+            await Task.Delay(LookInterval, timeLimit);
         }
     }
 
-    private IReadOnlyList<int> Family() => ProcessFamily.CanBeFound ? _family.Find() : [];
+    private IReadOnlyList<int> Family() => ProcessTree.CanBeFound ? _family.Find() : [];
 
     private static void Signal(IReadOnlyList<int> processes, int signal)
     {

@@ -4,12 +4,12 @@ using Grpc.Core;
 namespace Concord.Client.Connection;
 
 /// <summary>
-/// One unary call. It is made at one endpoint after another, as far as <see cref="RepeatRules"/> allow.
+/// One unary call. It is made at one endpoint after another, as far as <see cref="RetryRules"/> allow.
 /// </summary>
 /// <remarks>
 /// <para>There are at most two rounds over the endpoints, with a pause between them. Then the caller gets the error. If
 /// no connection was possible in the first round, there is no second one.</para>
-/// <para>If there are several endpoints, a silent one is left soon (<see cref="EndpointPulse"/>). A write is sent only
+/// <para>If there are several endpoints, a silent one is left soon (<see cref="EndpointProbe"/>). A write is sent only
 /// to an endpoint that has answered a moment ago, so that it is not lost in a frozen server. A slow read is sent to
 /// another server too, and the first answer counts.</para>
 /// </remarks>
@@ -32,7 +32,7 @@ internal sealed class FailoverCall<TRequest, TResponse>(
     private const int PulsesAlone = 2;
 
     private readonly TaskCompletionSource<Metadata> _headers = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly bool _isRead = RepeatRules.IsRead(method.FullName, request);
+    private readonly bool _isRead = RetryRules.IsRead(method.FullName, request);
 
     /// <summary>The attempts in flight, the newest last. The lock is the list itself.</summary>
     private readonly List<Attempt> _attempts = new(1);
@@ -136,7 +136,7 @@ internal sealed class FailoverCall<TRequest, TResponse>(
                 failures.Add(owner.Translate(error, ended.At, call.CancellationToken, call.Deadline));
             }
 
-            if (_disposed || !RepeatRules.MayRepeat(failures[^1], _isRead))
+            if (_disposed || !RetryRules.MayRepeat(failures[^1], _isRead))
             {
                 Fail(failures);
             }
@@ -198,7 +198,7 @@ internal sealed class FailoverCall<TRequest, TResponse>(
             return newest;
         }
 
-        var (wait, wasSilent) = (EndpointPulse.Silence, false);
+        var (wait, wasSilent) = (EndpointProbe.Silence, false);
         for (var pulses = 1; ; pulses++)
         {
             Task one =

@@ -5,7 +5,7 @@ namespace Concord.Client.Connection;
 
 /// <summary>
 /// Makes calls, and throws only <see cref="ConcordException"/>s and cancellations. A unary call that fails is repeated
-/// at the other endpoints, as far as <see cref="RepeatRules"/> allow. Otherwise its outcome is unknown, and the caller
+/// at the other endpoints, as far as <see cref="RetryRules"/> allow. Otherwise its outcome is unknown, and the caller
 /// decides whether to repeat it. Streams are opened at the current endpoint. If they end, their reader has to open them
 /// again.
 /// </summary>
@@ -16,7 +16,7 @@ internal sealed class FailoverInvoker(
     EndpointRing ring,
     Func<int, CallInvoker> endpoints,
     TokenSource? tokens,
-    EndpointPulse? pulse,
+    EndpointProbe? pulse,
     ConcordClientOptions options,
     ILogger log
 ) : CallInvoker
@@ -42,7 +42,7 @@ internal sealed class FailoverInvoker(
 
     public TokenSource? Tokens => tokens;
 
-    public EndpointPulse? Pulse => pulse;
+    public EndpointProbe? Pulse => pulse;
 
     public ConcordClientOptions Options => options;
 
@@ -80,7 +80,7 @@ internal sealed class FailoverInvoker(
         TRequest request
     )
     {
-        var visit = new EndpointVisit(this, ring.CurrentIndex, caller: call.CancellationToken);
+        var visit = new StreamAttempt(this, ring.CurrentIndex, caller: call.CancellationToken);
         var inner = _endpoints[visit.At]
             .AsyncServerStreamingCall(method, host, call.WithCancellationToken(visit.Over), request);
         return new AsyncServerStreamingCall<TResponse>(
@@ -104,7 +104,7 @@ internal sealed class FailoverInvoker(
         CallOptions call
     )
     {
-        var visit = new EndpointVisit(
+        var visit = new StreamAttempt(
             this,
             ring.CurrentIndex,
             leavesWithOthers: method.FullName != Registering,
@@ -146,7 +146,7 @@ internal sealed class FailoverInvoker(
         }
 
         var translated = CallErrors.From(error, ring[at], caller, deadline, ring.IsKnown(at));
-        if (RepeatRules.BlamesEndpoint(translated))
+        if (RetryRules.BlamesEndpoint(translated))
         {
             ClientLog.EndpointFailed(log, CallErrors.Name(ring[at]), translated.Message);
             ring.MoveOnFrom(at);
@@ -162,7 +162,7 @@ internal sealed class FailoverInvoker(
     private sealed class Reader<T>(
         FailoverInvoker owner,
         IAsyncStreamReader<T> inner,
-        EndpointVisit visit,
+        StreamAttempt visit,
         CancellationToken caller
     ) : IAsyncStreamReader<T>
     {

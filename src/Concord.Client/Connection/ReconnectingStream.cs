@@ -17,7 +17,7 @@ namespace Concord.Client.Connection;
 internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncDisposable
     where T : class
 {
-    private EndpointVisit? _visit;
+    private StreamAttempt? _visit;
     private OpenStream? _open;
     private CancellationTokenSource? _end;
 
@@ -59,18 +59,18 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
     /// <summary>Opens the stream at the endpoint of the visit.</summary>
     /// <param name="end">Cancelled when the stream is given up.</param>
     /// <param name="stop">Cancelled when the reader stops.</param>
-    protected abstract OpenStream Open(EndpointVisit visit, CancellationTokenSource end, CancellationToken stop);
+    protected abstract OpenStream Open(StreamAttempt visit, CancellationTokenSource end, CancellationToken stop);
 
     /// <summary>
     /// Called when the reader begins to wait. It sets how long the server may be silent
-    /// (<see cref="EndpointVisit.Allow"/>). The first message may take as long as any answer. After that, the limit is
+    /// (<see cref="StreamAttempt.Allow"/>). The first message may take as long as any answer. After that, the limit is
     /// a few heartbeats.
     /// </summary>
-    protected virtual void Listen(EndpointVisit visit) =>
+    protected virtual void Listen(StreamAttempt visit) =>
         visit.Allow(_wasHeard ? Options.SilenceLimit : Options.CallTimeout);
 
     /// <summary>Called when a message has come. The reader may need any time to process it.</summary>
-    protected virtual void Hear(EndpointVisit visit) => visit.Allow(Timeout.InfiniteTimeSpan);
+    protected virtual void Hear(StreamAttempt visit) => visit.Allow(Timeout.InfiniteTimeSpan);
 
     /// <summary>Returns the next message, or how the stream was lost.</summary>
     /// <exception cref="OperationCanceledException">The reader has stopped.</exception>
@@ -89,8 +89,8 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
             _pause = TimeSpan.Zero;
         }
 
-        var visit = _visit ??= new EndpointVisit(invoker, invoker.Ring.CurrentIndex, LeavesWithOthers);
-        VisitEnd reason;
+        var visit = _visit ??= new StreamAttempt(invoker, invoker.Ring.CurrentIndex, LeavesWithOthers);
+        StreamAttemptResult reason;
         try
         {
             if (_open is null && await OpenAsync(visit, stop).ConfigureAwait(false) is { } gone)
@@ -138,7 +138,7 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
     }
 
     /// <returns>Why no stream can be opened at the endpoint. Null: it is open.</returns>
-    private async Task<VisitEnd?> OpenAsync(EndpointVisit visit, CancellationToken stop)
+    private async Task<StreamAttemptResult?> OpenAsync(StreamAttempt visit, CancellationToken stop)
     {
         if (await visit.BeginAsync(stop).ConfigureAwait(false) is { } gone)
         {
@@ -162,7 +162,7 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
         return null;
     }
 
-    private async Task<LostStream> LoseAsync(VisitEnd end)
+    private async Task<LostStream> LoseAsync(StreamAttemptResult end)
     {
         var (ring, visit) = (invoker.Ring, _visit!);
         if (end.IsToBlame)

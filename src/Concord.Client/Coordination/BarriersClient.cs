@@ -95,23 +95,23 @@ public sealed class BarriersClient
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(participants);
         options ??= new();
         options.Validate();
-        using var patience = new CancellationTokenSource(
+        using var timeLimit = new CancellationTokenSource(
             options.Wait ?? Timeout.InfiniteTimeSpan,
             _calls.Options.TimeProvider
         );
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(timeLimit.Token, cancellationToken);
         QueueEntry? entry = null;
         try
         {
             entry = await QueueEntry.JoinAsync(_calls, name, "", options.Ttl, stop.Token).ConfigureAwait(false);
             using var place = CancellationTokenSource.CreateLinkedTokenSource(stop.Token, entry.Lease.Lost);
-            var round = await LostTurn
+            var round = await QueueErrors
                 .TranslateAsync(entry.Lease, () => GatherAsync(entry, name, participants, place.Token), stop.Token)
                 .ConfigureAwait(false);
             return new(_calls, name, entry, round);
         }
         catch (OperationCanceledException)
-            when (patience.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            when (timeLimit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             await LeaveAsync(entry).ConfigureAwait(false);
             throw new TimeoutException($"Fewer than {participants} participants came to {name} within {options.Wait}.");
@@ -212,7 +212,7 @@ public sealed class BarriersClient
         var look = await BarrierPass.LookAsync(_calls, name, cancellationToken).ConfigureAwait(false);
         return look.Places.Any(place => place.CreateRevision == entry.CreateRevision)
             ? look
-            : throw LostTurn.Gone(entry.Key);
+            : throw QueueErrors.Gone(entry.Key);
     }
 
     private static ValueTask LeaveAsync(QueueEntry? entry) => entry?.DisposeAsync() ?? ValueTask.CompletedTask;

@@ -104,7 +104,7 @@ public abstract class Grant : IAsyncDisposable
                 isHeld = answer.Kvs is [var pair] && pair.CreateRevision == FencingToken;
                 revision = answer.Header.Revision;
             } while (isHeld);
-            LostReason = LostTurn.Gone(Key);
+            LostReason = QueueErrors.Gone(Key);
             await _lost.CancelAsync().ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (_watching.IsCancellationRequested)

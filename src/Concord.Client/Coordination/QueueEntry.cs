@@ -54,7 +54,7 @@ internal sealed class QueueEntry : IAsyncDisposable
                 .When(KvCondition.Absent(key))
                 .Then(KvOperation.Put(key, value, new() { Lease = lease.Id }))
                 .Else(KvOperation.Get(key));
-            var result = await LostTurn
+            var result = await QueueErrors
                 .TranslateAsync(
                     lease,
                     () => calls.PatientAsync(() => join.CommitAsync(stop.Token), stop.Token),
@@ -109,7 +109,7 @@ internal sealed class QueueEntry : IAsyncDisposable
         var own = answer.Responses[0].ResponseRange.Kvs;
         if (own.Count == 0 || own[0].CreateRevision != CreateRevision)
         {
-            throw LostTurn.Gone(Key);
+            throw QueueErrors.Gone(Key);
         }
 
         return ([.. answer.Responses[1].ResponseRange.Kvs.Select(KeyValue.From)], answer.Header.Revision);

@@ -20,13 +20,13 @@ internal sealed class TurnQueue(CoordinationCalls calls)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         options.Validate();
-        using var patience = new CancellationTokenSource(Timeout.InfiniteTimeSpan, calls.Options.TimeProvider);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        using var timeLimit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, calls.Options.TimeProvider);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(timeLimit.Token, cancellationToken);
 
         // With a wait of zero there is still one check, which takes as long as a call.
         if (options.Wait > TimeSpan.Zero)
         {
-            patience.CancelAfter(options.Wait.Value);
+            timeLimit.CancelAfter(options.Wait.Value);
         }
 
         QueueEntry? entry = null;
@@ -43,7 +43,7 @@ internal sealed class TurnQueue(CoordinationCalls calls)
             }
         }
         catch (OperationCanceledException)
-            when (patience.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            when (timeLimit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             // The time to wait is over.
         }
@@ -66,7 +66,7 @@ internal sealed class TurnQueue(CoordinationCalls calls)
     )
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, entry.Lease.Lost);
-        return await LostTurn
+        return await QueueErrors
             .TranslateAsync(entry.Lease, () => TurnAsync(entry, name, rule, once, stop), cancellationToken)
             .ConfigureAwait(false);
     }
@@ -125,7 +125,7 @@ internal sealed class TurnQueue(CoordinationCalls calls)
             .ConfigureAwait(false);
         if (!marked.Succeeded)
         {
-            throw LostTurn.Gone(entry.Key);
+            throw QueueErrors.Gone(entry.Key);
         }
     }
 

@@ -11,7 +11,7 @@ namespace Concord.Client.Kv;
 /// server's history is the longer buffer.
 /// </remarks>
 internal sealed class WatchStream(FailoverInvoker invoker, ConcordClientOptions options)
-    : KeptStream<Etcd.WatchRequest, Etcd.WatchResponse>(invoker, options, "Concord.Client.Watches")
+    : ReconnectingDuplexStream<Etcd.WatchRequest, Etcd.WatchResponse>(invoker, options, "Concord.Client.Watches")
 {
     private readonly HashSet<KvWatch> _watches = [];
 
@@ -109,7 +109,7 @@ internal sealed class WatchStream(FailoverInvoker invoker, ConcordClientOptions 
         return Timeout.InfiniteTimeSpan;
     }
 
-    protected override TimeSpan Patience_NeedsGate() =>
+    protected override TimeSpan SilenceLimit_NeedsGate() =>
         _opening.Count > 0 ? Options.CallTimeout : Timeout.InfiniteTimeSpan;
 
     protected override void OnAnswer(Etcd.WatchResponse answer, Uri endpoint)

@@ -8,7 +8,11 @@ namespace Concord.Client.Leases;
 /// Renews all kept leases of a client over one stream. The cost of an answer does not depend on the number of leases.
 /// </summary>
 internal sealed class LeaseStream(FailoverInvoker invoker, ConcordClientOptions options)
-    : KeptStream<Etcd.LeaseKeepAliveRequest, Etcd.LeaseKeepAliveResponse>(invoker, options, "Concord.Client.Leases")
+    : ReconnectingDuplexStream<Etcd.LeaseKeepAliveRequest, Etcd.LeaseKeepAliveResponse>(
+        invoker,
+        options,
+        "Concord.Client.Leases"
+    )
 {
     /// <summary>The number of revocations at the same time. One connection can carry this many.</summary>
     private const int RevocationsMax = 64;
@@ -196,8 +200,8 @@ internal sealed class LeaseStream(FailoverInvoker invoker, ConcordClientOptions 
         return Timeout.InfiniteTimeSpan;
     }
 
-    protected override TimeSpan Patience_NeedsGate() =>
-        _unanswered.Count == 0 ? Timeout.InfiniteTimeSpan : LeaseTerm.Patience(_unanswered.First().Key);
+    protected override TimeSpan SilenceLimit_NeedsGate() =>
+        _unanswered.Count == 0 ? Timeout.InfiniteTimeSpan : LeaseTerm.TimeLimit(_unanswered.First().Key);
 
     protected override void OnAnswer(Etcd.LeaseKeepAliveResponse answer, Uri endpoint)
     {

@@ -31,5 +31,5 @@ internal static class LeaseTerm
     /// How long an endpoint may take to answer a renewal before another endpoint is asked. This leaves time for two
     /// more attempts.
     /// </summary>
-    public static TimeSpan Patience(TimeSpan ttl) => ttl / 6;
+    public static TimeSpan TimeLimit(TimeSpan ttl) => ttl / 6;
 }

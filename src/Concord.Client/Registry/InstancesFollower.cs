@@ -42,7 +42,7 @@ internal sealed class InstancesFollower(FailoverInvoker invoker, V1.InstanceFilt
         return (message, null);
     }
 
-    protected override OpenStream Open(EndpointVisit visit, CancellationTokenSource end, CancellationToken stop)
+    protected override OpenStream Open(StreamAttempt visit, CancellationTokenSource end, CancellationToken stop)
     {
         var call = new V1.Registry.RegistryClient(Invoker.At(visit.At)).Watch(
             new V1.WatchServicesRequest

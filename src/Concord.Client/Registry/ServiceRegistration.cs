@@ -87,7 +87,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
 
     private async Task LeaveAsync()
     {
-        using var patience = new CancellationTokenSource(
+        using var timeLimit = new CancellationTokenSource(
             _options.CallTimeout + _registration.DrainTime,
             _options.TimeProvider
         );
@@ -97,20 +97,20 @@ public sealed class ServiceRegistration : IAsyncDisposable
             {
                 if (_registration.DrainTime > TimeSpan.Zero)
                 {
-                    await DrainAsync(cancellationToken: patience.Token).ConfigureAwait(false);
+                    await DrainAsync(cancellationToken: timeLimit.Token).ConfigureAwait(false);
                     await Task.WhenAny(Completion, Task.Delay(_registration.DrainTime, _options.TimeProvider))
                         .ConfigureAwait(false);
                 }
 
                 _stream.Leave();
-                await Task.WhenAny(Completion).WaitAsync(patience.Token).ConfigureAwait(false);
+                await Task.WhenAny(Completion).WaitAsync(timeLimit.Token).ConfigureAwait(false);
                 IsDeregistered = Completion.IsCompletedSuccessfully;
             }
             else if (Generation > 0 && !Completion.IsCompleted)
             {
                 // The stream is moving to another server at this moment, so any server may get the request.
                 await _registry
-                    .DeregisterAsync(Instance.Service, Instance.Id, Generation, patience.Token)
+                    .DeregisterAsync(Instance.Service, Instance.Id, Generation, timeLimit.Token)
                     .ConfigureAwait(false);
                 IsDeregistered = true;
             }
@@ -132,7 +132,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
 /// It sends one request at a time, so an answer always belongs to the last request. Of several states only the newest
 /// is sent.
 /// </remarks>
-internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.RegisterResponse>
+internal sealed class RegistrationStream : ReconnectingDuplexStream<V1.RegisterRequest, V1.RegisterResponse>
 {
     /// <summary>The number of heartbeats within one time to live.</summary>
     private const int HeartbeatsPerTtl = 3;
@@ -323,7 +323,7 @@ internal sealed class RegistrationStream : KeptStream<V1.RegisterRequest, V1.Reg
     /// This is long enough for one late heartbeat, and short enough to register at another server before the time to
     /// live is over.
     /// </summary>
-    protected override TimeSpan Patience_NeedsGate() =>
+    protected override TimeSpan SilenceLimit_NeedsGate() =>
         WasHeard ? _timeToLive * 2 / HeartbeatsPerTtl : Options.CallTimeout;
 
     protected override void OnAnswer(V1.RegisterResponse answer, Uri endpoint)

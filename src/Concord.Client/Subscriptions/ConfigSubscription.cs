@@ -519,7 +519,11 @@ public sealed class ConfigSubscription : IAsyncDisposable
 /// last one is sent.
 /// </remarks>
 internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions options)
-    : KeptStream<V1.WatchConfigRequest, V1.WatchConfigResponse>(invoker, options, "Concord.Client.Configs")
+    : ReconnectingDuplexStream<V1.WatchConfigRequest, V1.WatchConfigResponse>(
+        invoker,
+        options,
+        "Concord.Client.Configs"
+    )
 {
     private readonly Dictionary<int, ConfigSubscription> _subscriptions = [];
     private readonly List<int> _removed = [];
@@ -614,7 +618,7 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
     /// <summary>
     /// The first answer must come within the time for a call. Later the server may be silent for some heartbeats.
     /// </summary>
-    protected override TimeSpan Patience_NeedsGate() => WasHeard ? Options.SilenceLimit : Options.CallTimeout;
+    protected override TimeSpan SilenceLimit_NeedsGate() => WasHeard ? Options.SilenceLimit : Options.CallTimeout;
 
     protected override void OnAnswer(V1.WatchConfigResponse answer, Uri endpoint)
     {

@@ -67,7 +67,7 @@ public sealed class PageRoutes
         {
             if (await Sessions.IsWelcomeAsync(visit))
             {
-                KeptTexts.TellWhenTaken(visit);
+                UnsavedTexts.TellWhenTaken(visit);
                 await answer(visit);
             }
         }

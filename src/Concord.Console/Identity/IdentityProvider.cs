@@ -22,7 +22,7 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
     private const string SchemeName = "provider";
 
     /// <summary>Somebody waits for the page, so a provider that needs longer counts as unavailable.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
     /// <summary>The result of the framework's handler.</summary>
     private sealed class Outcome
@@ -121,7 +121,7 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
         options.GetClaimsFromUserInfoEndpoint = true;
         options.ClaimActions.MapJsonKey(settings.NameClaim, settings.NameClaim);
         options.ClaimActions.MapJsonKey(settings.GroupsClaim, settings.GroupsClaim);
-        options.BackchannelTimeout = Patience;
+        options.BackchannelTimeout = TimeLimit;
 
         // The handler requires a scheme although it signs nobody in.
         options.SignInScheme = "none";

@@ -66,7 +66,7 @@ public sealed class ConcordBalancingOptions
         _changes.Add((service, change));
     }
 
-    internal ServiceDirectoryOptions ToDirectoryOptions(ConfiguredPlace place) =>
+    internal ServiceDirectoryOptions ToDirectoryOptions(ConfiguredEnvironment place) =>
         new()
         {
             Routing = FollowRouting ? Rules(place) : null,
@@ -80,7 +80,7 @@ public sealed class ConcordBalancingOptions
                     .Aggregate(new EndpointPoolOptions { Zone = Zone }, (options, one) => one.Change(options)),
         };
 
-    private ServiceRoutingOptions Rules(ConfiguredPlace place)
+    private ServiceRoutingOptions Rules(ConfiguredEnvironment place)
     {
         var wanted = Environment ?? place.Environment;
         var environment = wanted.ToLowerInvariant();

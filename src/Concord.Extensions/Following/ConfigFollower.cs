@@ -10,7 +10,7 @@ namespace Concord.Extensions.Following;
 
 /// <summary>
 /// Follows one view for all configuration providers that show it. It has the settings that they give, asks every <see
-/// cref="OptionsJudge"/> before it replaces them, and writes the last known good file.
+/// cref="LiveOptionsValidator"/> before it replaces them, and writes the last known good file.
 /// </summary>
 internal sealed class ConfigFollower : IAsyncDisposable
 {
@@ -24,7 +24,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
 
     // The gate guards these arrays. They are replaced and never changed, so they can be read without the gate.
     private Action[] _listeners = [];
-    private OptionsJudge[] _judges = [];
+    private LiveOptionsValidator[] _judges = [];
 
     // The settings from the file, until the service has started with newer ones.
     private volatile FollowedData? _lastGood;
@@ -110,7 +110,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
         }
     }
 
-    public void Add(OptionsJudge judge)
+    public void Add(LiveOptionsValidator judge)
     {
         lock (_gate)
         {
@@ -118,7 +118,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
         }
     }
 
-    public void Remove(OptionsJudge judge)
+    public void Remove(LiveOptionsValidator judge)
     {
         lock (_gate)
         {

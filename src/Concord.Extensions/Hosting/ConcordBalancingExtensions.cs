@@ -111,9 +111,9 @@ public static class ConcordBalancingExtensions
         return services;
     }
 
-    private static ConfiguredPlace PlaceOf(IServiceProvider provider)
+    private static ConfiguredEnvironment PlaceOf(IServiceProvider provider)
     {
-        if (provider.GetService<ConfiguredPlace>() is { } known)
+        if (provider.GetService<ConfiguredEnvironment>() is { } known)
         {
             return known;
         }

@@ -51,7 +51,7 @@ public static class ConcordHostingExtensions
         }
 
         builder.Services.AddConcord();
-        builder.Services.TryAddSingleton(ConfiguredPlace.Of(settings));
+        builder.Services.TryAddSingleton(ConfiguredEnvironment.Of(settings));
         builder.Services.AddConcordClient(settings.ToClientOptions());
         return builder;
     }
@@ -100,7 +100,7 @@ public static class ConcordHostingExtensions
             builder.Environment.ApplicationName,
             builder.Environment.EnvironmentName
         );
-        builder.Services.TryAddSingleton(ConfiguredPlace.Of(settings));
+        builder.Services.TryAddSingleton(ConfiguredEnvironment.Of(settings));
         builder.Services.AddConcordClient(settings.ToClientOptions());
         return builder;
     }

@@ -18,14 +18,14 @@ public static class ConcordServiceCollectionExtensions
     public static IServiceCollection AddConcord(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        if (services.Any(service => service.ServiceType == typeof(OptionsJudge)))
+        if (services.Any(service => service.ServiceType == typeof(LiveOptionsValidator)))
         {
             return services;
         }
 
         services.AddOptions();
-        services.AddSingleton<OptionsJudge>();
-        services.AddSingleton(provider => new ConcordStatus(provider.GetRequiredService<OptionsJudge>()));
+        services.AddSingleton<LiveOptionsValidator>();
+        services.AddSingleton(provider => new ConcordStatus(provider.GetRequiredService<LiveOptionsValidator>()));
         services.AddHostedService<ConfirmationService>();
         services.Replace(ServiceDescriptor.Transient(typeof(IOptionsFactory<>), typeof(LiveOptionsFactory<>)));
         services.Replace(ServiceDescriptor.Singleton(typeof(IOptionsMonitor<>), typeof(LiveOptionsMonitor<>)));

@@ -101,13 +101,13 @@ internal sealed class LeaderElectedService<
     {
         // When the host stops, the leadership is kept until the service has stopped. If the leadership is lost, the
         // service must stop within the margin.
-        using var patience = new CancellationTokenSource(Timeout.InfiniteTimeSpan, client.Options.TimeProvider);
+        using var timeLimit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, client.Options.TimeProvider);
         if (!stop.IsCancellationRequested)
         {
-            patience.CancelAfter(leadership.Margin);
+            timeLimit.CancelAfter(leadership.Margin);
         }
 
-        await service.StopAsync(patience.Token).ConfigureAwait(false);
+        await service.StopAsync(timeLimit.Token).ConfigureAwait(false);
         if (service is BackgroundService { ExecuteTask: { IsCompleted: false } running })
         {
             // Another instance may lead now. This one does not campaign before its service has really stopped.

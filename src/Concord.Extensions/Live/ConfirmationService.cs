@@ -8,7 +8,7 @@ namespace Concord.Extensions.Live;
 /// Connects the configuration with the start of the host. It passes the logger on before anything starts, and confirms
 /// the configuration after everything has started.
 /// </summary>
-internal sealed class ConfirmationService(OptionsJudge judge, ILoggerFactory loggers)
+internal sealed class ConfirmationService(LiveOptionsValidator judge, ILoggerFactory loggers)
     : IHostedLifecycleService,
         IDisposable
 {

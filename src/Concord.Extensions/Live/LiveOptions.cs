@@ -21,7 +21,7 @@ internal sealed class LiveOptionsMonitor<
 {
     private readonly IOptionsFactory<T> _factory;
     private readonly IOptionsMonitorCache<T> _cache;
-    private readonly OptionsJudge _judge;
+    private readonly LiveOptionsValidator _judge;
     private readonly List<IDisposable> _registrations = [];
     private readonly HashSet<string> _names;
     private readonly ConcurrentDictionary<string, bool> _made = new(StringComparer.Ordinal);
@@ -31,7 +31,7 @@ internal sealed class LiveOptionsMonitor<
         IOptionsFactory<T> factory,
         IEnumerable<IOptionsChangeTokenSource<T>> sources,
         IOptionsMonitorCache<T> cache,
-        OptionsJudge judge
+        LiveOptionsValidator judge
     )
     {
         _factory = factory;
@@ -166,7 +166,8 @@ internal sealed class LiveOptionsMonitor<
 
 /// <summary>
 /// Makes options as the framework does, and notes what they read from Concord. IOptions, IOptionsSnapshot and
-/// IOptionsMonitor all get their objects here, so <see cref="OptionsJudge"/> knows everything that a service uses.
+/// IOptionsMonitor all get their objects here, so <see cref="LiveOptionsValidator"/> knows everything that a service
+/// uses.
 /// </summary>
 internal sealed class LiveOptionsFactory<
     [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T
@@ -174,7 +175,7 @@ internal sealed class LiveOptionsFactory<
     IEnumerable<IConfigureOptions<T>> setups,
     IEnumerable<IPostConfigureOptions<T>> postConfigures,
     IEnumerable<IValidateOptions<T>> validations,
-    OptionsJudge judge
+    LiveOptionsValidator judge
 ) : IOptionsFactory<T>
     where T : class
 {
@@ -211,7 +212,7 @@ internal sealed class LiveOptionsFactory<
 /// because a value does not bind or a validator refuses it, the settings are rejected before anybody else has seen
 /// them.
 /// </summary>
-internal sealed class OptionsJudge(IConfiguration configuration, IServiceScopeFactory scopes) : IDisposable
+internal sealed class LiveOptionsValidator(IConfiguration configuration, IServiceScopeFactory scopes) : IDisposable
 {
     // This is not the logger of the container: making that one needs options, and making options needs this class.
     private readonly ILogger _log = FollowerPool.Log.CreateLogger("Concord.Options");

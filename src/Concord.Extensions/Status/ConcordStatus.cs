@@ -7,9 +7,9 @@ namespace Concord.Extensions;
 /// </summary>
 public sealed class ConcordStatus
 {
-    private readonly OptionsJudge _judge;
+    private readonly LiveOptionsValidator _judge;
 
-    internal ConcordStatus(OptionsJudge judge) => _judge = judge;
+    internal ConcordStatus(LiveOptionsValidator judge) => _judge = judge;
 
     /// <summary>One entry per configuration source; empty if there is none or it is switched off.</summary>
     public IReadOnlyList<ConcordViewStatus> Views

@@ -151,7 +151,7 @@ internal static class GatewayHost
     private static void AddProxy(IServiceCollection services)
     {
         services.AddSingleton<IConfigureOptions<RouteDocument>, RouteDocumentSetup>();
-        services.AddSingleton<IValidateOptions<RouteDocument>, RouteDocumentJudge>();
+        services.AddSingleton<IValidateOptions<RouteDocument>, RouteDocumentValidator>();
         services.AddSingleton<IOptionsChangeTokenSource<RouteDocument>>(
             static provider => new ConfigurationChangeTokenSource<RouteDocument>(
                 provider.GetRequiredService<IConfiguration>()

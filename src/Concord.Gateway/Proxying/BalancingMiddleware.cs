@@ -19,7 +19,7 @@ internal sealed class BalancingMiddleware(
 )
 {
     /// <summary>How long a request waits if its route is so new that the instances are not known yet.</summary>
-    private static readonly TimeSpan ReadyPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReadyTimeLimit = TimeSpan.FromSeconds(2);
 
     public async Task InvokeAsync(HttpContext context)
     {
@@ -39,7 +39,7 @@ internal sealed class BalancingMiddleware(
         if (!entry.Backend.Ready.IsCompleted)
         {
             await entry
-                .Backend.Ready.WaitAsync(ReadyPatience, time, context.RequestAborted)
+                .Backend.Ready.WaitAsync(ReadyTimeLimit, time, context.RequestAborted)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -76,7 +76,7 @@ internal sealed class BalancingMiddleware(
         context.Features.Set(attempt);
         var selection = new SelectionContext
         {
-            Key = SplitKeyOf.Request(context, entry.Backend.SplitBy, entry.Route.Service),
+            Key = RequestSplitKey.Request(context, entry.Backend.SplitBy, entry.Route.Service),
         };
         List<PoolEndpoint>? tried = null;
         while (true)

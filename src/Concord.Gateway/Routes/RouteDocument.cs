@@ -29,7 +29,7 @@ internal sealed class RouteDocumentSetup(IConfiguration configuration) : IConfig
     }
 }
 
-internal sealed class RouteDocumentJudge(RouteValidator trial) : IValidateOptions<RouteDocument>
+internal sealed class RouteDocumentValidator(RouteValidator trial) : IValidateOptions<RouteDocument>
 {
     public ValidateOptionsResult Validate(string? name, RouteDocument options)
     {

@@ -59,18 +59,18 @@ internal sealed class StreamClient(StreamContext context)
         CancellationToken cancellation
     )
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(context.Timeout);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(context.Timeout);
         using var seal = new Seal(context.Keys);
         using var share = _budget.Open();
         var target = Addresses.EndPoint(to);
         using var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(target, patience.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(target, timeLimit.Token).ConfigureAwait(false);
             context.Traffic.StreamSent();
             await using var stream = new NetworkStream(socket, ownsSocket: false);
-            return await talk(stream, seal, share, patience.Token).ConfigureAwait(false);
+            return await talk(stream, seal, share, timeLimit.Token).ConfigureAwait(false);
         }
         catch (SocketException e)
         {

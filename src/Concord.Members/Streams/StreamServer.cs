@@ -118,8 +118,8 @@ internal sealed class StreamServer : IAsyncDisposable
 
     private async Task ServeAsync(Socket socket, IPAddress host, CancellationToken stop)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        patience.CancelAfter(_context.Timeout);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeLimit.CancelAfter(_context.Timeout);
         using var seal = new Seal(_context.Keys);
         byte[]? challenge = null;
         try
@@ -130,7 +130,7 @@ internal sealed class StreamServer : IAsyncDisposable
             {
                 using var share = _budget.Open();
                 var (frame, bytes) = await StreamFrame
-                    .ReadAsync(stream, seal, share, patience.Token)
+                    .ReadAsync(stream, seal, share, timeLimit.Token)
                     .ConfigureAwait(false);
                 _context.Traffic.StreamBytes(bytes, 0);
                 if (frame is not { } asked)
@@ -140,7 +140,7 @@ internal sealed class StreamServer : IAsyncDisposable
 
                 var answer = asked.Kind switch
                 {
-                    FrameKind.Message => await AnswerAsync(asked.Body, patience.Token).ConfigureAwait(false),
+                    FrameKind.Message => await AnswerAsync(asked.Body, timeLimit.Token).ConfigureAwait(false),
                     FrameKind.KeyringHello when _keyring is not null => new Frame(
                         FrameKind.KeyringChallenge,
                         challenge = KeyringWire.Challenge()
@@ -160,7 +160,7 @@ internal sealed class StreamServer : IAsyncDisposable
                 _context.Traffic.StreamBytes(
                     0,
                     await StreamFrame
-                        .WriteAsync(stream, seal, given.Kind, given.Body, patience.Token)
+                        .WriteAsync(stream, seal, given.Kind, given.Body, timeLimit.Token)
                         .ConfigureAwait(false)
                 );
             }

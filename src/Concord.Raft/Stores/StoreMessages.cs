@@ -19,8 +19,8 @@ public abstract record StoreRequest
     /// <summary>
     /// Ask whether the record still has this version. The answer must not come from an outdated copy of the record.
     /// </summary>
-    /// <param name="ShowsLife">Also change the liveness counter, so that others see that the leader is alive.</param>
-    public sealed record Confirm(long Version, bool ShowsLife) : StoreRequest;
+    /// <param name="IsHeartbeat">Also change the liveness counter, so that others see that the leader is alive.</param>
+    public sealed record Confirm(long Version, bool IsHeartbeat) : StoreRequest;
 
     /// <summary>Read the blocks from <paramref name="First"/> up to, but not including, <paramref name="End"/>. The
     /// answer may have only the first of them.</summary>

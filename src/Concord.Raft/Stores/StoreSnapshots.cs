@@ -14,7 +14,7 @@ public sealed class StoreSnapshots
     private const int PauseTimeouts = 30;
 
     private readonly StoreVoterOptions _options;
-    private readonly StoreLoan _loan;
+    private readonly StoreCatchUp _loan;
     private readonly List<string> _unused = [];
     private (SnapshotMetadata Snapshot, string Name)? _saved;
 
@@ -26,7 +26,7 @@ public sealed class StoreSnapshots
     private long? _saveFailed;
     private long? _removalFailed;
 
-    internal StoreSnapshots(StoreVoterOptions options, StoreLoan loan) => (_options, _loan) = (options, loan);
+    internal StoreSnapshots(StoreVoterOptions options, StoreCatchUp loan) => (_options, _loan) = (options, loan);
 
     /// <summary>The store needs entries that the leader no longer has, or that are too large for it.</summary>
     internal bool IsWanted { get; set; }
@@ -100,7 +100,7 @@ public sealed class StoreSnapshots
     }
 
     /// <summary>The snapshot was given to the member of this server, or could not be loaded.</summary>
-    /// <inheritdoc cref="StoreLoan.Loaded"/>
+    /// <inheritdoc cref="StoreCatchUp.Loaded"/>
     public void Loaded(bool succeeded, bool isMissing = false)
     {
         _isWorking = false;

@@ -31,7 +31,7 @@ public sealed class StoreVoter
     private const int CommandHeaderBytesMax = 1024;
 
     private readonly StoreVoterOptions _options;
-    private readonly StoreLoan _loan;
+    private readonly StoreCatchUp _loan;
     private readonly List<RaftMessage.AppendEntries> _appends = [];
 
     /// <summary>Servers that have accepted a connection of this one.</summary>
@@ -92,7 +92,7 @@ public sealed class StoreVoter
     /// <summary>The store has answered, but it has no record of this cluster any more.</summary>
     public bool IsEmpty { get; private set; }
 
-    /// <inheritdoc cref="StoreLoan.Missing"/>
+    /// <inheritdoc cref="StoreCatchUp.Missing"/>
     public (LogIndex First, LogIndex Last)? Missing => _loan.Missing;
 
     /// <summary>
@@ -146,8 +146,8 @@ public sealed class StoreVoter
                 Snapshots.IsWanted = true;
                 break;
             default:
-                // Only answers to the store as a temporary leader (StoreLoan) matter here. Other messages are requests,
-                // which only a real leader answers.
+                // Only answers to the store as a temporary leader (StoreCatchUp) matter here. Other messages are
+                // requests, which only a real leader answers.
                 _loan.Receive(message);
                 break;
         }

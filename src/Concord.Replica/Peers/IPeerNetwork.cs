@@ -16,7 +16,7 @@ internal interface IPeerNetwork
     void Follow(Membership membership);
 
     /// <summary>Sets the answer for servers that ask for the cluster's members.</summary>
-    void Publish(ClusterFacts facts);
+    void Publish(ClusterInfo facts);
 
     /// <summary>Queues a message until <see cref="Flush"/>. False if it was dropped: it is then never sent.</summary>
     /// <param name="bytes">The approximate size of the message.</param>

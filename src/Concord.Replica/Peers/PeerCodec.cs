@@ -20,7 +20,7 @@ internal static class PeerCodec
         ChangeReply = 7,
         StateHash = 8,
         Leaving = 9,
-        Farewell = 10,
+        LeavingAck = 10,
         Condition = 11,
     }
 
@@ -33,7 +33,7 @@ internal static class PeerCodec
         {
             PeerMessage.Change { LeavesOut: true } => 6,
             PeerMessage.Condition => 4,
-            PeerMessage.Leaving or PeerMessage.Farewell => 3,
+            PeerMessage.Leaving or PeerMessage.LeavingAck => 3,
             PeerMessage.StateHash => 2,
             _ => 1,
         };
@@ -108,8 +108,8 @@ internal static class PeerCodec
             case PeerMessage.Leaving:
                 writer.Byte((byte)Kind.Leaving);
                 break;
-            case PeerMessage.Farewell:
-                writer.Byte((byte)Kind.Farewell);
+            case PeerMessage.LeavingAck:
+                writer.Byte((byte)Kind.LeavingAck);
                 break;
             default:
                 throw new System.Diagnostics.UnreachableException($"no encoding for {message.GetType().Name}");
@@ -155,7 +155,7 @@ internal static class PeerCodec
             Kind.StateHash => ReadStateHash(ref reader),
             Kind.Condition => new PeerMessage.Condition((MemberCondition)reader.Byte()),
             Kind.Leaving => new PeerMessage.Leaving(),
-            Kind.Farewell => new PeerMessage.Farewell(),
+            Kind.LeavingAck => new PeerMessage.LeavingAck(),
             _ => throw new PeerProtocolException(
                 $"a message is of the unknown kind {(byte)kind}; the sender may run another version of the program"
             ),

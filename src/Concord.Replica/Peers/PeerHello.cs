@@ -3,7 +3,7 @@ using Concord.Raft;
 namespace Concord.Replica.Peers;
 
 /// <summary>The purpose of a connection.</summary>
-internal enum PeerLane : byte
+internal enum PeerConnectionKind : byte
 {
     /// <summary>Messages from the connecting member. The other side sends nothing on it.</summary>
     Messages = 0,
@@ -36,7 +36,7 @@ internal enum PeerLane : byte
 /// <param name="PeerUrls">The sender's addresses, for a receiver that does not know it yet.</param>
 internal sealed record PeerHello(
     PeerVersions Versions,
-    PeerLane Lane,
+    PeerConnectionKind Lane,
     ulong ClusterId,
     MemberId From,
     MemberId To,
@@ -87,7 +87,7 @@ internal sealed record PeerHello(
         var (newest, oldest) = (reader.Int32(), reader.Int32());
         var hello = new PeerHello(
             new(oldest, newest),
-            (PeerLane)reader.Byte(),
+            (PeerConnectionKind)reader.Byte(),
             reader.UInt64(),
             new(reader.UInt64()),
             new(reader.UInt64()),

@@ -210,14 +210,14 @@ internal sealed class PeerListener : IDisposable
 
         var frame = new FrameBuffer();
         var lane = _network.Greet(hello, address, frame);
-        if (lane == PeerLane.Messages)
+        if (lane == PeerConnectionKind.Messages)
         {
             Receive(connection, hello.From, frame);
             return;
         }
 
         connection.Send(frame);
-        if (lane == PeerLane.Snapshot)
+        if (lane == PeerConnectionKind.Snapshot)
         {
             _snapshot(hello.From, connection);
         }

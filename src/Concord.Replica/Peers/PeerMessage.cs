@@ -67,12 +67,12 @@ internal abstract record PeerMessage
     public sealed record Condition(MemberCondition What) : PeerMessage;
 
     /// <summary>
-    /// The sender is about to stop. The receiver must send it no more calls, and answers with <see cref="Farewell"/>.
+    /// The sender is about to stop. The receiver must send it no more calls, and answers with <see cref="LeavingAck"/>.
     /// </summary>
     public sealed record Leaving : PeerMessage;
 
     /// <summary>
     /// The sender has sent its last call. Messages arrive in order, so the stopping member has then received all calls.
     /// </summary>
-    public sealed record Farewell : PeerMessage;
+    public sealed record LeavingAck : PeerMessage;
 }

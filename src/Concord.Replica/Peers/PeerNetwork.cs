@@ -32,7 +32,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
     private readonly Dictionary<MemberId, int> _connected = [];
     private HashSet<MemberId> _removed = [];
     private volatile Dictionary<MemberId, PeerSender> _senders = [];
-    private volatile ClusterFacts _facts;
+    private volatile ClusterInfo _facts;
     private MemberDirectory _directory = MemberDirectory.Empty;
     private Membership _membership = Membership.Empty;
     private bool _isStopping;
@@ -90,7 +90,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
     /// configuration has removed are refused with this reason. A removal that is not committed has no effect yet: it
     /// may be undone, and the cluster may need that member's vote for it.
     /// </summary>
-    public void Publish(ClusterFacts facts)
+    public void Publish(ClusterInfo facts)
     {
         _facts = facts;
         var removed = MemberDirectory.Of(facts.Membership).Removed.Except(Ids(facts.Membership)).ToHashSet();
@@ -176,7 +176,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             return ReadOnlyMemory<byte>.Empty;
         }
 
-        var hello = _options.HelloTo(member, PeerLane.Inquiry) with { PeerUrls = [] };
+        var hello = _options.HelloTo(member, PeerConnectionKind.Inquiry) with { PeerUrls = [] };
         foreach (var url in AddressesOf(member))
         {
             try
@@ -223,7 +223,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
     /// <summary>Writes the answer to the hello of a new connection, which the transport then sends.</summary>
     /// <returns>What the other side sends next, or null if the connection ends after the answer. A connection for
     /// messages needs a call of <see cref="Ended"/>, even if the answer cannot be sent.</returns>
-    public PeerLane? Greet(PeerHello hello, string address, FrameBuffer answer)
+    public PeerConnectionKind? Greet(PeerHello hello, string address, FrameBuffer answer)
     {
         if (Refuse(hello) is { } refusal)
         {
@@ -235,22 +235,22 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
         new PeerWelcome(PeerRefusal.None, "", _options.Versions.CommonWith(hello.Versions) ?? 0).Encode(answer);
         switch (hello.Lane)
         {
-            case PeerLane.Question:
+            case PeerConnectionKind.Question:
                 _facts.Encode(answer);
                 return null;
-            case PeerLane.Inquiry:
+            case PeerConnectionKind.Inquiry:
                 answer.Begin();
                 answer.Write(Tell().Span);
                 answer.End();
                 return null;
-            case PeerLane.Snapshot:
-                return PeerLane.Snapshot;
+            case PeerConnectionKind.Snapshot:
+                return PeerConnectionKind.Snapshot;
             default:
                 // This runs before the welcome is sent. After the welcome, this side must be able to answer the member,
                 // and may need its new address.
                 TakeAddresses(hello);
                 _events.Accepted(hello.From.ToString(), hello.Name, address);
-                return PeerLane.Messages;
+                return PeerConnectionKind.Messages;
         }
     }
 
@@ -351,7 +351,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             );
         }
 
-        if (hello.Lane == PeerLane.Question)
+        if (hello.Lane == PeerConnectionKind.Question)
         {
             return null;
         }

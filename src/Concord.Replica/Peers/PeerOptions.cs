@@ -80,6 +80,6 @@ internal sealed record PeerOptions
     /// <summary>The clock for the speed of snapshots.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    public PeerHello HelloTo(MemberId member, PeerLane lane) =>
+    public PeerHello HelloTo(MemberId member, PeerConnectionKind lane) =>
         new(Versions, lane, Identity.ClusterId, new(Identity.MemberId), member, Identity.Name, AdvertiseUrls);
 }

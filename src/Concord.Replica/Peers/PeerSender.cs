@@ -68,7 +68,7 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
     protected List<PeerMessage> Taken { get; private set; } = [];
 
     protected PeerHello Hello =>
-        route.Options.HelloTo(route.Member, PeerLane.Messages) with
+        route.Options.HelloTo(route.Member, PeerConnectionKind.Messages) with
         {
             GossipAddress = route.Options.GossipAddress,
         };

@@ -9,12 +9,13 @@ internal readonly record struct PeerVersions(int Oldest, int Newest)
     /// The versions of this program. 1: Raft's messages and the calls to the leader. 2: hashes of the state
     /// (<see cref="PeerMessage.StateHash"/>). 3: a stopping member says so (<see cref="PeerMessage.Leaving"/>). 4: a
     /// member says that its disk is full (<see cref="PeerMessage.Condition"/>). 5: questions for data that is in no log
-    /// (<see cref="PeerLane.Inquiry"/>). 6: a change of a member may omit the name and addresses that do not change
+    /// (<see cref="PeerConnectionKind.Inquiry"/>). 6: a change of a member may omit the name and addresses that do not
+    /// change
     /// (<see cref="PeerMessage.Change.LeavesOut"/>).
     /// </summary>
     public static PeerVersions Spoken { get; } = new(1, 6);
 
-    /// <summary>The first version with <see cref="PeerLane.Inquiry"/>.</summary>
+    /// <summary>The first version with <see cref="PeerConnectionKind.Inquiry"/>.</summary>
     public const int WithInquiries = 5;
 
     /// <summary>

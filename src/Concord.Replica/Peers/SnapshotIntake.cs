@@ -28,14 +28,14 @@ internal sealed class SnapshotIntake(
 
     /// <summary>
     /// Starts or continues a transfer. Returns the number of bytes that an earlier try has left here, or
-    /// <see cref="SnapshotLane.NotWanted"/>. The sender then counts the snapshot as delivered, and Raft finds out how
+    /// <see cref="SnapshotFrames.NotWanted"/>. The sender then counts the snapshot as delivered, and Raft finds out how
     /// far this member is.
     /// </summary>
     public long Begin(RaftMessage.InstallSnapshot offer)
     {
         if (offer.Snapshot.Index <= applied())
         {
-            return SnapshotLane.NotWanted;
+            return SnapshotFrames.NotWanted;
         }
 
         if (

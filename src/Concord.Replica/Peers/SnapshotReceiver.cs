@@ -120,10 +120,10 @@ internal sealed class SnapshotReceiver(
             return false;
         }
 
-        var offer = SnapshotLane.ReadOffer(transfer.From, payload);
+        var offer = SnapshotFrames.ReadOffer(transfer.From, payload);
         var known = _intake.Begin(offer);
-        SnapshotLane.WriteNumber(known, answer);
-        if (known == SnapshotLane.NotWanted)
+        SnapshotFrames.WriteNumber(known, answer);
+        if (known == SnapshotFrames.NotWanted)
         {
             return false;
         }
@@ -135,14 +135,14 @@ internal sealed class SnapshotReceiver(
 
     private bool TakePiece(FrameReader reader, FrameBuffer answer)
     {
-        if (SnapshotLane.TryReadPiece(reader, out var piece, out var bytes, out var checksum))
+        if (SnapshotFrames.TryReadPiece(reader, out var piece, out var bytes, out var checksum))
         {
             _intake.Add(piece.Span);
             return true;
         }
 
         _intake.Complete(bytes, checksum);
-        SnapshotLane.WriteNumber(bytes, answer);
+        SnapshotFrames.WriteNumber(bytes, answer);
         return false;
     }
 

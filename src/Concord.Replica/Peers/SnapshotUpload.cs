@@ -37,7 +37,7 @@ internal sealed class SnapshotUpload(
     /// <summary>Completes when the transport has disposed the upload.</summary>
     public Task Ended => _ended.Task;
 
-    public PeerHello Hello => options.HelloTo(offer.To, PeerLane.Snapshot);
+    public PeerHello Hello => options.HelloTo(offer.To, PeerConnectionKind.Snapshot);
 
     /// <summary>The bytes that the other member has from an earlier try.</summary>
     public long Known { get; private set; }
@@ -68,14 +68,14 @@ internal sealed class SnapshotUpload(
             : throw new PeerProtocolException("its address is not known");
     }
 
-    public void WriteOffer(FrameBuffer output) => SnapshotLane.WriteOffer(offer, output);
+    public void WriteOffer(FrameBuffer output) => SnapshotFrames.WriteOffer(offer, output);
 
     /// <summary>Reads the answer to the offer. False if the member needs no snapshot, which ends the upload.</summary>
     public bool ReadAnswer(FrameReader reader)
     {
-        Known = SnapshotLane.ReadNumber(reader);
+        Known = SnapshotFrames.ReadNumber(reader);
         _bodyBegan = options.Time.GetTimestamp();
-        if (Known == SnapshotLane.NotWanted)
+        if (Known == SnapshotFrames.NotWanted)
         {
             Delivered(0);
         }
@@ -89,7 +89,7 @@ internal sealed class SnapshotUpload(
         var file = _file!;
         if (_restOfChunk.IsEmpty && !file.TryReadChunk(out _restOfChunk))
         {
-            SnapshotLane.WriteEnd(file.BodyBytes, _checksum, output);
+            SnapshotFrames.WriteEnd(file.BodyBytes, _checksum, output);
             return false;
         }
 
@@ -101,11 +101,11 @@ internal sealed class SnapshotUpload(
 
         // A piece that the receiver already has is sent empty. Otherwise the receiver could time out while this side
         // reads many such pieces.
-        SnapshotLane.WritePiece(piece[known..], output);
+        SnapshotFrames.WritePiece(piece[known..], output);
         return true;
     }
 
-    public void ReadConfirmation(FrameReader reader) => Delivered(SnapshotLane.ReadNumber(reader));
+    public void ReadConfirmation(FrameReader reader) => Delivered(SnapshotFrames.ReadNumber(reader));
 
     /// <summary>Ends a try that has failed. Returns the pause before the next one, or null if there is none.</summary>
     public TimeSpan? Fail(Exception error)

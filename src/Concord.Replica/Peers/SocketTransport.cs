@@ -112,7 +112,7 @@ internal sealed class SocketTransport : IPeerTransport
             connection.Send(frames);
         }
 
-        connection.ReadWithin(SnapshotLane.ConfirmTimeout);
+        connection.ReadWithin(SnapshotFrames.ConfirmTimeout);
         upload.ReadConfirmation(connection.Reader);
     }
 

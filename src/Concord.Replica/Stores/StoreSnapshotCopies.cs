@@ -160,7 +160,7 @@ internal sealed class StoreSnapshotCopies
     {
         isMissing = false;
         _intake.Drop();
-        if (_intake.Begin(load.Message) == SnapshotLane.NotWanted)
+        if (_intake.Begin(load.Message) == SnapshotFrames.NotWanted)
         {
             return;
         }

@@ -22,7 +22,7 @@ internal static class EngineFounding
     /// How long a server waits for a store that does not answer yet. After a power cut both start at once, and a Redis
     /// with much data needs a while.
     /// </summary>
-    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StartTimeLimit = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(500);
 
@@ -214,7 +214,7 @@ internal static class EngineFounding
                 await step().ConfigureAwait(false);
                 return;
             }
-            catch (VoterStoreException error) when (error.IsAway && Stopwatch.GetElapsedTime(began) < StartPatience)
+            catch (VoterStoreException error) when (error.IsAway && Stopwatch.GetElapsedTime(began) < StartTimeLimit)
             {
                 await Task.Delay(AskAgain, cancellation).ConfigureAwait(false);
             }

@@ -201,8 +201,8 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
         catch (StoreException error) when (LeavesFateOpen(error.Failure))
         {
             // The others may have closed the connection because of the change, or for another reason.
-            var patience = Task.Delay(2 * options.ElectionTimeout, replica.Time, cancellation);
-            if (await Task.WhenAny(seen, patience).ConfigureAwait(false) == patience)
+            var timeLimit = Task.Delay(2 * options.ElectionTimeout, replica.Time, cancellation);
+            if (await Task.WhenAny(seen, timeLimit).ConfigureAwait(false) == timeLimit)
             {
                 throw;
             }

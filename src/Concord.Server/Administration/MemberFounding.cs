@@ -24,7 +24,7 @@ internal sealed record Founding(MemberIdentity Identity, Membership First, strin
 internal static class MemberFounding
 {
     /// <summary>How long a new member waits until another one sends it the list of members.</summary>
-    private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan JoinTimeLimit = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(250);
 
@@ -114,7 +114,7 @@ internal static class MemberFounding
     {
         foreach (var url in OthersOf(options))
         {
-            var (facts, _) = ClusterFacts.Ask(url, peers, cancellation);
+            var (facts, _) = ClusterInfo.Ask(url, peers, cancellation);
             if (facts is not null && WhyNotAgain(self, facts) is { } reason)
             {
                 throw new FoundingException($"{UrlText.Of(url)} says that member '{options.Name}' {reason}");
@@ -127,7 +127,7 @@ internal static class MemberFounding
     /// two of three founders were removed and lost their data, they would still have a majority of the first
     /// configuration.
     /// </summary>
-    internal static string? WhyNotAgain(MemberIdentity self, ClusterFacts facts)
+    internal static string? WhyNotAgain(MemberIdentity self, ClusterInfo facts)
     {
         if (facts.ClusterId != self.ClusterId)
         {
@@ -147,12 +147,12 @@ internal static class MemberFounding
     private static Founding Join(ServerOptions options, PeerOptions peers, CancellationToken cancellation)
     {
         var problems = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        for (var patience = JoinPatience; patience > TimeSpan.Zero; patience -= AskAgain)
+        for (var timeLimit = JoinTimeLimit; timeLimit > TimeSpan.Zero; timeLimit -= AskAgain)
         {
             var answers = AskAll(OthersOf(options), peers, cancellation);
             var known = answers
                 .Select(static answer => answer.Facts)
-                .OfType<ClusterFacts>()
+                .OfType<ClusterInfo>()
                 .Where(static facts => facts.Membership.Voters.Count > 0)
                 .ToArray();
             if (Join(options, known, out var reason) is { } founding)
@@ -178,7 +178,7 @@ internal static class MemberFounding
     }
 
     /// <summary>Asks all members at the same time, because a host that is off does not answer for seconds.</summary>
-    private static (Uri Url, ClusterFacts? Facts, string? Problem)[] AskAll(
+    private static (Uri Url, ClusterInfo? Facts, string? Problem)[] AskAll(
         IEnumerable<Uri> others,
         PeerOptions peers,
         CancellationToken cancellation
@@ -188,7 +188,7 @@ internal static class MemberFounding
             Task.Factory.StartNew(
                 () =>
                 {
-                    var (facts, problem) = ClusterFacts.Ask(url, peers, cancellation);
+                    var (facts, problem) = ClusterInfo.Ask(url, peers, cancellation);
                     return (url, facts, problem);
                 },
                 CancellationToken.None,
@@ -205,7 +205,7 @@ internal static class MemberFounding
     /// one that has applied most, and any of them can report that this one has run.
     /// </summary>
     /// <returns>Null if this member cannot join. <paramref name="problem"/> has the reason.</returns>
-    internal static Founding? Join(ServerOptions options, IReadOnlyList<ClusterFacts> known, out string? problem)
+    internal static Founding? Join(ServerOptions options, IReadOnlyList<ClusterInfo> known, out string? problem)
     {
         var urls = Texts(options.InitialAdvertisePeerUrls).Order(StringComparer.Ordinal).ToArray();
         problem =

@@ -62,11 +62,11 @@ internal sealed class AuthGate(IStore store, NewMember newMember, CallerAuthenti
         var isNew = status.AppliedIndex == 0;
         if (isNew || status.HasLeader)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
-            patience.CancelAfter(isNew ? Timeout.InfiniteTimeSpan : CatchUpMax);
+            using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
+            timeLimit.CancelAfter(isNew ? Timeout.InfiniteTimeSpan : CatchUpMax);
             try
             {
-                if ((await store.ReadAsync(patience.Token).ConfigureAwait(false)).Auth.IsEnabled)
+                if ((await store.ReadAsync(timeLimit.Token).ConfigureAwait(false)).Auth.IsEnabled)
                 {
                     await CheckAsync(http, next, Guard.Root).ConfigureAwait(false);
                     return;
@@ -97,7 +97,7 @@ internal sealed class AuthGate(IStore store, NewMember newMember, CallerAuthenti
             (caller, var refusal) = await callers.IdentifyAsync(http).ConfigureAwait(false);
             refusal = caller is null
                 ? refusal
-                : await JudgeAsync(caller, guard, http.RequestAborted).ConfigureAwait(false);
+                : await EvaluateAsync(caller, guard, http.RequestAborted).ConfigureAwait(false);
             if (refusal != AuthRefusal.None)
             {
                 await AuthRefusalAnswer.WriteAsync(http, refusal).ConfigureAwait(false);
@@ -142,16 +142,16 @@ internal sealed class AuthGate(IStore store, NewMember newMember, CallerAuthenti
     /// <summary>
     /// This member may not have received a new right yet. So a call is refused only after a read of the newest state.
     /// </summary>
-    private async ValueTask<AuthRefusal> JudgeAsync(Caller caller, Guard guard, CancellationToken cancellation)
+    private async ValueTask<AuthRefusal> EvaluateAsync(Caller caller, Guard guard, CancellationToken cancellation)
     {
-        if (Judge(store.View.Auth, caller, guard) == AuthRefusal.None)
+        if (Evaluate(store.View.Auth, caller, guard) == AuthRefusal.None)
         {
             return AuthRefusal.None;
         }
 
         try
         {
-            return Judge((await store.ReadAsync(cancellation).ConfigureAwait(false)).Auth, caller, guard);
+            return Evaluate((await store.ReadAsync(cancellation).ConfigureAwait(false)).Auth, caller, guard);
         }
         catch (StoreException)
         {
@@ -159,7 +159,7 @@ internal sealed class AuthGate(IStore store, NewMember newMember, CallerAuthenti
         }
     }
 
-    public static AuthRefusal Judge(AuthState state, Caller? caller, Guard guard)
+    public static AuthRefusal Evaluate(AuthState state, Caller? caller, Guard guard)
     {
         var error = state.Identify(caller, out var rights);
         return error != StoreError.None ? AuthRefusals.Of(error)

@@ -86,7 +86,7 @@ internal sealed class JwtTokens : TokenIssuer
 
         return revision < state.Revision ? TokenVerdict.Bad(AuthRefusal.OldRevision)
             : revision > state.Revision ? TokenVerdict.Ahead with { Caller = new(name, revision) }
-            : Judge(state, new(name, revision));
+            : Evaluate(state, new(name, revision));
     }
 
     public override void Dispose()

@@ -24,7 +24,7 @@ internal sealed class OpenCalls(IStore store) : BackgroundService
         _calls.TryAdd(call, 0);
 
         // Rights may have changed after the check of the gate and before the call was in the list.
-        call.Judge(store.View.Auth);
+        call.Evaluate(store.View.Auth);
         return call;
     }
 
@@ -38,7 +38,7 @@ internal sealed class OpenCalls(IStore store) : BackgroundService
             var state = store.View.Auth;
             foreach (var (call, _) in _calls)
             {
-                call.Judge(state);
+                call.Evaluate(state);
             }
 
             await change.WaitAsync(stoppingToken).ConfigureAwait(false);
@@ -69,9 +69,9 @@ internal sealed class OpenCall : IDisposable
     /// <summary>The reason why the call was ended. None if it was not ended.</summary>
     public AuthRefusal Refusal { get; private set; }
 
-    public void Judge(AuthState state)
+    public void Evaluate(AuthState state)
     {
-        var refusal = AuthGate.Judge(state, _caller, _guard);
+        var refusal = AuthGate.Evaluate(state, _caller, _guard);
         lock (_lock)
         {
             if (refusal != AuthRefusal.None && !_isOver && Refusal == AuthRefusal.None)

@@ -87,7 +87,7 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
             }
 
             use.LastUsed = now;
-            return Judge(state, use.Caller);
+            return Evaluate(state, use.Caller);
         }
 
         return Read(state, token);
@@ -137,7 +137,7 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
             Encoding.UTF8.GetString(signed[UserOffset..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(9))
         );
-        var verdict = Judge(state, caller);
+        var verdict = Evaluate(state, caller);
         if (verdict.Caller is not null)
         {
             _uses.Set(token, new(caller, number, time.GetTimestamp()));

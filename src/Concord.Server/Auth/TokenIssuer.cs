@@ -35,7 +35,7 @@ internal abstract class TokenIssuer : IDisposable
     /// <summary>
     /// Checks the name in a genuine token against a state. It must be a user: an external issuer may write any name.
     /// </summary>
-    protected static TokenVerdict Judge(AuthState state, Caller caller) =>
+    protected static TokenVerdict Evaluate(AuthState state, Caller caller) =>
         caller.AuthRevision > state.Revision ? TokenVerdict.Ahead
         : state.User(caller.User) is { } user && user.ChangedRevision <= caller.AuthRevision ? TokenVerdict.Good(caller)
         : TokenVerdict.Bad(AuthRefusal.InvalidToken);

@@ -98,7 +98,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// </summary>
     public IAsyncDisposable CountAnswer(HttpContext http)
     {
-        var known = http.Features.Get<CallShare>();
+        var known = http.Features.Get<CallReservation>();
         var share = known ?? ShareOf(http, memory);
         return new AnswerAlone(
             CountedAnswer.Begin(http, share, () => _log.AnswerRefused(share.Address, memory.Taken, memory.Most)),
@@ -157,7 +157,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
 
     private static Func<long, bool> Counter(CallMemory room, string address, Action<string, long, long> refused)
     {
-        var kept = new KeptMemory(room, address);
+        var kept = new SharedReservation(room, address);
         return bytes =>
         {
             if (kept.TryResize(bytes))
@@ -170,9 +170,9 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         };
     }
 
-    private CallShare EnsureShare(HttpContext http)
+    private CallReservation EnsureShare(HttpContext http)
     {
-        if (http.Features.Get<CallShare>() is not { } share)
+        if (http.Features.Get<CallReservation>() is not { } share)
         {
             share = ShareOf(http, memory);
             http.Features.Set(share);
@@ -188,7 +188,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// </summary>
     public Task RefuseAsync(HttpContext http, Func<Task> answer)
     {
-        var share = new CallShare(_ofRefusals, ForwardedClient.AddressOf(http));
+        var share = new CallReservation(_ofRefusals, ForwardedClient.AddressOf(http));
         if (!share.TryBegin(0))
         {
             http.Abort();
@@ -202,13 +202,13 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// <inheritdoc cref="RequestCounter"/>
     public static void CountRequest(HttpContext http, int bytes)
     {
-        if (http.Features.Get<CallShare>()?.TryHold(bytes) == false)
+        if (http.Features.Get<CallReservation>()?.TryHold(bytes) == false)
         {
             throw EtcdErrors.TooManyRequests();
         }
     }
 
-    private static CallShare ShareOf(HttpContext http, CallMemory room) =>
+    private static CallReservation ShareOf(HttpContext http, CallMemory room) =>
         new(room, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http));
 
     /// <summary>The size of the headers in memory: two bytes for each character.</summary>
@@ -289,7 +289,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     }
 
     /// <param name="share">Null if somebody else disposes of it.</param>
-    private sealed class AnswerAlone(CountedAnswer answer, CallShare? share) : IAsyncDisposable
+    private sealed class AnswerAlone(CountedAnswer answer, CallReservation? share) : IAsyncDisposable
     {
         public async ValueTask DisposeAsync()
         {

@@ -23,8 +23,8 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
     private readonly Lock _lock = new();
 
     // Both lists are in the order in which the connections were made.
-    private readonly LinkedList<ConnectionPlace> _silent = [];
-    private readonly Dictionary<string, LinkedList<ConnectionPlace>> _ofAddress = [];
+    private readonly LinkedList<ConnectionSlot> _silent = [];
+    private readonly Dictionary<string, LinkedList<ConnectionSlot>> _ofAddress = [];
     private int _open;
     private long _refused;
 
@@ -39,7 +39,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
     public bool TryAdmit(ConnectionContext connection)
     {
         var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
-        ConnectionPlace? displaced = null;
+        ConnectionSlot? displaced = null;
         lock (_lock)
         {
             if (_open >= Most)
@@ -55,7 +55,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
                 Unlist(displaced);
             }
 
-            var place = new ConnectionPlace(this, connection, address, time.GetTimestamp());
+            var place = new ConnectionSlot(this, connection, address, time.GetTimestamp());
             if (!_ofAddress.TryGetValue(address, out var own))
             {
                 _ofAddress.Add(address, own = []);
@@ -78,7 +78,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
         return true;
     }
 
-    internal void Spoke(ConnectionPlace place)
+    internal void Spoke(ConnectionSlot place)
     {
         lock (_lock)
         {
@@ -86,7 +86,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
         }
     }
 
-    internal void Leave(ConnectionPlace place)
+    internal void Leave(ConnectionSlot place)
     {
         lock (_lock)
         {
@@ -95,7 +95,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
         }
     }
 
-    private ConnectionPlace? LongestSilent()
+    private ConnectionSlot? LongestSilent()
     {
         if (_silent.First?.Value is not { } place || time.GetElapsedTime(place.Since) < SilenceMax)
         {
@@ -106,7 +106,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
         return place;
     }
 
-    private ConnectionPlace? NewestOfCrowd(string newcomer)
+    private ConnectionSlot? NewestOfCrowd(string newcomer)
     {
         var own = _ofAddress.GetValueOrDefault(newcomer)?.Count ?? 0;
 
@@ -121,7 +121,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
         return crowd.Last!.Value;
     }
 
-    private void Unlist(ConnectionPlace place)
+    private void Unlist(ConnectionSlot place)
     {
         EndSilence(place);
         if (place.InAddress is { List: { } own } node)
@@ -135,7 +135,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
         }
     }
 
-    private void EndSilence(ConnectionPlace place)
+    private void EndSilence(ConnectionSlot place)
     {
         if (place.InSilent is { } node)
         {
@@ -146,7 +146,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
 }
 
 /// <summary>The place of a connection. It is a feature of the connection.</summary>
-internal sealed class ConnectionPlace(ConnectionLimit limit, ConnectionContext connection, string address, long since)
+internal sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext connection, string address, long since)
 {
     private int _hasLeft;
 
@@ -162,7 +162,7 @@ internal sealed class ConnectionPlace(ConnectionLimit limit, ConnectionContext c
             }
             finally
             {
-                connection.Features.Get<ConnectionPlace>()?.Leave();
+                connection.Features.Get<ConnectionSlot>()?.Leave();
             }
         };
 
@@ -173,10 +173,10 @@ internal sealed class ConnectionPlace(ConnectionLimit limit, ConnectionContext c
     public long Since { get; } = since;
 
     /// <summary>Null after the client has sent something. Guarded by the lock of the limit.</summary>
-    public LinkedListNode<ConnectionPlace>? InSilent { get; set; }
+    public LinkedListNode<ConnectionSlot>? InSilent { get; set; }
 
     /// <summary>Null after another connection got the place. Guarded by the lock of the limit.</summary>
-    public LinkedListNode<ConnectionPlace>? InAddress { get; set; }
+    public LinkedListNode<ConnectionSlot>? InAddress { get; set; }
 
     /// <summary>The client has sent its first bytes.</summary>
     public void Spoke() => limit.Spoke(this);

@@ -10,9 +10,12 @@ namespace Concord.Server.Calls;
 /// </summary>
 /// <param name="refused">Called when there is no room. The call is then ended, because a part of its answer may have
 /// been sent.</param>
-internal sealed class CountedAnswer(HttpContext http, IHttpResponseBodyFeature inner, CallShare share, Action refused)
-    : PipeWriter,
-        IHttpResponseBodyFeature
+internal sealed class CountedAnswer(
+    HttpContext http,
+    IHttpResponseBodyFeature inner,
+    CallReservation share,
+    Action refused
+) : PipeWriter, IHttpResponseBodyFeature
 {
     private readonly PipeWriter _output = inner.Writer;
     private Stream? _stream;
@@ -20,7 +23,7 @@ internal sealed class CountedAnswer(HttpContext http, IHttpResponseBodyFeature i
     private long _flushed;
 
     /// <summary>Counts everything that is written to a call from now on.</summary>
-    public static CountedAnswer Begin(HttpContext http, CallShare share, Action refused)
+    public static CountedAnswer Begin(HttpContext http, CallReservation share, Action refused)
     {
         var counted = new CountedAnswer(
             http,

@@ -11,7 +11,7 @@ namespace Concord.Server.Configs;
 internal sealed class ConfigAccess(ConfigStore store, TimeProvider time, ILogger<ConfigReleases> logger)
 {
     public ConfigStore Store(HttpContext http) =>
-        store.For(http.Caller(), http.Features.Get<CallShare>(), ForwardedClient.IsForPage(http));
+        store.For(http.Caller(), http.Features.Get<CallReservation>(), ForwardedClient.IsForPage(http));
 
     public ConfigViews Views(HttpContext http) => new(InTurn(http));
 
@@ -23,7 +23,7 @@ internal sealed class ConfigAccess(ConfigStore store, TimeProvider time, ILogger
     private ConfigStore InTurn(HttpContext http)
     {
         var own = Store(http);
-        own.Turn = http.Features.Get<ConfigTurns.Turn>();
+        own.Turn = http.Features.Get<ConfigCallLimiter.Turn>();
         return own;
     }
 }

@@ -264,7 +264,7 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                 var stored = new StoredDraft(path, draft, written);
                 return stored with
                 {
-                    Mark = ReadMark.Of(head, stored),
+                    Mark = ConfigETag.Of(head, stored),
                     Notes =
                     [
                         .. writer.Notes,

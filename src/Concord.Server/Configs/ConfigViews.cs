@@ -182,7 +182,7 @@ internal sealed class ConfigViews(ConfigStore store)
     }
 
     /// <summary>What is published (now, or after a release), and the draft.</summary>
-    public async Task<(long Release, ConfigDocument? Document, StoredDraft? Draft, ReadMark Mark)> ConfigurationAsync(
+    public async Task<(long Release, ConfigDocument? Document, StoredDraft? Draft, ConfigETag Mark)> ConfigurationAsync(
         ConfigPath path,
         long release,
         CancellationToken cancellation
@@ -206,7 +206,7 @@ internal sealed class ConfigViews(ConfigStore store)
 
         if (release == 0)
         {
-            return (head?.Release ?? 0, head is null ? null : state.Document(head), draft, ReadMark.Of(head, draft));
+            return (head?.Release ?? 0, head is null ? null : state.Document(head), draft, ConfigETag.Of(head, draft));
         }
 
         Releases.RollbackPlanner.Require(state, release, "release");

@@ -14,7 +14,7 @@ internal static class ConfigsSlice
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton(static provider => new ConfigStore(provider.GetRequiredService<IStore>()));
         services.AddSingleton<ConfigAccess>();
-        services.AddSingleton<ConfigTurns>();
+        services.AddSingleton<ConfigCallLimiter>();
         services.AddSingleton<ConfigHub>();
         services.AddSingleton<FleetInstances>();
         services.AddHostedService<ConfigStoreFollower>();
@@ -24,7 +24,7 @@ internal static class ConfigsSlice
             .AddServiceOptions<ConfigsService>(static options =>
             {
                 options.Interceptors.Add<ConfigErrorInterceptor>();
-                options.Interceptors.Add<ConfigTurns>();
+                options.Interceptors.Add<ConfigCallLimiter>();
             });
         services.AddSingleton<ConfigsService>();
         return services.AddConfigsRest();

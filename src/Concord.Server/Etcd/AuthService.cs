@@ -134,7 +134,7 @@ internal sealed class AuthService(
     )
     {
         var header = await ChangeAsync(new DeleteUser(request.Name), context).ConfigureAwait(false);
-        await LeasesOfDeleted.EndAsync(store, request.Name).ConfigureAwait(false);
+        await DeletedUserLeases.EndAsync(store, request.Name).ConfigureAwait(false);
         return new() { Header = header };
     }
 

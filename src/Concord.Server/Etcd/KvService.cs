@@ -101,7 +101,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
 
         // The framework writes the answer in one piece, so it is counted before it is made.
         var bytes = RangeAnswerWriter.Size(answer) + ((long)TransactionCost.PairBytes * answer.Result.Items.Count);
-        return http.Features.Get<CallShare>()?.TryHoldAnswer(bytes) == false
+        return http.Features.Get<CallReservation>()?.TryHoldAnswer(bytes) == false
             ? throw EtcdErrors.TooManyRequests()
             : answer.ToMessage();
     }
@@ -130,8 +130,10 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             var largest = request.KeysOnly ? 0 : found.Items.Max(static item => (long?)item.ValueSpan.Length) ?? 0;
             if (
                 largest > GatewayRange.LargeBytes
-                && context.GetHttpContext().Features.Get<CallShare>()?.TryReserveAnswer(GatewayRange.Copies * largest)
-                    == false
+                && context
+                    .GetHttpContext()
+                    .Features.Get<CallReservation>()
+                    ?.TryReserveAnswer(GatewayRange.Copies * largest) == false
             )
             {
                 throw EtcdErrors.TooManyRequests();

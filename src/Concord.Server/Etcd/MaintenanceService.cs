@@ -143,11 +143,11 @@ internal sealed class MaintenanceService(
             return;
         }
 
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(CatchUpMax);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(CatchUpMax);
         try
         {
-            await store.Raw.ReadAsync(patience.Token).ConfigureAwait(false);
+            await store.Raw.ReadAsync(timeLimit.Token).ConfigureAwait(false);
         }
         catch (Exception error)
             when (error is StoreException or OperationCanceledException && !cancellation.IsCancellationRequested)

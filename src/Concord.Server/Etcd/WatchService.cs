@@ -17,8 +17,11 @@ internal sealed class WatchService(EtcdStore store, CallerAuthenticator callers,
     {
         store.CheckLeader(context);
         var http = context.GetHttpContext();
-        using var session = new WatchSession(store, http.Response.BodyWriter, http.Features.Get<CallShare>(), () =>
-            callers.IdentifyAsync(http)
+        using var session = new WatchSession(
+            store,
+            http.Response.BodyWriter,
+            http.Features.Get<CallReservation>(),
+            () => callers.IdentifyAsync(http)
         );
         await streams.RunAsync(context, ending => session.RunAsync(requestStream, ending)).ConfigureAwait(false);
     }

@@ -23,7 +23,7 @@ namespace Concord.Server.Etcd;
 internal sealed class WatchSession(
     EtcdStore store,
     PipeWriter body,
-    CallShare? share,
+    CallReservation? share,
     Func<ValueTask<(Caller? Caller, AuthRefusal Refusal)>> identify
 ) : IDisposable
 {

@@ -52,11 +52,11 @@ internal sealed class ReplicaHealthCheck(IStore store, IStoreMaintenance mainten
     /// <summary>Makes a linearizable read, which needs a majority and a leader.</summary>
     public async Task<string?> ReadLinearizablyAsync(CancellationToken cancellation)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(ReadTimeout);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(ReadTimeout);
         try
         {
-            await store.ReadAsync(patience.Token);
+            await store.ReadAsync(timeLimit.Token);
             return null;
         }
         catch (StoreException error)

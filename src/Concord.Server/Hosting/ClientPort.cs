@@ -82,7 +82,7 @@ internal static class ClientPort
             return;
         }
 
-        connection.Features.Get<ConnectionPlace>()?.Spoke();
+        connection.Features.Get<ConnectionSlot>()?.Spoke();
         await (isHttp2.Value ? ServeHttp2Async(next, connection, gate) : next(connection));
     }
 

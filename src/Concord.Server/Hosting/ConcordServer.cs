@@ -375,7 +375,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         kestrel.Limits.Http2.KeepAlivePingTimeout =
             options.GrpcKeepaliveTimeout > TimeSpan.Zero ? options.GrpcKeepaliveTimeout : TimeSpan.MaxValue;
         kestrel.ConfigureEndpointDefaults(listen =>
-            listen.Use(ConnectionPlace.LeaveAtEnd).Use(InlineSockets.TakeTurns).Use(telemetry.Traffic.Count)
+            listen.Use(ConnectionSlot.LeaveAtEnd).Use(InlineSockets.TakeTurns).Use(telemetry.Traffic.Count)
         );
         foreach (var url in options.ListenClientUrls)
         {

@@ -67,11 +67,11 @@ internal static class ExposureCheck
             return true;
         }
 
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(CatchUpMax);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(CatchUpMax);
         try
         {
-            return (await store.ReadAsync(patience.Token)).Auth.IsEnabled;
+            return (await store.ReadAsync(timeLimit.Token)).Auth.IsEnabled;
         }
         catch (Exception error) when (error is StoreException or OperationCanceledException)
         {

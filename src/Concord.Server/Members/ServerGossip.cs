@@ -177,11 +177,11 @@ internal sealed class ServerGossip(
         await _stopping.CancelAsync();
         if (_member is { } member)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(GoodbyeMax);
+            using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeLimit.CancelAfter(GoodbyeMax);
             try
             {
-                await member.LeaveAsync(patience.Token);
+                await member.LeaveAsync(timeLimit.Token);
             }
             catch (Exception e) when (e is OperationCanceledException or GossipBusyException)
             {

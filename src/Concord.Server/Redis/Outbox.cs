@@ -9,7 +9,7 @@ namespace Concord.Server.Redis;
 /// finished its commands. So the message that a copy is old never arrives before the answer that the copy is made from.
 /// </summary>
 /// <param name="memory">Counts the notices. Null where memory is not counted.</param>
-internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider time, KeptMemory? memory = null)
+internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider time, SharedReservation? memory = null)
 {
     /// <summary>
     /// Notices that may wait for a client. If a thousand applications import some settings in five environments, their

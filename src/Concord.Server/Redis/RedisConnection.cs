@@ -37,7 +37,7 @@ internal sealed class RedisConnection : IDisposable
     private readonly PipeReader _input;
     private readonly Outbox _outbox;
     private readonly RedisSession _session;
-    private readonly CallShare _share;
+    private readonly CallReservation _share;
 
     /// <summary>The client has signed in, or it has sent a command and access is not checked.</summary>
     private bool _isKnown;
@@ -102,13 +102,13 @@ internal sealed class RedisConnection : IDisposable
         {
             Limits = _session.Refusal is null ? CommandLimits.Readers : CommandLimits.BeforeSignIn,
         };
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(_connection.ConnectionClosed);
-        patience.CancelAfter(SignInTimeMax);
-        await _redisPort.WaitUntilReadyAsync(patience.Token).ConfigureAwait(false);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(_connection.ConnectionClosed);
+        timeLimit.CancelAfter(SignInTimeMax);
+        await _redisPort.WaitUntilReadyAsync(timeLimit.Token).ConfigureAwait(false);
         while (!_session.IsOver && !_outbox.IsOver)
         {
             var result = await _input
-                .ReadAsync(_isKnown ? CancellationToken.None : patience.Token)
+                .ReadAsync(_isKnown ? CancellationToken.None : timeLimit.Token)
                 .ConfigureAwait(false);
             _outbox.BeginTurn();
             var isBroken = !await TryAnswerAsync(commands, result.Buffer).ConfigureAwait(false);
@@ -178,7 +178,7 @@ internal sealed class RedisConnection : IDisposable
         {
             // Until now, another connection could have been given its place.
             _isKnown = true;
-            _connection.Features.Get<ConnectionPlace>()?.Spoke();
+            _connection.Features.Get<ConnectionSlot>()?.Spoke();
         }
     }
 }

@@ -77,7 +77,7 @@ internal sealed class RedisListeners
     /// Users or rights have changed. Clients whose user is gone have to sign in again, and all clients drop their
     /// copies, since they may not be allowed to read them any more.
     /// </summary>
-    public void Judge(AuthState auth)
+    public void Evaluate(AuthState auth)
     {
         foreach (var (session, _) in _sessions)
         {

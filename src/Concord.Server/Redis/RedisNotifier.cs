@@ -24,7 +24,7 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
         var changes = store.Follower(redisPort.Time, redisPort.Log.FollowFailed);
         return Task.WhenAll(
             changes.FollowAsync([new(ConfigKeys.AllHeads)], Take, stoppingToken),
-            changes.FollowAuthAsync(() => redisPort.Listeners.Judge(store.View().Auth), stoppingToken),
+            changes.FollowAuthAsync(() => redisPort.Listeners.Evaluate(store.View().Auth), stoppingToken),
             changes.RunAsync(CatchUpAsync, stoppingToken)
         );
     }
@@ -56,9 +56,9 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
         {
             try
             {
-                using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                patience.CancelAfter(CatchUpMax);
-                await store.Read(patience.Token).ConfigureAwait(false);
+                using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+                timeLimit.CancelAfter(CatchUpMax);
+                await store.Read(timeLimit.Token).ConfigureAwait(false);
                 redisPort.BecomeReady();
             }
             catch (Exception error)

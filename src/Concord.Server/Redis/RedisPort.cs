@@ -23,7 +23,7 @@ internal sealed class RedisPort(
     /// How long a new client waits for this member to catch up, before it gets the error LOADING. Clients wait longer
     /// than that for a connection.
     /// </summary>
-    private static readonly TimeSpan PatienceMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WaitTimeLimit = TimeSpan.FromSeconds(2);
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<long, RedisSession> _sessions = new();
@@ -61,7 +61,7 @@ internal sealed class RedisPort(
         if (!IsReady)
         {
             await _ready
-                .Task.WaitAsync(PatienceMax, time, cancellation)
+                .Task.WaitAsync(WaitTimeLimit, time, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -168,7 +168,7 @@ internal sealed class RegionDirectory : IDisposable
         var (items, _) = await _local.ListAsync(prefix, 0, cancellation).ConfigureAwait(false);
         foreach (var (key, stored) in items.Where(item => item.Key != prefix + RegionKeys.Next))
         {
-            var value = ChangeTrail.Content(RegionAcceptor.Decode(stored).Value);
+            var value = ChangeIdHistory.Content(RegionAcceptor.Decode(stored).Value);
             await _known.LearnAsync(key[prefix.Length..], value, list.Number, cancellation).ConfigureAwait(false);
         }
 

@@ -17,7 +17,7 @@ internal sealed class RegionGroup : IDisposable
     /// How long a change may take. Then the call fails with an unknown outcome. The command line waits for 10 seconds,
     /// and must get this answer.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(8);
 
     /// <summary>The timeout for one phase, so that a lost answer does not use up the whole time.</summary>
     private static readonly TimeSpan PhaseMax = TimeSpan.FromSeconds(3);
@@ -58,8 +58,8 @@ internal sealed class RegionGroup : IDisposable
     {
         var (turn, proposer) = ProposerOf(key);
         await turn.WaitAsync(cancellation).ConfigureAwait(false);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(Patience);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(TimeLimit);
         var id = RandomId();
         var problems = new string?[Stores.Count];
         long firstVersion = 0;
@@ -72,14 +72,14 @@ internal sealed class RegionGroup : IDisposable
             {
                 var known = Known(key);
                 proposer.Observe(known.Promised, known.Version);
-                var result = await RunAsync(proposer, key, Once, problems, patience.Token).ConfigureAwait(false);
+                var result = await RunAsync(proposer, key, Once, problems, timeLimit.Token).ConfigureAwait(false);
                 if (result.Outcome == ChangeOutcome.Done)
                 {
-                    return new(happened ?? ChangeTrail.Content(result.Value), hasChanged);
+                    return new(happened ?? ChangeIdHistory.Content(result.Value), hasChanged);
                 }
 
                 var pause = PauseMilliseconds << Math.Min(attempt, 6);
-                await Task.Delay(RandomNumberGenerator.GetInt32(1, pause), patience.Token).ConfigureAwait(false);
+                await Task.Delay(RandomNumberGenerator.GetInt32(1, pause), timeLimit.Token).ConfigureAwait(false);
             }
 
             // Only the last call counts. An earlier one may have seen a value that never became final.
@@ -88,7 +88,7 @@ internal sealed class RegionGroup : IDisposable
                 if (firstVersion > 0)
                 {
                     // The outcome of an earlier attempt is not known, and the change must not happen twice.
-                    var version = ChangeTrail.VersionOf(present, firstVersion, id) ?? throw Unknown(true, problems);
+                    var version = ChangeIdHistory.VersionOf(present, firstVersion, id) ?? throw Unknown(true, problems);
                     happened = version > 0 ? new(version, content) : null;
                     if (happened is not null)
                     {
@@ -97,7 +97,7 @@ internal sealed class RegionGroup : IDisposable
                     }
                 }
 
-                var next = change(ChangeTrail.Content(present));
+                var next = change(ChangeIdHistory.Content(present));
                 hasChanged = next is not null;
                 if (next is null)
                 {
@@ -106,7 +106,7 @@ internal sealed class RegionGroup : IDisposable
 
                 content = next;
                 firstVersion = firstVersion == 0 ? present.Version + 1 : Math.Min(firstVersion, present.Version + 1);
-                return ChangeTrail.Write(present, id, next);
+                return ChangeIdHistory.Write(present, id, next);
             }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

@@ -26,7 +26,7 @@ internal sealed class RegionKeeper(
     /// After this time, the server that changes the list of regions has probably stopped. If not, two at once do no
     /// harm.
     /// </summary>
-    private static readonly TimeSpan MovePatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MoveTimeLimit = TimeSpan.FromSeconds(5);
 
     /// <summary>Enough to hide the latency to other regions, without overloading them.</summary>
     private const int ReadsAtOnce = 16;
@@ -139,7 +139,7 @@ internal sealed class RegionKeeper(
                     continue;
                 }
 
-                var value = ChangeTrail.Content(register.Newest);
+                var value = ChangeIdHistory.Content(register.Newest);
                 await values.Known.LearnAsync(key, value, group.List.Number, cancellation).ConfigureAwait(false);
             }
 
@@ -179,7 +179,7 @@ internal sealed class RegionKeeper(
         var next = group.List.Next;
         if (next is null && _registers.TryGetValue(RegionKeys.Next, out var register) && register.IsDecided)
         {
-            next = RegionList.Decode(ChangeTrail.Content(register.Newest).Data.Span);
+            next = RegionList.Decode(ChangeIdHistory.Content(register.Newest).Data.Span);
         }
 
         if (next is null || next.Regions.Count == 0)
@@ -191,7 +191,7 @@ internal sealed class RegionKeeper(
         {
             _moving = store.Time.GetTimestamp();
         }
-        else if (store.Time.GetElapsedTime(_moving) > MovePatience)
+        else if (store.Time.GetElapsedTime(_moving) > MoveTimeLimit)
         {
             _moving = store.Time.GetTimestamp();
             _log.Continues(next.Number);

@@ -45,7 +45,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
         var copies = Copies(
             values.ToDictionary(
                 static one => one.Key,
-                static one => one.Value with { Data = ChangeTrail.Write(default, 0, one.Value.Data.Span) }
+                static one => one.Value with { Data = ChangeIdHistory.Write(default, 0, one.Value.Data.Span) }
             )
         );
         await BeginAsync(local, here, list, copies, cancellation).ConfigureAwait(false);

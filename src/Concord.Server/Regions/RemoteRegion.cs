@@ -13,24 +13,24 @@ namespace Concord.Server.Regions;
 internal sealed class RemoteRegion : IRegionStore
 {
     /// <summary>The timeout for one server. After it, the next server is asked.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>The timeout for all servers together. A lost region must not keep the others waiting.</summary>
-    private static readonly TimeSpan PatienceInAll = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan TotalTimeLimit = TimeSpan.FromSeconds(4);
 
     /// <summary>
     /// The timeout for a list. It may have all values, which takes long between continents. With a short timeout, a new
     /// leader would never learn them, and a change of the regions would never end.
     /// </summary>
-    private static readonly TimeSpan ListPatience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ListTimeLimit = TimeSpan.FromMinutes(10);
 
     /// <summary>
     /// A server that is lost during a list is noticed sooner. It is pinged after this time of silence, and must answer
-    /// within <see cref="PingPatience"/>.
+    /// within <see cref="PingTimeLimit"/>.
     /// </summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(3);
 
-    private static readonly TimeSpan PingPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PingTimeLimit = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan ReconnectMax = TimeSpan.FromSeconds(1);
 
@@ -66,9 +66,9 @@ internal sealed class RemoteRegion : IRegionStore
                         {
                             UseProxy = false,
                             EnableMultipleHttp2Connections = true,
-                            ConnectTimeout = PingPatience,
+                            ConnectTimeout = PingTimeLimit,
                             KeepAlivePingDelay = SilenceMax,
-                            KeepAlivePingTimeout = PingPatience,
+                            KeepAlivePingTimeout = PingTimeLimit,
                             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
                         },
                         DisposeHttpClient = true,
@@ -109,7 +109,7 @@ internal sealed class RemoteRegion : IRegionStore
                 },
             })
         );
-        var answer = await CallAsync((keys, options) => keys.TxnAsync(request, options), Patience, cancellation)
+        var answer = await CallAsync((keys, options) => keys.TxnAsync(request, options), TimeLimit, cancellation)
             .ConfigureAwait(false);
         return new(
             answer.Succeeded,
@@ -135,7 +135,7 @@ internal sealed class RemoteRegion : IRegionStore
             RangeEnd = ByteString.CopyFromUtf8(EndOf(prefix)),
             MinModRevision = after + 1,
         };
-        var answer = await CallAsync((keys, options) => keys.RangeAsync(request, options), ListPatience, cancellation)
+        var answer = await CallAsync((keys, options) => keys.RangeAsync(request, options), ListTimeLimit, cancellation)
             .ConfigureAwait(false);
         return (
             [.. answer.Kvs.Select(static pair => (pair.Key.ToStringUtf8(), pair.Value.ToByteArray()))],
@@ -178,7 +178,7 @@ internal sealed class RemoteRegion : IRegionStore
 
     private async Task<T> CallAsync<T>(
         Func<KV.KVClient, CallOptions, AsyncUnaryCall<T>> call,
-        TimeSpan patience,
+        TimeSpan timeLimit,
         CancellationToken cancellation
     )
     {
@@ -202,13 +202,13 @@ internal sealed class RemoteRegion : IRegionStore
                 {
                     var token = await new Concord.Protocol.Etcd.Auth.AuthClient(channel).AuthenticateAsync(
                         new() { Name = _region.User, Password = _region.Password },
-                        deadline: now + Patience,
+                        deadline: now + TimeLimit,
                         cancellationToken: cancellation
                     );
                     _headers = new() { { EtcdHeaders.Token, token.Token } };
                 }
 
-                return await call(new(channel), new(_headers, now + patience, cancellation));
+                return await call(new(channel), new(_headers, now + timeLimit, cancellation));
             }
             catch (RpcException error)
             {
@@ -224,7 +224,7 @@ internal sealed class RemoteRegion : IRegionStore
 
                 if (
                     failures + 1 >= _channels.Length + (_region.User.Length > 0 ? 1 : 0)
-                    || Stopwatch.GetElapsedTime(began) + Patience > PatienceInAll
+                    || Stopwatch.GetElapsedTime(began) + TimeLimit > TotalTimeLimit
                 )
                 {
                     throw new RegionException(Problem(error), error);

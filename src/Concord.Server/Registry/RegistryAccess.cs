@@ -16,7 +16,7 @@ internal sealed class RegistryAccess(RegistryStore store, TimeProvider time)
     private readonly RegistryRoom _room = new(MemoryShare.RecordBytes(ProcessLimits.MemoryBytes), time);
 
     public RegistryStore Store(HttpContext http) =>
-        store.For(http.Caller(), http.Features.Get<CallShare>(), ForwardedClient.IsForPage(http));
+        store.For(http.Caller(), http.Features.Get<CallReservation>(), ForwardedClient.IsForPage(http));
 
     /// <exception cref="Model.RegistryException">The agent name is invalid.</exception>
     public RegistryWriter Writer(HttpContext http) => new(Store(http), time) { Node = NodeOf(http), Room = _room };

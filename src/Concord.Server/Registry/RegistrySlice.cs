@@ -32,7 +32,7 @@ internal static class RegistrySlice
         services.AddHostedService<ExpirySweeper>();
         services.AddSingleton(new CheckTargets(options.CheckPrivateTargets, options.CheckRedirectHosts));
         services.AddSingleton<HealthProbes>();
-        services.AddSingleton<CheckBoard>();
+        services.AddSingleton<AgentCheckIndex>();
         services.AddHostedService<CheckRunner>();
         services.AddSingleton<AgentPresence>();
         services.AddHostedService(static provider => provider.GetRequiredService<AgentPresence>());

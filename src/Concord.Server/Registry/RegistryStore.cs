@@ -23,7 +23,7 @@ internal sealed class RegistryStore : CallerStore
         : base(store, caller, isServer) => _others = others;
 
     /// <summary>The call that uses the store, to account for kept memory; null if calls are not counted.</summary>
-    public CallShare? Call { get; private init; }
+    public CallReservation? Call { get; private init; }
 
     /// <summary>The user whose permissions are checked; empty: none.</summary>
     public string User => Caller?.User ?? "";
@@ -47,7 +47,7 @@ internal sealed class RegistryStore : CallerStore
         Store.KeepAliveAsync(lease, cancellation);
 
     /// <summary>The store as one caller may use it.</summary>
-    public RegistryStore For(Caller? caller, CallShare? call = null, bool isForPage = false) =>
+    public RegistryStore For(Caller? caller, CallReservation? call = null, bool isForPage = false) =>
         new(Store, caller, isServer: false, _others) { Call = call, IsForPage = isForPage };
 
     /// <summary>The permissions of the caller in a state.</summary>

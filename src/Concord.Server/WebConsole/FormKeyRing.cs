@@ -20,7 +20,7 @@ internal sealed class FormKeyRing(IStore store) : IXmlRepository
     /// A person waits for the page. An election is over within this time. Without a leader the page is shown without a
     /// key.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(5);
 
     private long _read;
 
@@ -71,10 +71,10 @@ internal sealed class FormKeyRing(IStore store) : IXmlRepository
 
     private CommandResult Propose(WriteCommand write)
     {
-        using var patience = new CancellationTokenSource(Patience, store.Time);
+        using var timeLimit = new CancellationTokenSource(TimeLimit, store.Time);
         try
         {
-            return store.ProposeAsync(write, patience.Token).AsTask().GetAwaiter().GetResult();
+            return store.ProposeAsync(write, timeLimit.Token).AsTask().GetAwaiter().GetResult();
         }
         catch (OperationCanceledException)
         {

@@ -15,7 +15,7 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
     /// <summary>The objects of a message take about this many times its size.</summary>
     private const int Copies = 6;
 
-    private readonly CallShare? _share = http.Features.Get<CallShare>();
+    private readonly CallReservation? _share = http.Features.Get<CallReservation>();
 
     /// <summary>A form may have been carried out already, so its page must not say that nothing was saved.</summary>
     private readonly StatusCode _refusal = HttpMethods.IsGet(http.Request.Method)

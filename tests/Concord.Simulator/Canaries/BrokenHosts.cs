@@ -181,7 +181,7 @@ internal sealed class BrokenCore(BrokenRules rules) : HostRules
     public override RaftOptions Core(RaftOptions options) => options with { Broken = rules };
 }
 
-internal sealed class BrokenReplica(BrokenNode rules) : HostRules
+internal sealed class BrokenReplica(BrokenNodeRules rules) : HostRules
 {
     public override NodeOptions Node(NodeOptions options) => options with { Broken = rules };
 }

@@ -99,14 +99,14 @@ internal sealed record Canary(
             "settled-by-append",
             "who waits for a command is told that it is superseded when a later leader has appended at its place",
             400,
-            () => new BrokenReplica(BrokenNode.SettlesByAppend),
+            () => new BrokenReplica(BrokenNodeRules.SettlesByAppend),
             IsRare: true
         ),
         new(
             "export-by-log",
             "a backup cannot begin while a snapshot is on its way in",
             2000,
-            () => new BrokenReplica(BrokenNode.ExportsByLog),
+            () => new BrokenReplica(BrokenNodeRules.ExportsByLog),
             IsRare: true
         ),
         new(
@@ -120,14 +120,14 @@ internal sealed record Canary(
             "expires-revoked",
             "a lease that was revoked and granted again ends when the time of the old one does",
             400,
-            () => new BrokenReplica(BrokenNode.ExpiresRevoked),
+            () => new BrokenReplica(BrokenNodeRules.ExpiresRevoked),
             IsRare: true
         ),
         new(
             "reads-alone-beside-learners",
             "a lone voter with learners answers reads without a round",
             1000,
-            () => new BrokenReplica(BrokenNode.ReadsAloneBesideLearners),
+            () => new BrokenReplica(BrokenNodeRules.ReadsAloneBesideLearners),
             Members: 1,
             IsRare: true
         ),

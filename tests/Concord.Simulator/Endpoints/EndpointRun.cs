@@ -274,7 +274,7 @@ internal sealed class EndpointRun
     {
         var ring = new EndpointRing(options);
         ServerChannel[] ways = [.. _servers.Select(server => new ServerChannel(server, options))];
-        var pulse = new EndpointPulse(ring, at => ways[at], options, NullLogger.Instance);
+        var pulse = new EndpointProbe(ring, at => ways[at], options, NullLogger.Instance);
         return new(ring, at => ways[at], tokens: null, pulse, options, NullLogger.Instance);
     }
 

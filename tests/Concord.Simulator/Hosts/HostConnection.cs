@@ -9,7 +9,7 @@ namespace Concord.Simulator.Hosts;
 /// and in order. If one is lost, the connection breaks, and each end notices that later.
 /// </summary>
 /// <param name="there">The number of the host at the other end.</param>
-internal sealed class HostConnection(HostProcess process, Dice dice, int there, PeerLane lane) : IDisposable
+internal sealed class HostConnection(HostProcess process, Dice dice, int there, PeerConnectionKind lane) : IDisposable
 {
     /// <summary>The frames that the process has not read yet, for example because it is paused.</summary>
     private readonly Queue<Arrival> _arrived = new();
@@ -28,7 +28,7 @@ internal sealed class HostConnection(HostProcess process, Dice dice, int there, 
 
     private Simulation World => process.World;
 
-    private MessageKinds Kind => lane == PeerLane.Snapshot ? MessageKinds.Snapshots : MessageKinds.None;
+    private MessageKinds Kind => lane == PeerConnectionKind.Snapshot ? MessageKinds.Snapshots : MessageKinds.None;
 
     /// <summary>Creates the other end, in the process that accepts the connection.</summary>
     public HostConnection AcceptedBy(HostProcess other, Dice otherDice) =>
@@ -144,7 +144,7 @@ internal sealed class HostConnection(HostProcess process, Dice dice, int there, 
             }
             // Any other error on a connection for messages is a bug: a member has not understood an intact frame.
             catch (IOException error)
-                when (arrival.IsDamaged || error is PeerRefusedException || lane == PeerLane.Snapshot)
+                when (arrival.IsDamaged || error is PeerRefusedException || lane == PeerConnectionKind.Snapshot)
             {
                 World.Wire.Reset();
                 Close(error);

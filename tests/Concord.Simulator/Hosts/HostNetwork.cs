@@ -13,7 +13,7 @@ internal sealed class HostNetwork(HostProcess process, PeerNetwork network) : IP
 
     public void Follow(Membership membership) => network.Follow(membership);
 
-    public void Publish(ClusterFacts facts) => network.Publish(facts);
+    public void Publish(ClusterInfo facts) => network.Publish(facts);
 
     public bool Send(RaftMessage message)
     {

@@ -111,11 +111,11 @@ internal sealed class HostTransport(HostProcess process, PeerOptions options, Sn
         connection.Send(answer);
         switch (lane)
         {
-            case PeerLane.Messages:
+            case PeerConnectionKind.Messages:
                 connection.Received = reader => _network.Receive(hello.From, reader);
                 connection.Ended = reason => _network.Ended(hello.From, reason.Message);
                 break;
-            case PeerLane.Snapshot:
+            case PeerConnectionKind.Snapshot:
                 ReceiveSnapshot(hello.From, connection);
                 break;
             default:

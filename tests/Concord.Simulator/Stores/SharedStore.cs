@@ -72,7 +72,7 @@ internal sealed class SharedStore
 
                 return new StoreAnswer.Done(_version = ++_newest);
             case StoreRequest.Confirm confirm when confirm.Version == _version:
-                _life += confirm.ShowsLife ? 1 : 0;
+                _life += confirm.IsHeartbeat ? 1 : 0;
                 return new StoreAnswer.Done(_version);
             case StoreRequest.ReadBlocks read:
                 return new StoreAnswer.Blocks([

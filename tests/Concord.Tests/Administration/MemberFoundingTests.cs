@@ -22,7 +22,7 @@ public sealed class MemberFoundingTests
             self,
             new("n7", ["http://h7:2380"], hasRun ? ["http://h7:2379"] : [])
         );
-        var facts = new ClusterFacts(
+        var facts = new ClusterInfo(
             1,
             new(1),
             new(1),
@@ -51,7 +51,7 @@ public sealed class MemberFoundingTests
     public void A_removed_founder_does_not_found_the_cluster_again()
     {
         var removed = new MemberIdentity(1, 7, "n7");
-        var facts = new ClusterFacts(
+        var facts = new ClusterInfo(
             1,
             new(1),
             new(1),
@@ -87,7 +87,7 @@ public sealed class MemberFoundingTests
 
         Assert.Equal(hasRun ? null : 7ul, founding?.Identity.MemberId);
 
-        static ClusterFacts Facts(long applied, params (ulong Id, string[] ClientUrls)[] members) =>
+        static ClusterInfo Facts(long applied, params (ulong Id, string[] ClientUrls)[] members) =>
             new(
                 1,
                 new(1),

@@ -152,7 +152,7 @@ public sealed class AgentOutageTests : IDisposable
         await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
         var upstream = new Upstream(client, options, new(options, log), log);
 
-        Assert.True(upstream.ProbeTimeout > EndpointPulse.Silence + client.Options.ConnectTimeout);
+        Assert.True(upstream.ProbeTimeout > EndpointProbe.Silence + client.Options.ConnectTimeout);
         upstream.Away("no server answers");
         Assert.Equal(TimeSpan.FromSeconds(2), upstream.ProbeTimeout);
     }

@@ -214,7 +214,7 @@ public sealed class ReconnectingStreamTests
 
         public Task<LostStream> RefuseAsync(ConcordException reason) => LeaveAsync(reason, CancellationToken.None);
 
-        protected override OpenStream Open(EndpointVisit visit, CancellationTokenSource end, CancellationToken stop)
+        protected override OpenStream Open(StreamAttempt visit, CancellationTokenSource end, CancellationToken stop)
         {
             var script = open(visit.At);
             return new(script, script, Task.CompletedTask);

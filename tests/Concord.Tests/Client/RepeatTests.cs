@@ -90,7 +90,7 @@ public sealed class RepeatTests : IAsyncLifetime
         const string method = "/etcdserverpb.KV/Txn";
 
         Assert.True(
-            RepeatRules.IsRead(
+            RetryRules.IsRead(
                 method,
                 new TxnRequest
                 {
@@ -102,9 +102,9 @@ public sealed class RepeatTests : IAsyncLifetime
                 }
             )
         );
-        Assert.False(RepeatRules.IsRead(method, new TxnRequest { Success = { read }, Failure = { write } }));
+        Assert.False(RetryRules.IsRead(method, new TxnRequest { Success = { read }, Failure = { write } }));
         Assert.False(
-            RepeatRules.IsRead(
+            RetryRules.IsRead(
                 method,
                 new TxnRequest { Success = { new RequestOp { RequestTxn = new() { Failure = { write } } } } }
             )
@@ -131,7 +131,7 @@ public sealed class RepeatTests : IAsyncLifetime
             .ToList();
 
         Assert.Contains("/concord.v1.Registry/ListServiceInstances", looks);
-        Assert.All(looks, method => Assert.True(RepeatRules.IsRead(method, new()), method));
+        Assert.All(looks, method => Assert.True(RetryRules.IsRead(method, new()), method));
     }
 
     [Fact]

@@ -90,7 +90,7 @@ public sealed class ConfigMemoryTests
         await using var server = await AuthServer.StartAsync();
         using var http = new HttpClient { BaseAddress = new(server.Url) };
         await PublishAsync(http, keys: 1);
-        var turns = server.Server.Services.GetRequiredService<ConfigTurns>();
+        var turns = server.Server.Services.GetRequiredService<ConfigCallLimiter>();
         for (var i = 0; i < turns.Places; i++)
         {
             await turns.Editing.EnterAsync("others", Cancellation);

@@ -986,6 +986,6 @@ public sealed class DraftWritingTests
     private static Task<string> MarkAsync(ConfigCentre centre)
     {
         var state = centre.Store.State();
-        return Task.FromResult(Server.Configs.Edits.ReadMark.Of(state.Head(Orders), state.Draft(Orders)).ToString());
+        return Task.FromResult(Server.Configs.Edits.ConfigETag.Of(state.Head(Orders), state.Draft(Orders)).ToString());
     }
 }

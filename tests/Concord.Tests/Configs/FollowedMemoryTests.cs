@@ -16,7 +16,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
 {
     private readonly ConfigCentre _centre = new();
     private readonly CallMemory _memory = new(1_000_000);
-    private readonly List<CallShare> _calls = [];
+    private readonly List<CallReservation> _calls = [];
 
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
 

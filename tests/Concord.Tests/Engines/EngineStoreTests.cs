@@ -57,7 +57,7 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
         var created = Assert.IsType<StoreAnswer.Done>(await AskAsync(leader, new StoreRequest.Write(0, record, null)));
         var before = Assert.IsType<StoreAnswer.Found>(await AskAsync(other, new StoreRequest.Read()));
 
-        await AskAsync(leader, new StoreRequest.Confirm(created.Version, ShowsLife: true));
+        await AskAsync(leader, new StoreRequest.Confirm(created.Version, IsHeartbeat: true));
 
         var after = Assert.IsType<StoreAnswer.Found>(await AskAsync(other, new StoreRequest.Read()));
         Assert.Equal(before.Version, after.Version);

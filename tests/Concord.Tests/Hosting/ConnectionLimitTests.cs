@@ -24,8 +24,8 @@ public sealed class ConnectionLimitTests
         Assert.False(limit.TryAdmit(third));
         Assert.Equal((2, 1L), (limit.Open, limit.Refused));
 
-        first.Features.Get<ConnectionPlace>()!.Leave();
-        first.Features.Get<ConnectionPlace>()!.Leave();
+        first.Features.Get<ConnectionSlot>()!.Leave();
+        first.Features.Get<ConnectionSlot>()!.Leave();
         Assert.Equal(1, limit.Open);
         Assert.True(limit.TryAdmit(third));
     }
@@ -37,7 +37,7 @@ public sealed class ConnectionLimitTests
         var (speaks, silent) = (Connection(), Connection());
         limit.TryAdmit(speaks);
         limit.TryAdmit(silent);
-        speaks.Features.Get<ConnectionPlace>()!.Spoke();
+        speaks.Features.Get<ConnectionSlot>()!.Spoke();
         Assert.False(limit.TryAdmit(Connection()));
 
         _time.Advance(TimeSpan.FromSeconds(6));
@@ -53,7 +53,7 @@ public sealed class ConnectionLimitTests
         var limit = new ConnectionLimit(6, _time, NullLogger.Instance);
         var crowd = Enumerable.Range(0, 6).Select(_ => Connection("10.0.0.1")).ToList();
         Assert.All(crowd, one => Assert.True(limit.TryAdmit(one)));
-        crowd.ForEach(static one => one.Features.Get<ConnectionPlace>()!.Spoke());
+        crowd.ForEach(static one => one.Features.Get<ConnectionSlot>()!.Spoke());
         Assert.False(limit.TryAdmit(Connection("10.0.0.1")));
 
         // The newest connections are closed, until the other address has half as many.
@@ -62,7 +62,7 @@ public sealed class ConnectionLimitTests
         Assert.False(limit.TryAdmit(Connection("10.0.0.2")));
         Assert.Equal([false, false, false, false, true, true], crowd.Select(static one => one.IsAborted));
 
-        crowd.ForEach(static one => one.Features.Get<ConnectionPlace>()!.Leave());
+        crowd.ForEach(static one => one.Features.Get<ConnectionSlot>()!.Leave());
         Assert.Equal(2, limit.Open);
     }
 

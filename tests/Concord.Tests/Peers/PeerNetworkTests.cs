@@ -276,7 +276,7 @@ public sealed class PeerNetworkTests
         };
         a.Network.Publish(new(77, a.Id, new(4), new(12), membership));
 
-        var (facts, problem) = ClusterFacts.Ask(new(a.Url), b.Options, Patience);
+        var (facts, problem) = ClusterInfo.Ask(new(a.Url), b.Options, Patience);
 
         Assert.Null(problem);
         Assert.Equal(
@@ -296,7 +296,7 @@ public sealed class PeerNetworkTests
         }
 
         using PeerEnd a = new(1);
-        var (facts, problem) = ClusterFacts.Ask(new($"http://127.0.0.1:{port}"), a.Options, Patience);
+        var (facts, problem) = ClusterInfo.Ask(new($"http://127.0.0.1:{port}"), a.Options, Patience);
 
         Assert.Null(facts);
         Assert.Contains("refused", problem, StringComparison.OrdinalIgnoreCase);
@@ -305,7 +305,7 @@ public sealed class PeerNetworkTests
     private static PeerHello Hello(PeerOptions options, MemberId to) =>
         new(
             PeerVersions.Spoken,
-            PeerLane.Messages,
+            PeerConnectionKind.Messages,
             options.Identity.ClusterId,
             new(options.Identity.MemberId),
             to,

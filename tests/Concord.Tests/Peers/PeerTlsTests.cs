@@ -143,7 +143,7 @@ public sealed class PeerTlsTests
     {
         using PeerEnd from = new(9);
         var options = from.Options with { Tls = tls };
-        var hello = new PeerHello(PeerVersions.Spoken, PeerLane.Messages, 1, from.Id, to.Id, "n9", []);
+        var hello = new PeerHello(PeerVersions.Spoken, PeerConnectionKind.Messages, 1, from.Id, to.Id, "n9", []);
         return PeerConnection.Open(new(to.Url), hello, options, Patience);
     }
 

@@ -67,7 +67,7 @@ public sealed class SnapshotTransferTests
         var directory = Concord.Node.MemberDirectory.Empty.With(b.Id, new("n2", [a.Url], []));
         a.Network.Follow(membership with { Context = directory.Encode() });
         var cluster = b.Options.Identity.ClusterId;
-        var hello = new PeerHello(PeerVersions.Spoken, PeerLane.Messages, cluster, b.Id, a.Id, "n2", [b.Url]);
+        var hello = new PeerHello(PeerVersions.Spoken, PeerConnectionKind.Messages, cluster, b.Id, a.Id, "n2", [b.Url]);
         using var connection = PeerConnection.Open(new(a.Url), hello, b.Options, Patience);
         using var sender = Sender(a, storage);
 
@@ -127,16 +127,16 @@ public sealed class SnapshotTransferTests
         {
             Assert.True(connection.Reader.TryRead(out _));
             var frames = new FrameBuffer();
-            SnapshotLane.WriteNumber(Known, frames);
+            SnapshotFrames.WriteNumber(Known, frames);
             connection.Send(frames);
             long bytes;
-            while (SnapshotLane.TryReadPiece(connection.Reader, out var piece, out bytes, out _))
+            while (SnapshotFrames.TryReadPiece(connection.Reader, out var piece, out bytes, out _))
             {
                 pieces.Add(piece.Length);
             }
 
             frames.Clear();
-            SnapshotLane.WriteNumber(bytes, frames);
+            SnapshotFrames.WriteNumber(bytes, frames);
             connection.Send(frames);
         }
     }

@@ -50,7 +50,7 @@ public sealed class RegionFaultTests
             await AskAsync(region, new ProposerRequest.Prepare(high), list.Number);
         }
 
-        var given = new RegisterValue(2, ChangeTrail.Write(default, 7, "given up"u8));
+        var given = new RegisterValue(2, ChangeIdHistory.Write(default, 7, "given up"u8));
         await AskAsync(list.Regions[0], new ProposerRequest.Accept(high, given, new(51, 7)), list.Number);
 
         string[] wanted = ["a", "b", "c", "d"];
@@ -144,7 +144,7 @@ public sealed class RegionFaultTests
         await _world.FoundAsync("a", "b", "c");
         await _world.SetAsync("a", Key, "free");
         var list = await _world.ListOf("a");
-        var rival = RegionAcceptor.Encode(new(100, 1), new(2, ChangeTrail.Write(default, 1, "rival"u8)));
+        var rival = RegionAcceptor.Encode(new(100, 1), new(2, ChangeIdHistory.Write(default, 1, "rival"u8)));
         var calls = 0;
         _world["a"].Loses = step => calls == 1 && !Writes(step, "mine") || Writes(step, "rival");
         _world["b"].Loses = step => calls == 1 && Writes(step, "mine") || calls == 2;

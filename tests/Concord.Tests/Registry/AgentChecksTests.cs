@@ -27,7 +27,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
     private static readonly IPNetwork Loopback = IPNetwork.Parse("127.0.0.0/8");
 
     private readonly RegistryCentre _centre = new(store: static time => new FullStore(time));
-    private readonly CheckBoard _board = new();
+    private readonly AgentCheckIndex _board = new();
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly HealthProbes _probes = new(new([Loopback], []));
     private readonly CheckRunner _runner;
@@ -96,7 +96,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         var left = _centre.Time.GetTimestamp();
         await UntilAsync(() => _centre.Find("web", "a")!.State == InstanceState.Passing);
         Assert.True(
-            _centre.Time.GetElapsedTime(left) >= CheckOwnership.Patience,
+            _centre.Time.GetElapsedTime(left) >= CheckOwnership.TimeLimit,
             $"after {_centre.Time.GetElapsedTime(left)}"
         );
         Assert.True(Volatile.Read(ref _looks) > looks);
@@ -113,7 +113,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         await RegisterAsync("a", "host-a");
         await UntilAsync(() => _board.Count == 1);
         var memory = new CallMemory(1 << 20);
-        using var share = new CallShare(memory, "agent");
+        using var share = new CallReservation(memory, "agent");
 
         using var stream = new CheckStream(new("host-a", _board, _centre.Store, _centre.Time, share: share), () => { });
         await stream.NextAsync();
@@ -171,7 +171,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         var begun = _centre.Time.GetTimestamp();
         await RegisterAsync("a", "host-a");
         await UntilAsync(() => runner.RunningCount == 1);
-        Assert.True(_centre.Time.GetElapsedTime(begun) < CheckOwnership.Patience);
+        Assert.True(_centre.Time.GetElapsedTime(begun) < CheckOwnership.TimeLimit);
         await runner.StopAsync(default);
     }
 

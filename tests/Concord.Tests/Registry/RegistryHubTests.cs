@@ -152,8 +152,8 @@ public sealed class RegistryHubTests : IAsyncDisposable
 
         Assert.Equal(0, memory.Taken);
 
-        Task<InstancesFollowing> StartAsync(string service) =>
-            InstancesFollowing.StartAsync(_centre.Hub, store, RegistryCentre.Query(service), 0, Patience);
+        Task<InstancesSubscription> StartAsync(string service) =>
+            InstancesSubscription.StartAsync(_centre.Hub, store, RegistryCentre.Query(service), 0, Patience);
     }
 
     [Fact]
@@ -161,7 +161,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     {
         var memory = new CallMemory(50_000);
         var store = _centre.Store.For(null, new(memory, "here"));
-        using var following = await InstancesFollowing.StartAsync(
+        using var following = await InstancesSubscription.StartAsync(
             _centre.Hub,
             store,
             RegistryCentre.Query("orders"),
@@ -383,8 +383,14 @@ public sealed class RegistryHubTests : IAsyncDisposable
 
         // These followers have no time limit, because the filling takes long on a busy machine. Each wait has its own.
         var (hub, store, cancellation) = (_centre.Hub, _centre.Store, TestContext.Current.CancellationToken);
-        using var all = await InstancesFollowing.StartAsync(hub, store, RegistryCentre.Query(), 0, cancellation);
-        using var tiny = await InstancesFollowing.StartAsync(hub, store, RegistryCentre.Query("tiny"), 0, cancellation);
+        using var all = await InstancesSubscription.StartAsync(hub, store, RegistryCentre.Query(), 0, cancellation);
+        using var tiny = await InstancesSubscription.StartAsync(
+            hub,
+            store,
+            RegistryCentre.Query("tiny"),
+            0,
+            cancellation
+        );
         await NextAsync(all);
         await NextAsync(tiny);
         for (var service = 0; service < 6; service++)
@@ -536,7 +542,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     [Fact]
     public async Task Many_filtered_watches_do_not_block_a_watch_of_a_whole_service()
     {
-        var parts = new List<InstancesFollowing>();
+        var parts = new List<InstancesSubscription>();
         for (var tag = 0; tag < RegistryLimits.WatchedViews; tag++)
         {
             parts.Add(await FollowAsync(RegistryCentre.Query("orders", tag: $"t{tag}")));
@@ -557,7 +563,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         Assert.Equal(1, _centre.Hub.ViewCount);
     }
 
-    private async Task UntilRefusedAsync(InstancesFollowing following)
+    private async Task UntilRefusedAsync(InstancesSubscription following)
     {
         while (true)
         {
@@ -575,10 +581,10 @@ public sealed class RegistryHubTests : IAsyncDisposable
             "the hub has seen it"
         );
 
-    private Task<InstancesFollowing> FollowAsync(InstanceQuery query, long known = 0, ulong fingerprint = 0) =>
-        InstancesFollowing.StartAsync(_centre.Hub, _centre.Store, query, known, Patience, fingerprint);
+    private Task<InstancesSubscription> FollowAsync(InstanceQuery query, long known = 0, ulong fingerprint = 0) =>
+        InstancesSubscription.StartAsync(_centre.Hub, _centre.Store, query, known, Patience, fingerprint);
 
-    private async Task<WatchServicesResponse> NextAsync(InstancesFollowing following) =>
+    private async Task<WatchServicesResponse> NextAsync(InstancesSubscription following) =>
         await UntilAsync(following.NextAsync().AsTask());
 
     private async Task<WatchServicesResponse> UntilAsync(Task<ReadOnlyMemory<byte>> next)

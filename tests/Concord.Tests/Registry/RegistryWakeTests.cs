@@ -143,14 +143,14 @@ public sealed class RegistryWakeTests : IAsyncDisposable
         );
         await _centre.StartHubAsync();
         var query = RegistryCentre.Query("orders");
-        using var alice = await InstancesFollowing.StartAsync(
+        using var alice = await InstancesSubscription.StartAsync(
             _centre.Hub,
             _centre.Store.For(new("alice", long.MaxValue)),
             query,
             0,
             _ending.Token
         );
-        using var root = await InstancesFollowing.StartAsync(
+        using var root = await InstancesSubscription.StartAsync(
             _centre.Hub,
             _centre.Store.For(new("root", long.MaxValue)),
             query,
@@ -268,7 +268,7 @@ public sealed class RegistryWakeTests : IAsyncDisposable
     private static WatchServicesResponse Message(ReadOnlyMemory<byte> frame) =>
         WatchServicesResponse.Parser.ParseFrom(frame.Span[LeanCall.PrefixBytes..]);
 
-    private static async Task LoopAsync(InstancesFollowing following, Func<WatchServicesResponse, Task> write)
+    private static async Task LoopAsync(InstancesSubscription following, Func<WatchServicesResponse, Task> write)
     {
         using (following)
         {
@@ -288,8 +288,8 @@ public sealed class RegistryWakeTests : IAsyncDisposable
         }
     }
 
-    private Task<InstancesFollowing> FollowAsync(CancellationToken? cancellation = null, long known = 0) =>
-        InstancesFollowing.StartAsync(
+    private Task<InstancesSubscription> FollowAsync(CancellationToken? cancellation = null, long known = 0) =>
+        InstancesSubscription.StartAsync(
             _centre.Hub,
             _centre.Store,
             RegistryCentre.Query("orders"),

@@ -478,10 +478,10 @@ public sealed class ReplicaGroupTests
             ListenUrls = [],
             AdvertiseUrls = [],
         };
-        Concord.Replica.Peers.ClusterFacts? facts = null;
+        Concord.Replica.Peers.ClusterInfo? facts = null;
         for (var patience = Patience; facts is null; patience.ThrowIfCancellationRequested())
         {
-            (facts, _) = Concord.Replica.Peers.ClusterFacts.Ask(url, asker, patience);
+            (facts, _) = Concord.Replica.Peers.ClusterInfo.Ask(url, asker, patience);
         }
 
         Assert.Equal(3, facts.Membership.Voters.Count);

@@ -16,7 +16,7 @@ internal sealed class SentMessages : IPeerNetwork
 
     public void Follow(Membership membership) { }
 
-    public void Publish(ClusterFacts facts) { }
+    public void Publish(ClusterInfo facts) { }
 
     public bool Send(MemberId to, PeerMessage message, int bytes)
     {

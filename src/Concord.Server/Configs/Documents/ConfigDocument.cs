@@ -48,7 +48,7 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
         }
         catch (ConfigException e)
             when (e.Error is { Code: ConfigErrorCode.MalformedDocument, Line: > 0 and var line }
-                && LookAlikes.Hint(text, line) is { } hint
+                && ConfusableCharacters.Hint(text, line) is { } hint
             )
         {
             throw new ConfigException(e.Error with { Remedy = $"{e.Error.Remedy} {hint}" }, e);

@@ -53,7 +53,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
     /// <summary>Replaces the whole document.</summary>
     /// <param name="document">Null withdraws the configuration.</param>
-    /// <param name="match">What the writer had read (<see cref="ReadMark"/>), <see cref="Anything"/>, or null if it
+    /// <param name="match">What the writer had read (<see cref="ConfigETag"/>), <see cref="Anything"/>, or null if it
     /// does not say.</param>
     /// <param name="settled">
     /// Collisions that the writer has decided after an earlier write was refused because of them.
@@ -297,7 +297,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     {
         if (
             match is not (Anything or Overwrite)
-            && (!ReadMark.TryParse(match, out var mark) || mark != ReadMark.Of(head, draft))
+            && (!ConfigETag.TryParse(match, out var mark) || mark != ConfigETag.Of(head, draft))
         )
         {
             throw new ConfigException(
@@ -553,15 +553,15 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
     /// or that there was none.
     /// </summary>
     private static bool IsRelease(string match) =>
-        !match.Contains('-', StringComparison.Ordinal) && ReadMark.TryParse(match, out _);
+        !match.Contains('-', StringComparison.Ordinal) && ConfigETag.TryParse(match, out _);
 
     private bool IsPresent(string match) =>
-        ReadMark.TryParse(match, out var mark) && mark == ReadMark.Of(_head, _draft);
+        ConfigETag.TryParse(match, out var mark) && mark == ConfigETag.Of(_head, _draft);
 
     /// <summary>The text that the writer started from.</summary>
     private ConfigDocument? Read(string match)
     {
-        if (!ReadMark.TryParse(match, out var mark))
+        if (!ConfigETag.TryParse(match, out var mark))
         {
             throw new ConfigException(
                 new ConfigError(
@@ -577,7 +577,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         }
 
         _read = mark.Release;
-        if (mark == ReadMark.Of(_head, _draft))
+        if (mark == ConfigETag.Of(_head, _draft))
         {
             return Present;
         }

@@ -16,7 +16,7 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
     private static readonly TimeSpan IsFresh = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long a member may take to answer. A frozen member must not delay a page.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// This many instances fit into one answer between members. A member with more connections sends only these.
@@ -98,8 +98,8 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
 
     private async Task<Others> AskAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
-        var told = await servers.AskAsync(patience.Token);
+        using var timeLimit = new CancellationTokenSource(TimeLimit);
+        var told = await servers.AskAsync(timeLimit.Token);
         var mark = default(HashCode);
         var instances = new List<ConnectedInstance>();
         foreach (var (member, bytes) in told)

@@ -39,7 +39,7 @@ internal sealed class PublishedView
 
     /// <summary>The view after a change. Its settings may be the same as before.</summary>
     /// <param name="memory">Limits the recent versions. Null where memory is not counted.</param>
-    public PublishedView Next(ResolvedView view, long storeRevision, KeptMemory? memory)
+    public PublishedView Next(ResolvedView view, long storeRevision, SharedReservation? memory)
     {
         var recent =
             view.Version == Version

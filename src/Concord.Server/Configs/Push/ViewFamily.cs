@@ -46,7 +46,7 @@ internal sealed class ViewFamily
     /// <param name="call">The call that its memory counts for.</param>
     /// <param name="ready">A view that was resolved already. It is used if it is the one for these labels.</param>
     /// <exception cref="Concord.Store.StoreException">There is no memory for another view.</exception>
-    public ViewEntry Join(Labels labels, ConfigState state, CallShare? call, ReadyView? ready = null)
+    public ViewEntry Join(Labels labels, ConfigState state, CallReservation? call, ReadyView? ready = null)
     {
         var reduced = labels.Only(_askedLabels);
         if (_entries.TryGetValue(reduced, out var known))
@@ -209,7 +209,7 @@ internal sealed class ViewFamily
         return true;
     }
 
-    private ViewEntry Add(PublishedView published, KeptMemory? memory)
+    private ViewEntry Add(PublishedView published, SharedReservation? memory)
     {
         var entry = new ViewEntry(this, published.View.Key, published, memory);
         _entries.Add(entry.Key.Labels, entry);
@@ -230,7 +230,7 @@ internal sealed record ReadyView(ResolvedView View, long StoreRevision);
 
 /// <summary>A view that somebody follows.</summary>
 /// <param name="memory">Counts its memory. Null where memory is not counted.</param>
-internal sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView published, KeptMemory? memory)
+internal sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView published, SharedReservation? memory)
 {
     private volatile PublishedView _published = published;
 
@@ -238,7 +238,7 @@ internal sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView pu
 
     public ViewKey Key => key;
 
-    public KeptMemory? Memory => memory;
+    public SharedReservation? Memory => memory;
 
     /// <summary>It is read without a lock, and replaced under the lock of the hub.</summary>
     public PublishedView Published => _published;

@@ -219,5 +219,5 @@ internal static class ConfigurationEndpoints
         return TypedResults.Ok(DraftBody.Of(draft));
     }
 
-    private static void Tag(HttpContext http, ReadMark mark) => http.Response.Headers.ETag = $"\"{mark}\"";
+    private static void Tag(HttpContext http, ConfigETag mark) => http.Response.Headers.ETag = $"\"{mark}\"";
 }

@@ -12,7 +12,7 @@ namespace Concord.Server.Configs.Rest;
 /// Lets calls take turns, and counts their answers. JSON is written in small parts, but the objects that it is written
 /// from stay in memory until the client has read the last part.
 /// </summary>
-internal sealed class RestMemory(ConfigTurns turns, IOptions<JsonOptions> json)
+internal sealed class RestMemory(ConfigCallLimiter turns, IOptions<JsonOptions> json)
 {
     /// <summary>The objects take about this many times the size of their JSON.</summary>
     private const int Copies = 2;
@@ -27,7 +27,7 @@ internal sealed class RestMemory(ConfigTurns turns, IOptions<JsonOptions> json)
             answer is not IValueHttpResult { Value: { } body }
             || answer.GetType().GenericTypeArguments is not [var declared]
             || JsonBytes(body, declared) is not (> LeanCall.SmallBytes and var bytes)
-            || http.Features.Get<CallShare>()?.TryHoldList(Copies * bytes) != false
+            || http.Features.Get<CallReservation>()?.TryHoldList(Copies * bytes) != false
         )
         {
             return result;

@@ -24,7 +24,7 @@ internal sealed record PublishedHead(ConfigPath Path, long Release, ConfigFormat
 internal sealed record StoredDraft(ConfigPath Path, DraftRecord Record, long Revision)
 {
     /// <summary>What its writer has seen: the precondition of the next write.</summary>
-    public ReadMark Mark { get; init; }
+    public ConfigETag Mark { get; init; }
 
     /// <summary>Notes for the person who has just written it.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];

@@ -61,6 +61,6 @@ internal static class GatewayEndpoints
         }
 
         using var socket = await http.WebSockets.AcceptWebSocketAsync();
-        await method.Value.AnswerAsync(http, new WebSocketExchange(socket, http.Features.Get<CallShare>()));
+        await method.Value.AnswerAsync(http, new WebSocketExchange(socket, http.Features.Get<CallReservation>()));
     }
 }

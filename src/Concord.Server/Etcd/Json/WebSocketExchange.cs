@@ -16,7 +16,7 @@ namespace Concord.Server.Etcd.Json;
 /// call has ended.
 /// </remarks>
 /// <param name="share">Counts the memory of the messages. Null if calls are not counted.</param>
-internal sealed class WebSocketExchange(WebSocket socket, CallShare? share) : IGatewayExchange
+internal sealed class WebSocketExchange(WebSocket socket, CallReservation? share) : IGatewayExchange
 {
     /// <summary>The requests for a watch or for keep-alives are far smaller than this.</summary>
     private const int MessageBytesMax = 1 << 20;
@@ -53,7 +53,7 @@ internal sealed class WebSocketExchange(WebSocket socket, CallShare? share) : IG
 
                     // Anybody may open a web socket, and does not have to authenticate before the first message is
                     // complete.
-                    if (share?.TryHold(2L * length * CallShare.CopiesOfJson) == false)
+                    if (share?.TryHold(2L * length * CallReservation.CopiesOfJson) == false)
                     {
                         throw EtcdErrors.TooManyRequests();
                     }

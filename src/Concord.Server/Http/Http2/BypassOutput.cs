@@ -255,7 +255,7 @@ internal sealed class BypassOutput : PipeWriter
     /// Kestrel has finished with the connection. This waits for the answers that it does not know of. Afterwards
     /// nothing uses the transport any more.
     /// </summary>
-    public async Task EndAsync(TimeSpan patience)
+    public async Task EndAsync(TimeSpan timeLimit)
     {
         Task answered;
         lock (_lock)
@@ -267,10 +267,10 @@ internal sealed class BypassOutput : PipeWriter
         }
 
         await answered
-            .WaitAsync(patience, _connection.ConnectionClosed)
+            .WaitAsync(timeLimit, _connection.ConnectionClosed)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var sent = _sender.EndAsync();
-        await sent.WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await sent.WaitAsync(timeLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!sent.IsCompleted)
         {
             _connection.Abort(new("The client does not read the last answers."));

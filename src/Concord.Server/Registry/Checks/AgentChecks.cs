@@ -23,11 +23,11 @@ namespace Concord.Server.Registry.Checks;
 /// <param name="share">It counts the memory of the list. Null where memory is not counted.</param>
 internal sealed class AgentChecks(
     string node,
-    CheckBoard board,
+    AgentCheckIndex board,
     RegistryStore store,
     TimeProvider time,
     AgentPresence? agents = null,
-    CallShare? share = null
+    CallReservation? share = null
 )
 {
     /// <summary>Instances in one message: some hundred kilobytes.</summary>
@@ -88,7 +88,7 @@ internal sealed class AgentChecks(
                     share?.TryHoldList((ToldBytes * Math.Max(instances.Count, _told.Capacity / 2)) + newsBytes) == false
                 )
                 {
-                    throw KeptMemory.NoRoom();
+                    throw SharedReservation.NoRoom();
                 }
             }
         }
@@ -166,17 +166,17 @@ internal sealed class AgentChecks(
 
 /// <summary>The check of one registration.</summary>
 /// <param name="Node">The agent through which it was registered. Null if there is none.</param>
-internal sealed record BoardEntry(long Generation, CheckSpec Check, string? Node);
+internal sealed record AgentCheckEntry(long Generation, CheckSpec Check, string? Node);
 
 /// <summary>
 /// The instances with checks, grouped by the agent through which they were registered. <see cref="CheckRunner"/> writes
 /// it, and the streams of agents read it. So the cost of an agent depends on its own instances, not on all.
 /// Thread-safe.
 /// </summary>
-internal sealed class CheckBoard
+internal sealed class AgentCheckIndex
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string Service, string Id), BoardEntry> _all = [];
+    private readonly Dictionary<(string Service, string Id), AgentCheckEntry> _all = [];
     private readonly Dictionary<string, Host> _hosts = [];
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -222,7 +222,7 @@ internal sealed class CheckBoard
         {
             var before = _all.GetValueOrDefault((service, id));
             var now = one?.Record is { Persistent: true, Check.Spec: { } check } record
-                ? new BoardEntry(record.Generation, check, record.Node)
+                ? new AgentCheckEntry(record.Generation, check, record.Node)
                 : null;
             if (now is null)
             {
@@ -250,7 +250,7 @@ internal sealed class CheckBoard
         }
     }
 
-    public IReadOnlyList<KeyValuePair<(string Service, string Id), BoardEntry>> Entries()
+    public IReadOnlyList<KeyValuePair<(string Service, string Id), AgentCheckEntry>> Entries()
     {
         lock (_lock)
         {
@@ -302,7 +302,7 @@ internal sealed class CheckBoard
         public TaskCompletionSource Changed { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    internal sealed class Following(CheckBoard board, string node) : IDisposable
+    internal sealed class Following(AgentCheckIndex board, string node) : IDisposable
     {
         private bool _isOver;
 

@@ -22,7 +22,7 @@ namespace Concord.Server.Registry.Checks;
 internal sealed class CheckRunner(
     RegistryStore store,
     RegistrySignals signals,
-    CheckBoard board,
+    AgentCheckIndex board,
     HealthProbes probes,
     TimeProvider time,
     ILogger<CheckRunner> logger,
@@ -42,9 +42,9 @@ internal sealed class CheckRunner(
     private readonly CheckSchedule _pace = new(time, new RegistryLog(logger).ChecksFailed);
     private readonly Dictionary<
         (string Service, string Id),
-        (BoardEntry Entry, CancellationTokenSource Stop)
+        (AgentCheckEntry Entry, CancellationTokenSource Stop)
     > _running = [];
-    private Dictionary<(string Service, string Id), BoardEntry> _checked = [];
+    private Dictionary<(string Service, string Id), AgentCheckEntry> _checked = [];
     private IReadOnlyList<string> _members = [];
     private LeaseId _presence;
     private bool _scans = true;
@@ -209,7 +209,7 @@ internal sealed class CheckRunner(
     private async Task TakeAsync(
         string service,
         string id,
-        BoardEntry entry,
+        AgentCheckEntry entry,
         CheckThreshold count,
         ProbeResult found,
         CancellationToken stop
@@ -282,7 +282,7 @@ internal sealed class CheckOwnership(
     /// <summary>
     /// This is about as long as the gossip group takes to notice a dead host. A restart of an agent is shorter.
     /// </summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The entries are by instance, not by host. A client may falsely claim to be a host's agent for one instance, and
@@ -304,7 +304,7 @@ internal sealed class CheckOwnership(
         var before = _view;
         _view = hosts?.Look() ?? HostView.Nothing;
         return _view.Version != before.Version
-            || _missing.Values.Any(one => !one.IsOver && time.GetElapsedTime(one.Since) >= Patience);
+            || _missing.Values.Any(one => !one.IsOver && time.GetElapsedTime(one.Since) >= TimeLimit);
     }
 
     /// <summary>Whether the servers have to check this instance.</summary>
@@ -333,7 +333,7 @@ internal sealed class CheckOwnership(
             missing = (time.GetTimestamp(), false);
         }
 
-        _missing[instance] = missing = missing with { IsOver = time.GetElapsedTime(missing.Since) >= Patience };
+        _missing[instance] = missing = missing with { IsOver = time.GetElapsedTime(missing.Since) >= TimeLimit };
         return missing.IsOver;
     }
 

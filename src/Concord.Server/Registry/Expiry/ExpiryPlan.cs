@@ -55,7 +55,7 @@ internal sealed class ExpiryPlan(ExpiryRules rules)
     /// <param name="isLost">Whether the host is dead. Such an instance counts as expired, but is not removed before its
     /// lease ends.</param>
     /// <param name="unixMs">The present time, in the form of the records' timestamps.</param>
-    public ExpiryVerdict Judge(
+    public ExpiryVerdict Evaluate(
         string service,
         IReadOnlyList<RegistryInstance> instances,
         Func<RegistryInstance, bool> isLost,

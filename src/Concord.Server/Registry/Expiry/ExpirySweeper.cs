@@ -150,7 +150,7 @@ internal sealed class ExpirySweeper(
     {
         var instances = state.Instances(service);
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var verdict = _book.Judge(service, instances, IsLost, Clock, now);
+        var verdict = _book.Evaluate(service, instances, IsLost, Clock, now);
         var (critical, gone) = (0, 0);
 
         // If an instance returns meanwhile, the plan is not written, and the next round handles the rest.

@@ -181,7 +181,9 @@ internal static class RegistryPlanner
             && next is not (InstanceState.Passing or InstanceState.Draining);
 
         // Register compares with the last report when the instance moves to another server.
-        return staysDrained ? Write(known, known.Record with { Said = next }) : Judge(known, next, reason, now, isOwn);
+        return staysDrained
+            ? Write(known, known.Record with { Said = next })
+            : Evaluate(known, next, reason, now, isOwn);
     }
 
     /// <summary>
@@ -214,7 +216,7 @@ internal static class RegistryPlanner
         return known.Record.BeforeLoss is not { } before || (isHostForgotten && next != InstanceState.Critical)
                 ? Change(known, next, reason, now)
             : before == next || (next == InstanceState.Critical && known.Record.LostRun is null) ? null
-            : Judge(known, next, reason, now);
+            : Evaluate(known, next, reason, now);
     }
 
     /// <summary>The result of a check by the agent of its host.</summary>
@@ -246,7 +248,7 @@ internal static class RegistryPlanner
             return null;
         }
 
-        return Judge(known, next, reason, now, isFromHost: true);
+        return Evaluate(known, next, reason, now, isFromHost: true);
     }
 
     /// <summary>
@@ -534,7 +536,7 @@ internal static class RegistryPlanner
     /// the host returns. Gossip decides about hosts. Otherwise the report and gossip would keep overwriting each other.
     /// </summary>
     /// <param name="isFromHost">The host's agent reports it, so the real state of the instance is known.</param>
-    private static RegistryPlan? Judge(
+    private static RegistryPlan? Evaluate(
         RegistryInstance known,
         InstanceState next,
         string reason,

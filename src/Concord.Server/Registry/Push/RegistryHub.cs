@@ -102,7 +102,7 @@ internal sealed class RegistryHub : IDisposable
     /// The revision of the follower's own view. If the shared view is older, it is refreshed.
     /// </param>
     /// <exception cref="StoreException">There is no memory for another view.</exception>
-    public InstancesEntry Join(InstanceQuery query, FollowerSignal signal, CallShare? call, long known = 0)
+    public InstancesEntry Join(InstanceQuery query, FollowerSignal signal, CallReservation? call, long known = 0)
     {
         var ready = Resolve(query);
         lock (_lock)

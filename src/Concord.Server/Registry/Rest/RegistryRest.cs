@@ -142,7 +142,7 @@ internal static class RegistryRest
             healthy ?? false,
             ""
         );
-        var patience = Wait(wait);
+        var timeLimit = Wait(wait);
         if (since < 0)
         {
             throw new RegistryException(
@@ -154,7 +154,7 @@ internal static class RegistryRest
         }
 
         var page = Page.From(limit ?? 0, after ?? "");
-        if (patience == TimeSpan.Zero || since is null or 0)
+        if (timeLimit == TimeSpan.Zero || since is null or 0)
         {
             var (found, next) = await access.Reader(http).InstancesAsync(query, page, http.RequestAborted);
             return Answer(http, found, found.Revision, next);
@@ -170,7 +170,7 @@ internal static class RegistryRest
             );
         }
 
-        using var following = await InstancesFollowing.StartAsync(
+        using var following = await InstancesSubscription.StartAsync(
             hub,
             access.Store(http),
             query,
@@ -180,7 +180,7 @@ internal static class RegistryRest
         );
         try
         {
-            await following.WaitAsync(patience);
+            await following.WaitAsync(timeLimit);
         }
         catch (OperationCanceledException)
             when (hub.Stopping.IsCancellationRequested && !http.RequestAborted.IsCancellationRequested)

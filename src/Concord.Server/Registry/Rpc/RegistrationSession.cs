@@ -511,9 +511,9 @@ internal sealed class RegistrationSession(
     /// Tries one renewal repeatedly for a limited time. The majority counts the lease down even if this member is cut
     /// off, so the client must have a third of the time to live left to find another member.
     /// </summary>
-    private async Task<long> RenewAsync(TimeSpan patience, CancellationToken cancellation)
+    private async Task<long> RenewAsync(TimeSpan timeLimit, CancellationToken cancellation)
     {
-        using var over = new CancellationTokenSource(patience, time);
+        using var over = new CancellationTokenSource(timeLimit, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancellation);
         try
         {
@@ -525,7 +525,7 @@ internal sealed class RegistrationSession(
                 }
                 catch (StoreException e) when (e.Failure != StoreFailure.Stopped)
                 {
-                    await Task.Delay(patience / RetriesPerRenewal, time, ending.Token);
+                    await Task.Delay(timeLimit / RetriesPerRenewal, time, ending.Token);
                 }
             }
         }

@@ -14,7 +14,7 @@ internal sealed class RegistryService(
     RegistryAccess access,
     RegistryStore store,
     RegistryHub hub,
-    CheckBoard board,
+    AgentCheckIndex board,
     AgentPresence agents,
     LeaderMonitor leader,
     TimeProvider time,
@@ -231,7 +231,7 @@ internal sealed class RegistryService(
 
             var http = context.GetHttpContext();
             var body = http.Response.BodyWriter;
-            using var following = await InstancesFollowing.StartAsync(
+            using var following = await InstancesSubscription.StartAsync(
                 hub,
                 access.Store(http),
                 query,
@@ -279,7 +279,7 @@ internal sealed class RegistryService(
         try
         {
             var http = context.GetHttpContext();
-            var share = http.Features.Get<CallShare>();
+            var share = http.Features.Get<CallReservation>();
             await new AgentChecks(RegistryAccess.Node(http), board, access.Store(http), time, agents, share).RunAsync(
                 responseStream,
                 ending.Token

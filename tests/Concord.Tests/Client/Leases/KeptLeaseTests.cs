@@ -183,7 +183,7 @@ public sealed class KeptLeaseTests : IAsyncLifetime
         _time.Advance(Ttl / 3);
         await Wait.UntilAsync(() => _server.Leases.Renewals == 1, "the silent server has the renewal");
 
-        _time.Advance(LeaseTerm.Patience(Ttl));
+        _time.Advance(LeaseTerm.TimeLimit(Ttl));
 
         await Wait.UntilAsync(
             () =>
@@ -218,7 +218,7 @@ public sealed class KeptLeaseTests : IAsyncLifetime
         _time.Advance(Ttl / 3);
         await Wait.UntilAsync(() => _server.Leases.Renewals == 2, "the short one's too");
 
-        _time.Advance(LeaseTerm.Patience(Ttl));
+        _time.Advance(LeaseTerm.TimeLimit(Ttl));
 
         await Wait.UntilAsync(
             () =>

@@ -5,7 +5,7 @@ namespace Concord.Node;
 /// <c>BrokenRules</c> does the same for Raft. Each rule stands for a real bug that no simulation noticed.
 /// </summary>
 [Flags]
-internal enum BrokenNode
+internal enum BrokenNodeRules
 {
     None = 0,
 

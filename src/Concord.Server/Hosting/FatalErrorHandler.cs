@@ -13,7 +13,7 @@ namespace Concord.Server.Hosting;
 /// look alive and do nothing. So the process ends at the first such error if the heap is full. If only a single request
 /// asks for too much memory, only that request fails.
 /// </remarks>
-internal static partial class ProcessEnd
+internal static partial class FatalErrorHandler
 {
     /// <summary>This memory is freed before the last message is written, because that needs some memory too.</summary>
     private const int ReserveBytes = 1 << 20;

@@ -10,7 +10,7 @@ namespace Concord.Replica;
 /// The data that the replica's turns share with its callers. Turns publish facts for the callers, and callers put
 /// requests into the inbox.
 /// </summary>
-internal sealed class ReplicaShared(
+internal sealed class ReplicaSharedState(
     WatchHub watches,
     KeySpaceView view,
     long messageBytesMax,
@@ -19,7 +19,7 @@ internal sealed class ReplicaShared(
 )
 {
     private volatile KeySpaceView _view = view;
-    private volatile ReplicaFacts _facts = ReplicaFacts.None;
+    private volatile ReplicaStatus _facts = ReplicaStatus.None;
     private int _pending;
     private long _pendingBytes;
     private volatile Exception? _failure;
@@ -33,7 +33,7 @@ internal sealed class ReplicaShared(
 
     public KeySpaceView View => _view;
 
-    public ReplicaFacts Facts => _facts;
+    public ReplicaStatus Facts => _facts;
 
     public bool HasFailed => _failure is not null;
 
@@ -121,7 +121,7 @@ internal sealed class ReplicaShared(
 /// <summary>A consistent set of facts about the replica, published after each turn.</summary>
 /// <param name="IsSoleVoter">This replica is the only voter, has no learner, and has applied its log.</param>
 /// <param name="Membership">The committed configuration.</param>
-internal sealed record ReplicaFacts(
+internal sealed record ReplicaStatus(
     ulong LeaderId,
     long Term,
     long CommitIndex,
@@ -133,5 +133,5 @@ internal sealed record ReplicaFacts(
     AppliedOperations Applied
 )
 {
-    public static ReplicaFacts None { get; } = new(0, 0, 0, 0, 0, false, false, Membership.Empty, default);
+    public static ReplicaStatus None { get; } = new(0, 0, 0, 0, 0, false, false, Membership.Empty, default);
 }

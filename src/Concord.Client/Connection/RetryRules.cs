@@ -9,7 +9,7 @@ namespace Concord.Client.Connection;
 /// certainly not applied: it never left this process, or the server's error text means exactly that. "Request timed
 /// out" and "server stopped" do not mean that: such a write may still be applied.
 /// </remarks>
-internal static class RepeatRules
+internal static class RetryRules
 {
     /// <summary>Error texts of etcd and Concord for a call that was refused before it was accepted.</summary>
     private static readonly string[] NotTaken =

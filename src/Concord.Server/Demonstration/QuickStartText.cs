@@ -3,7 +3,7 @@ namespace Concord.Server.Demonstration;
 /// <summary>
 /// The text that `--dev` prints: three commands that can be pasted into another terminal, and where to find more.
 /// </summary>
-internal static class ThingsToTry
+internal static class QuickStartText
 {
     private const string CommandLineProject = "src/Concord.Cli";
     private const string SampleProject = "samples/Orders";

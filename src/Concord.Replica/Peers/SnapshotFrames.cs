@@ -7,7 +7,7 @@ namespace Concord.Replica.Peers;
 /// answers how many bytes it has from an earlier try. The sender sends the body in pieces, then the checksum of the
 /// whole. The receiver confirms.
 /// </summary>
-internal static class SnapshotLane
+internal static class SnapshotFrames
 {
     /// <summary>The receiver does not need the snapshot, because its state is as new or newer.</summary>
     public const long NotWanted = -1;

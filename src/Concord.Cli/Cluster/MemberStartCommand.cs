@@ -4,13 +4,13 @@ using Concord.Client.Cluster;
 namespace Concord.Cli.Cluster;
 
 /// <summary>The command line that starts a member that was added.</summary>
-internal static class StartLine
+internal static class MemberStartCommand
 {
     private const int ClientPort = 2379;
 
     /// <param name="members">All members after the change; others that are not started have no name and are left
     /// out.</param>
-    public static string Of(NewcomerText newcomer, IReadOnlyList<Member> members)
+    public static string Of(NewMemberArgument newcomer, IReadOnlyList<Member> members)
     {
         var cluster = members
             .Where(member => member.Name.Length > 0)

@@ -1,7 +1,7 @@
 namespace Concord.Raft;
 
 /// <summary>Watches the leader's own disk: see <see cref="RaftOptions.SlowFlushTicks"/>.</summary>
-internal sealed class SlowDisk(MemberState state)
+internal sealed class SlowDiskDetector(MemberState state)
 {
     private ulong _oldest;
     private int _age;

@@ -7,7 +7,7 @@ namespace Concord.Server.Calls;
 /// asked for it first, until nobody uses it. This is necessary because a short request can ask for a view of several
 /// megabytes.
 /// </summary>
-internal sealed class KeptMemory(CallMemory memory, string address)
+internal sealed class SharedReservation(CallMemory memory, string address)
 {
     private long _taken;
     private long _spare;
@@ -20,7 +20,7 @@ internal sealed class KeptMemory(CallMemory memory, string address)
         );
 
     /// <summary>Creates the counter for the object that replaces this one.</summary>
-    public KeptMemory Another() => new(memory, address);
+    public SharedReservation Another() => new(memory, address);
 
     /// <exception cref="StoreException">There is not enough memory.</exception>
     public void Begin(long bytes)

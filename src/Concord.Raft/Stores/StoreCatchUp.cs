@@ -7,7 +7,7 @@ namespace Concord.Raft.Stores;
 /// because it has the only vote. It sends the missing entries, and then transfers the leadership to the server (thesis
 /// 3.10).
 /// </summary>
-internal sealed class StoreLoan(StoreVoterOptions options)
+internal sealed class StoreCatchUp(StoreVoterOptions options)
 {
     /// <summary>
     /// The most bytes that one answer should have. A store has only a few seconds for an answer, and the clients of
@@ -24,7 +24,7 @@ internal sealed class StoreLoan(StoreVoterOptions options)
     /// Election timeouts after which an entry counts as missing if the store does not have it. A server of ZooKeeper
     /// may be behind the others for a while.
     /// </summary>
-    private const int PatienceTimeouts = 5;
+    private const int TimeoutsMax = 5;
 
     /// <summary>
     /// Election timeouts between two loans if the store lacks entries. In this time, another server can lead, and it
@@ -197,7 +197,7 @@ internal sealed class StoreLoan(StoreVoterOptions options)
         if (IsLifeDue)
         {
             _lifeShown = _ticks;
-            return ask(new StoreRequest.Confirm(version, ShowsLife: true), answer =>
+            return ask(new StoreRequest.Confirm(version, IsHeartbeat: true), answer =>
             {
                 if (answer is not StoreAnswer.Done)
                 {
@@ -278,7 +278,7 @@ internal sealed class StoreLoan(StoreVoterOptions options)
         _cursor = (new(-1), 0);
         _nextLook = _ticks + options.LifeTicks;
         _notFound ??= _ticks;
-        if (_ticks - _notFound >= PatienceTimeouts * options.SilenceTicks)
+        if (_ticks - _notFound >= TimeoutsMax * options.SilenceTicks)
         {
             End((agreed.Next, last));
         }

@@ -4,13 +4,13 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Concord.Extensions.AspNetCore;
 
 /// <summary>The result of the host's health checks as a state in the registry.</summary>
-internal readonly record struct HealthVerdict(InstanceState State, string Reason)
+internal readonly record struct HostHealthState(InstanceState State, string Reason)
 {
     /// <summary>The most characters of a reason. The server refuses more.</summary>
     private const int ReasonCharacters = 512;
 
     /// <param name="wasReady">Before it has been ready once, an unhealthy application counts as starting.</param>
-    public static HealthVerdict Of(HealthReport report, bool wasReady) =>
+    public static HostHealthState Of(HealthReport report, bool wasReady) =>
         report.Status switch
         {
             HealthStatus.Healthy => new(InstanceState.Passing, ""),
@@ -19,7 +19,7 @@ internal readonly record struct HealthVerdict(InstanceState State, string Reason
         };
 
     /// <summary>The health checks could not be run.</summary>
-    public static HealthVerdict Failed(string reason, bool wasReady) =>
+    public static HostHealthState Failed(string reason, bool wasReady) =>
         new(wasReady ? InstanceState.Critical : InstanceState.Starting, Line(reason));
 
     private static string ReasonOf(HealthReport report) =>

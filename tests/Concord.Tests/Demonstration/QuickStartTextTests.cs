@@ -2,7 +2,7 @@ using Concord.Server.Demonstration;
 
 namespace Concord.Tests.Demonstration;
 
-public sealed class ThingsToTryTests : IDisposable
+public sealed class QuickStartTextTests : IDisposable
 {
     private static readonly Uri Address = new("http://localhost:2379");
 
@@ -18,12 +18,12 @@ public sealed class ThingsToTryTests : IDisposable
 
         Assert.Contains(
             " dotnet run --project src/Concord.Cli -- config explain",
-            ThingsToTry.For(Address, project, _clone.FullName),
+            QuickStartText.For(Address, project, _clone.FullName),
             StringComparison.Ordinal
         );
         Assert.Contains(
             $" dotnet run --project {_clone.FullName}/src/Concord.Cli -- config explain",
-            ThingsToTry.For(Address, project, "/elsewhere"),
+            QuickStartText.For(Address, project, "/elsewhere"),
             StringComparison.Ordinal
         );
     }
@@ -31,7 +31,7 @@ public sealed class ThingsToTryTests : IDisposable
     [Fact]
     public void Elsewhere_the_tool_is_on_the_path_and_another_port_is_named()
     {
-        var text = ThingsToTry.For(new("http://localhost:4001"), _clone.FullName, _clone.FullName);
+        var text = QuickStartText.For(new("http://localhost:4001"), _clone.FullName, _clone.FullName);
 
         Assert.Contains(
             " concord config explain orders/dev --endpoints http://localhost:4001",

@@ -16,7 +16,7 @@ namespace Concord.Server.Configs;
 /// A call takes its place after it has read the store, so it holds none while it waits for its client or for a leader.
 /// Edits keep their place while they write. They have places of their own, so a slow disk does not delay services.
 /// </remarks>
-internal sealed class ConfigTurns : Interceptor
+internal sealed class ConfigCallLimiter : Interceptor
 {
     /// <summary>If the store does not answer, an edit must not wait for the timeout of each earlier one.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
@@ -27,7 +27,7 @@ internal sealed class ConfigTurns : Interceptor
 
     public FairPlaces Editing { get; }
 
-    public ConfigTurns() => (Reading, Editing) = (new(Places), new(Places));
+    public ConfigCallLimiter() => (Reading, Editing) = (new(Places), new(Places));
 
     /// <summary>The call may take a place until the result is disposed.</summary>
     public Turn Begin(HttpContext http)
@@ -47,7 +47,7 @@ internal sealed class ConfigTurns : Interceptor
         return await continuation(request, context);
     }
 
-    internal sealed class Turn(ConfigTurns turns, string user) : ICallTurn, IDisposable
+    internal sealed class Turn(ConfigCallLimiter turns, string user) : ICallTurn, IDisposable
     {
         private FairPlaces? _held;
 
@@ -59,12 +59,12 @@ internal sealed class ConfigTurns : Interceptor
             }
 
             var places = isToServe ? turns.Reading : turns.Editing;
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            var entering = places.EnterAsync(user, patience.Token);
+            using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            var entering = places.EnterAsync(user, timeLimit.Token);
             var waits = !entering.IsCompleted;
             if (waits)
             {
-                patience.CancelAfter(WaitMax);
+                timeLimit.CancelAfter(WaitMax);
             }
 
             try

@@ -5,7 +5,7 @@ using Concord.Client.Leases;
 namespace Concord.Client.Coordination;
 
 /// <summary>The errors for a lost place in a queue.</summary>
-internal static class LostTurn
+internal static class QueueErrors
 {
     public static ConcordServerException Gone(KvBytes key) =>
         CallErrors.From(

@@ -14,7 +14,7 @@ namespace Concord.Server.Calls;
 /// its client, the unread part of its answer, and its watches. Connections of Redis clients count as calls.
 /// </summary>
 /// <param name="isWithin">The client is a part of this process, such as the JSON gateway.</param>
-internal sealed class CallShare(CallMemory memory, string address, bool isWithin = false) : IDisposable
+internal sealed class CallReservation(CallMemory memory, string address, bool isWithin = false) : IDisposable
 {
     /// <summary>JSON is in memory as bytes, as elements and as the text or message that is made of it.</summary>
     public const int CopiesOfJson = 3;
@@ -53,7 +53,7 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
     }
 
     /// <summary>Creates the counter for memory that may be used longer than the call.</summary>
-    public KeptMemory Keep() => new(memory, address);
+    public SharedReservation Keep() => new(memory, address);
 
     /// <summary>A read may still be running at this time. That read reserves no more memory.</summary>
     public void Dispose()
@@ -167,7 +167,7 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
     }
 
     /// <summary>Counts messages that are read one by one. The bytes in the pipe are the bytes in memory.</summary>
-    private sealed class CountedPipe(PipeReader inner, CallShare share) : PipeReader, IRequestBodyPipeFeature
+    private sealed class CountedPipe(PipeReader inner, CallReservation share) : PipeReader, IRequestBodyPipeFeature
     {
         private ReadOnlySequence<byte> _shown;
 
@@ -234,7 +234,7 @@ internal sealed class CallShare(CallMemory memory, string address, bool isWithin
 
     /// <summary>A body that is read as a whole.</summary>
     /// <param name="copies">How many times the body is in memory while it is worked with.</param>
-    private sealed class CountedBody(Stream inner, CallShare share, int copies) : Stream
+    private sealed class CountedBody(Stream inner, CallReservation share, int copies) : Stream
     {
         /// <summary>An object takes about this much when it is parsed, even if its text is "{}".</summary>
         private const int ObjectBytes = 128;

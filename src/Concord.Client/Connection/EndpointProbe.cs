@@ -11,7 +11,7 @@ namespace Concord.Client.Connection;
 /// The call is gRPC's health check. Any answer is good, also "unimplemented" or "not serving", because a server without
 /// a leader is running too. Callers that check at the same time share one call.
 /// </remarks>
-internal sealed class EndpointPulse(
+internal sealed class EndpointProbe(
     EndpointRing ring,
     Func<int, CallInvoker> endpoints,
     ConcordClientOptions options,
@@ -106,7 +106,7 @@ internal sealed class EndpointPulse(
     {
         await Task.Yield();
         var endpoint = ring[at];
-        using var patience = new CancellationTokenSource(options.ConnectTimeout, options.TimeProvider);
+        using var timeLimit = new CancellationTokenSource(options.ConnectTimeout, options.TimeProvider);
         ConcordUnavailableException gone;
         try
         {
@@ -115,14 +115,14 @@ internal sealed class EndpointPulse(
                 .AsyncUnaryCall(
                     Check,
                     null,
-                    new CallOptions(deadline: deadline, cancellationToken: patience.Token),
+                    new CallOptions(deadline: deadline, cancellationToken: timeLimit.Token),
                     []
                 );
             await call.ResponseAsync.ConfigureAwait(false);
             ring.Heard(at);
             return null;
         }
-        catch (RpcException error) when (CallErrors.From(error, endpoint, patience.Token) is var reason)
+        catch (RpcException error) when (CallErrors.From(error, endpoint, timeLimit.Token) is var reason)
         {
             if (reason is ConcordServerException)
             {
@@ -147,7 +147,7 @@ internal sealed class EndpointPulse(
     private static ConcordUnavailableException Silent(Uri endpoint, Exception error) =>
         new($"{CallErrors.Name(endpoint)} does not answer", error);
 
-    private sealed class Listener(EndpointPulse pulse, int at) : IDisposable
+    private sealed class Listener(EndpointProbe pulse, int at) : IDisposable
     {
         private int _hasLeft;
 

@@ -6,7 +6,7 @@ using Concord.Storage;
 namespace Concord.Tests.Replica;
 
 /// <summary>Compares the shortened writes with a log that gets all writes and then makes the snapshot.</summary>
-public sealed class SnapshotShortcutTests
+public sealed class LogWriteTrimmerTests
 {
     [Fact]
     public void The_log_is_as_if_all_had_been_written()
@@ -41,7 +41,7 @@ public sealed class SnapshotShortcutTests
                 .Select(static write => write.Entries.Span[0].Index)
                 .DefaultIfEmpty(new(long.MaxValue))
                 .Min();
-            SnapshotShortcut.ContinueFrom(snapshot, writes, disk.HardState);
+            LogWriteTrimmer.ContinueFrom(snapshot, writes, disk.HardState);
 
             // Entries that are already on the disk must not be dropped, because the leader may count them.
             Assert.Equal(index >= firstWaiting && index <= whole.Last, writes.Peek().Snapshot is not null);

@@ -6,7 +6,7 @@ namespace Concord.Client.Connection;
 /// One stream at one endpoint. This class signs in, checks whether the server answers, ends the stream when the server
 /// is silent, and reports why the stream ended. The reader of the stream opens the next one.
 /// </summary>
-internal sealed class EndpointVisit : IDisposable
+internal sealed class StreamAttempt : IDisposable
 {
     private readonly FailoverInvoker _invoker;
     private readonly CancellationTokenSource _silence;
@@ -20,7 +20,7 @@ internal sealed class EndpointVisit : IDisposable
     /// stream itself is silent.
     /// </param>
     /// <param name="caller">Cancelled when the reader gives up.</param>
-    public EndpointVisit(
+    public StreamAttempt(
         FailoverInvoker invoker,
         int at,
         bool leavesWithOthers = true,
@@ -47,7 +47,7 @@ internal sealed class EndpointVisit : IDisposable
 
     /// <summary>Signs in. Then checks a server that has not answered for a while.</summary>
     /// <returns>Why no stream can be opened here. Null: it can be opened.</returns>
-    public async Task<VisitEnd?> BeginAsync(CancellationToken stop)
+    public async Task<StreamAttemptResult?> BeginAsync(CancellationToken stop)
     {
         if (_invoker.Tokens is { } tokens)
         {
@@ -99,7 +99,7 @@ internal sealed class EndpointVisit : IDisposable
 
     /// <summary>The reason why the stream ended, for the exception that it threw.</summary>
     /// <param name="stop">Cancelled when nobody needs the stream any more.</param>
-    public VisitEnd EndBy(Exception error, CancellationToken stop)
+    public StreamAttemptResult EndBy(Exception error, CancellationToken stop)
     {
         if (_silence.IsCancellationRequested && !stop.IsCancellationRequested)
         {
@@ -118,7 +118,7 @@ internal sealed class EndpointVisit : IDisposable
             case ConcordServerException { IsTokenRefusal: true } refusal:
                 _invoker.Tokens?.Invalidate(_token);
                 return new(refusal, IsToBlame: false);
-            case ConcordServerException refusal when RepeatRules.IsAboutRequest(refusal.Status):
+            case ConcordServerException refusal when RetryRules.IsAboutRequest(refusal.Status):
                 // Another server would refuse it too.
                 return new(refusal, IsToBlame: false);
             case ConcordException reason:
@@ -138,4 +138,4 @@ internal sealed class EndpointVisit : IDisposable
 }
 
 /// <summary>Why a stream ended, and whether the next one should use another endpoint.</summary>
-internal readonly record struct VisitEnd(ConcordException Reason, bool IsToBlame);
+internal readonly record struct StreamAttemptResult(ConcordException Reason, bool IsToBlame);

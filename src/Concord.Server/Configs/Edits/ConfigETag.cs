@@ -8,11 +8,12 @@ namespace Concord.Server.Configs.Edits;
 /// draft). As text it is the configuration's ETag. A release alone, such as <c>12</c>, means the document that this
 /// release published.
 /// </summary>
-internal readonly record struct ReadMark(long Release, long DraftRevision)
+internal readonly record struct ConfigETag(long Release, long DraftRevision)
 {
-    public static ReadMark Of(PublishedHead? head, StoredDraft? draft) => new(head?.Release ?? 0, draft?.Revision ?? 0);
+    public static ConfigETag Of(PublishedHead? head, StoredDraft? draft) =>
+        new(head?.Release ?? 0, draft?.Revision ?? 0);
 
-    public static bool TryParse(string text, out ReadMark mark)
+    public static bool TryParse(string text, out ConfigETag mark)
     {
         mark = default;
         var parts = text.Split('-');

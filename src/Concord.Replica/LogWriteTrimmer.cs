@@ -6,7 +6,7 @@ namespace Concord.Replica;
 /// Shortens the queue of log writes that wait on a full disk when a snapshot replaces some of them. Without this they
 /// would wait forever: only adopting the snapshot makes room, because it drops the log before it.
 /// </summary>
-internal static class SnapshotShortcut
+internal static class LogWriteTrimmer
 {
     /// <summary>
     /// The most bytes that are appended at once. A member with more entries after the snapshot either has room for them

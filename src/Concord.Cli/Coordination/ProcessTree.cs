@@ -11,7 +11,7 @@ namespace Concord.Cli.Coordination;
 /// <param name="command">The process id of the command.</param>
 /// <param name="variable">A variable of the environment that the command was started with, as <c>NAME=VALUE</c>. No
 /// other command has it.</param>
-internal sealed class ProcessFamily(int command, string variable)
+internal sealed class ProcessTree(int command, string variable)
 {
     private const string Processes = "/proc";
 

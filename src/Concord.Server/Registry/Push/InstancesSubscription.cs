@@ -17,7 +17,7 @@ namespace Concord.Server.Registry.Push;
 /// One follower of a view: its revision, and its next message. It waits independently and delays no other follower. One
 /// call at a time uses it. The continuation of that call runs inside the hub's wake-up and must not block.
 /// </summary>
-internal sealed class InstancesFollowing : IDisposable
+internal sealed class InstancesSubscription : IDisposable
 {
     private readonly RegistryHub _hub;
     private readonly RegistryStore _store;
@@ -26,10 +26,10 @@ internal sealed class InstancesFollowing : IDisposable
     private readonly CancellationToken _cancellation;
     private readonly CancellationTokenRegistration _cancelling;
     private AuthState? _judged;
-    private volatile bool _isPatienceOver;
+    private volatile bool _hasWaitExpired;
     private bool _hasAnswered;
 
-    private InstancesFollowing(
+    private InstancesSubscription(
         RegistryHub hub,
         RegistryStore store,
         InstanceQuery query,
@@ -43,7 +43,7 @@ internal sealed class InstancesFollowing : IDisposable
         _signal = new();
         _entry = hub.Join(query, _signal, store.Call, fingerprint != 0 ? revision : 0);
         _cancellation = cancellation;
-        _cancelling = cancellation.UnsafeRegister(static following => ((InstancesFollowing)following!).Wake(), this);
+        _cancelling = cancellation.UnsafeRegister(static following => ((InstancesSubscription)following!).Wake(), this);
         Revision =
             revision > 0 && fingerprint != 0 && !Published.IsOurs(revision, fingerprint, hub.History) ? 0 : revision;
     }
@@ -79,7 +79,7 @@ internal sealed class InstancesFollowing : IDisposable
     /// The caller has a different and newer view, and without a leader the newest state is unknown. The caller should
     /// keep its view and ask another member, rather than call instances that are gone.
     /// </exception>
-    public static async Task<InstancesFollowing> StartAsync(
+    public static async Task<InstancesSubscription> StartAsync(
         RegistryHub hub,
         RegistryStore store,
         InstanceQuery query,
@@ -127,7 +127,7 @@ internal sealed class InstancesFollowing : IDisposable
         _signal.Due = _hub.HeartbeatDue();
         while (true)
         {
-            Judge();
+            Evaluate();
             var revision = _hub.Revision;
             var published = _entry.Published;
             var isFirst = !_hasAnswered;
@@ -151,19 +151,19 @@ internal sealed class InstancesFollowing : IDisposable
     }
 
     /// <summary>Waits until the view differs from the one at <see cref="Revision"/>, or the time is over.</summary>
-    public async Task WaitAsync(TimeSpan patience)
+    public async Task WaitAsync(TimeSpan timeLimit)
     {
-        _isPatienceOver = false;
+        _hasWaitExpired = false;
         await using var timer = _hub.Time.CreateTimer(
-            static following => ((InstancesFollowing)following!).LosePatience(),
+            static following => ((InstancesSubscription)following!).OnWaitExpired(),
             this,
-            patience,
+            timeLimit,
             Timeout.InfiniteTimeSpan
         );
         while (true)
         {
-            Judge();
-            if (_entry.Published.From(Revision, _hub.History) is not null || _isPatienceOver)
+            Evaluate();
+            if (_entry.Published.From(Revision, _hub.History) is not null || _hasWaitExpired)
             {
                 return;
             }
@@ -177,9 +177,9 @@ internal sealed class InstancesFollowing : IDisposable
         }
     }
 
-    private void LosePatience()
+    private void OnWaitExpired()
     {
-        _isPatienceOver = true;
+        _hasWaitExpired = true;
         Wake();
     }
 
@@ -191,7 +191,7 @@ internal sealed class InstancesFollowing : IDisposable
         _hub.Stopping.ThrowIfCancellationRequested();
     }
 
-    private void Judge()
+    private void Evaluate()
     {
         _entry.ThrowIfFailed();
         var view = _store.View();
@@ -313,7 +313,7 @@ internal sealed class PublishedInstances
 
     /// <summary>The next version; this one if the view looks the same.</summary>
     /// <param name="memory">Limits the recent versions. Null where memory is not counted.</param>
-    public PublishedInstances Follow(ResolvedInstances view, KeptMemory? memory)
+    public PublishedInstances Follow(ResolvedInstances view, SharedReservation? memory)
     {
         if (InstancesDelta.Of(View, view).IsEmpty)
         {
@@ -398,7 +398,7 @@ internal sealed class PublishedInstances
 /// A view with followers. The hub's lock protects it. Only the newest version may be read without the lock.
 /// </summary>
 /// <param name="memory">Counts the memory of the view. Null where memory is not counted.</param>
-internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances first, KeptMemory? memory)
+internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances first, SharedReservation? memory)
 {
     /// <summary>The estimated size of a usual instance: its texts, and its encoding for the followers.</summary>
     private const long InstanceBytes = 1024;
@@ -452,7 +452,7 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
         var view = ResolvedInstances.Of(state, query);
         if (memory?.TryFollow(BytesOf(view)) == false)
         {
-            throw KeptMemory.NoRoom();
+            throw SharedReservation.NoRoom();
         }
 
         var after = before.Follow(view, memory);

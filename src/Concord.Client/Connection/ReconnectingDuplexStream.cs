@@ -13,7 +13,7 @@ namespace Concord.Client.Connection;
 /// There is no queue of requests. Each user knows which requests are due; the writer collects them when it is woken,
 /// and a new stream begins with all of them. So a lost connection loses no request.
 /// </remarks>
-internal abstract class KeptStream<TRequest, TResponse> : ReconnectingStream<TResponse>
+internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : ReconnectingStream<TResponse>
     where TRequest : class
     where TResponse : class
 {
@@ -38,12 +38,12 @@ internal abstract class KeptStream<TRequest, TResponse> : ReconnectingStream<TRe
     private long _silentAt;
     private bool _disposed;
 
-    protected KeptStream(FailoverInvoker invoker, ConcordClientOptions options, string category)
+    protected ReconnectingDuplexStream(FailoverInvoker invoker, ConcordClientOptions options, string category)
         : base(invoker)
     {
         _log = options.LoggerFactory.CreateLogger(category);
         _alarm = options.TimeProvider.CreateTimer(
-            static stream => ((KeptStream<TRequest, TResponse>)stream!).Wake(),
+            static stream => ((ReconnectingDuplexStream<TRequest, TResponse>)stream!).Wake(),
             this,
             Timeout.InfiniteTimeSpan,
             Timeout.InfiniteTimeSpan
@@ -107,7 +107,7 @@ internal abstract class KeptStream<TRequest, TResponse> : ReconnectingStream<TRe
     protected abstract TimeSpan TakeDue_NeedsGate(List<TRequest> due);
 
     /// <summary>How long the server may take for its next answer; infinite if none is expected.</summary>
-    protected abstract TimeSpan Patience_NeedsGate();
+    protected abstract TimeSpan SilenceLimit_NeedsGate();
 
     /// <exception cref="ConcordException">The stream cannot be used any more.</exception>
     protected abstract void OnAnswer(TResponse answer, Uri endpoint);
@@ -162,7 +162,7 @@ internal abstract class KeptStream<TRequest, TResponse> : ReconnectingStream<TRe
         return _running;
     }
 
-    protected sealed override OpenStream Open(EndpointVisit visit, CancellationTokenSource end, CancellationToken stop)
+    protected sealed override OpenStream Open(StreamAttempt visit, CancellationTokenSource end, CancellationToken stop)
     {
         lock (Gate)
         {
@@ -177,7 +177,7 @@ internal abstract class KeptStream<TRequest, TResponse> : ReconnectingStream<TRe
         return new(call.ResponseStream, call, WriteAsync(call.RequestStream, visit, end, stop));
     }
 
-    protected sealed override void Listen(EndpointVisit visit)
+    protected sealed override void Listen(StreamAttempt visit)
     {
         lock (Gate)
         {
@@ -188,7 +188,7 @@ internal abstract class KeptStream<TRequest, TResponse> : ReconnectingStream<TRe
     /// <summary>
     /// This runs before the answer is processed: code that acts on the answer must find that the wait has ended.
     /// </summary>
-    protected sealed override void Hear(EndpointVisit visit)
+    protected sealed override void Hear(StreamAttempt visit)
     {
         lock (Gate)
         {
@@ -278,23 +278,23 @@ internal abstract class KeptStream<TRequest, TResponse> : ReconnectingStream<TRe
         }
     }
 
-    private void Listen_NeedsGate(EndpointVisit visit)
+    private void Listen_NeedsGate(StreamAttempt visit)
     {
-        var patience = Patience_NeedsGate();
-        _listening = patience == Timeout.InfiniteTimeSpan ? Listening.Idle : Listening.Waiting;
-        _silentAt = SilentAt(patience);
-        visit.Allow(patience);
+        var timeLimit = SilenceLimit_NeedsGate();
+        _listening = timeLimit == Timeout.InfiniteTimeSpan ? Listening.Idle : Listening.Waiting;
+        _silentAt = SilentAt(timeLimit);
+        visit.Allow(timeLimit);
     }
 
-    private long SilentAt(TimeSpan patience) =>
-        patience == Timeout.InfiniteTimeSpan
+    private long SilentAt(TimeSpan timeLimit) =>
+        timeLimit == Timeout.InfiniteTimeSpan
             ? long.MaxValue
-            : Time.GetTimestamp() + (long)(patience.TotalSeconds * Time.TimestampFrequency);
+            : Time.GetTimestamp() + (long)(timeLimit.TotalSeconds * Time.TimestampFrequency);
 
     /// <summary>Sends the requests that are due, whenever it is woken, until the stream ends. Never throws.</summary>
     private async Task WriteAsync(
         IClientStreamWriter<TRequest> stream,
-        EndpointVisit visit,
+        StreamAttempt visit,
         CancellationTokenSource end,
         CancellationToken stop
     )
@@ -316,7 +316,7 @@ internal abstract class KeptStream<TRequest, TResponse> : ReconnectingStream<TRe
                         due.Count > 0
                         && (
                             _listening == Listening.Idle
-                            || (_listening == Listening.Waiting && SilentAt(Patience_NeedsGate()) < _silentAt)
+                            || (_listening == Listening.Waiting && SilentAt(SilenceLimit_NeedsGate()) < _silentAt)
                         )
                     )
                     {

@@ -8,7 +8,7 @@ namespace Concord.WebConsole.Hosting;
 /// number. A cookie with this number says that the form was accepted. If the server dies before that, it sends no
 /// cookie, so the text is kept.
 /// </summary>
-internal static partial class KeptTexts
+internal static partial class UnsavedTexts
 {
     private const string Field = "_sent";
     private const string Cookie = "concord-taken";

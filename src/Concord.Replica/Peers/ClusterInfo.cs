@@ -9,7 +9,7 @@ namespace Concord.Replica.Peers;
 /// <param name="Member">The member that answers.</param>
 /// <param name="Leader">Zero if the member knows no leader.</param>
 /// <param name="Membership">The committed configuration, with names and addresses.</param>
-internal sealed record ClusterFacts(
+internal sealed record ClusterInfo(
     ulong ClusterId,
     MemberId Member,
     MemberId Leader,
@@ -30,7 +30,7 @@ internal sealed record ClusterFacts(
     }
 
     /// <exception cref="PeerProtocolException">The payload is malformed.</exception>
-    public static ClusterFacts Decode(ReadOnlyMemory<byte> payload)
+    public static ClusterInfo Decode(ReadOnlyMemory<byte> payload)
     {
         var reader = new PeerReader(payload);
         var (cluster, member, leader, applied, bytes) = (
@@ -48,7 +48,7 @@ internal sealed record ClusterFacts(
     }
 
     /// <summary>Asks the member at an address. Returns null and the reason if there is no answer.</summary>
-    public static (ClusterFacts? Facts, string? Problem) Ask(
+    public static (ClusterInfo? Facts, string? Problem) Ask(
         Uri url,
         PeerOptions options,
         CancellationToken cancellation
@@ -58,7 +58,7 @@ internal sealed record ClusterFacts(
         {
             var hello = new PeerHello(
                 options.Versions,
-                PeerLane.Question,
+                PeerConnectionKind.Question,
                 0,
                 MemberId.None,
                 MemberId.None,

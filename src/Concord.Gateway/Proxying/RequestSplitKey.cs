@@ -4,7 +4,7 @@ using Concord.Routing;
 namespace Concord.Gateway.Proxying;
 
 /// <summary>The key that keeps a sender in the same share of a traffic split.</summary>
-internal static class SplitKeyOf
+internal static class RequestSplitKey
 {
     /// <summary>Null: chosen at random, also if the request lacks the header, cookie or parameter.</summary>
     /// <param name="service">Part of the key. Otherwise the same users would be the first to get the next version of
