@@ -16,10 +16,10 @@ internal sealed partial class ChildProcess : IDisposable
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly Process _process;
-    private readonly ProcessTree _family;
+    private readonly ProcessTree _tree;
 
     private ChildProcess(Process process, string mark) =>
-        (_process, _family) = (process, new ProcessTree(process.Id, mark));
+        (_process, _tree) = (process, new ProcessTree(process.Id, mark));
 
     /// <param name="mark">The name of a variable in <paramref name="environment"/>. Its value is unique, so it
     /// identifies the processes of this command.</param>
@@ -66,7 +66,7 @@ internal sealed partial class ChildProcess : IDisposable
     public async Task EndAsync(TimeSpan grace, TimeProvider time, CancellationToken hurry)
     {
         // A process that has replaced its environment or its title can only be found while its parent lives.
-        _ = Family();
+        _ = Processes();
 
         // Windows has no SIGTERM.
         if (grace > TimeSpan.Zero && !OperatingSystem.IsWindows())
@@ -82,7 +82,7 @@ internal sealed partial class ChildProcess : IDisposable
         }
 
         await _process.WaitForExitAsync(CancellationToken.None);
-        while (Family() is { Count: > 0 } left)
+        while (Processes() is { Count: > 0 } left)
         {
             Signal(left, SigKill);
             await Task.Delay(LookInterval, CancellationToken.None);
@@ -90,7 +90,7 @@ internal sealed partial class ChildProcess : IDisposable
     }
 
     /// <summary>After the end of the command: true if processes that it has started still run.</summary>
-    public bool HasLeftProcesses() => Family().Count > 0;
+    public bool HasLeftProcesses() => Processes().Count > 0;
 
     public void Dispose() => _process.Dispose();
 
@@ -103,14 +103,14 @@ internal sealed partial class ChildProcess : IDisposable
 
         await _process.WaitForExitAsync(timeLimit);
         var asked = new HashSet<int>();
-        while (Family() is { Count: > 0 } left)
+        while (Processes() is { Count: > 0 } left)
         {
             Signal([.. left.Where(asked.Add)], SigTerm);
             await Task.Delay(LookInterval, timeLimit);
         }
     }
 
-    private IReadOnlyList<int> Family() => ProcessTree.CanBeFound ? _family.Find() : [];
+    private IReadOnlyList<int> Processes() => ProcessTree.CanBeFound ? _tree.Find() : [];
 
     private static void Signal(IReadOnlyList<int> processes, int signal)
     {

@@ -12,7 +12,9 @@ internal sealed class HistoryPressure(long quotaBytes)
     /// </summary>
     private const int LooksKept = 40;
 
-    /// <summary>While more than half of the quota is free, one check stands for this many.</summary>
+    /// <summary>
+    /// While more than half of the quota is free, the next check comes after this many short intervals.
+    /// </summary>
     private const int LooksWithRoom = 4;
 
     /// <summary>What a busy server writes in this time fits into a tenth of its quota.</summary>
