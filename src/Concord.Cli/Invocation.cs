@@ -62,18 +62,22 @@ internal sealed class Invocation : IAsyncDisposable
                 // Users expect that the first endpoint in their list is tried first.
                 SpreadOverEndpoints = false,
                 CallTimeout = Timeout,
-                ConnectTimeout = ConnectTimeoutOf(Timeout),
+                ConnectTimeout = ConnectTimeoutOf(Timeout, endpoints.Count),
                 TimeProvider = Host.Time,
                 Tls = _global.TlsOf(Parsed, Host),
             }
         );
 
     /// <summary>
-    /// One connection attempt gets a fifth of the call's time, so that further endpoints can be tried. It gets at least
-    /// 2 s if the call has that much.
+    /// One connection attempt gets a fifth of the call's time, so that further endpoints can be tried. A single
+    /// endpoint gets half, because a TLS handshake can take seconds on a busy machine. An attempt gets at least 2 s if
+    /// the call has that much.
     /// </summary>
-    internal static TimeSpan ConnectTimeoutOf(TimeSpan timeout) =>
-        TimeSpan.FromTicks(Math.Min(timeout.Ticks, Math.Max(timeout.Ticks / 5, 2 * TimeSpan.TicksPerSecond)));
+    internal static TimeSpan ConnectTimeoutOf(TimeSpan timeout, int endpoints)
+    {
+        var share = timeout.Ticks / (endpoints == 1 ? 2 : 5);
+        return TimeSpan.FromTicks(Math.Min(timeout.Ticks, Math.Max(share, 2 * TimeSpan.TicksPerSecond)));
+    }
 
     public void WriteJson<T>(T value, JsonTypeInfo<T> type) => Json.Write(Host.Out, value, type);
 
