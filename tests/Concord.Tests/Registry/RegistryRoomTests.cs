@@ -38,9 +38,12 @@ public sealed class RegistryRoomTests : IAsyncDisposable
     [Fact]
     public async Task A_replaced_record_leaves_the_cache_before_it_leaves_the_history()
     {
-        await _centre.StartHubAsync();
         await RegisterAsync(_centre.Writer, "a");
+        await _centre.StartHubAsync();
         var stored = _centre.Store.View().Get(RegistryKeys.Instance("web", "a").Span)!;
+
+        // The follower starts in the background, and it sees only the changes after its start.
+        await Wait.UntilAsync(() => _centre.Hub.Revision >= stored.ModRevision, "the follower has started");
         Assert.Same(RecordCache.Instance(stored), RecordCache.Earlier(stored));
 
         await RegisterAsync(_centre.Writer, "a");
