@@ -1,4 +1,5 @@
 using Concord.Protocol.V1;
+using Concord.Server.Auth;
 using Concord.Server.Http.InProcess;
 using Concord.Store;
 using Grpc.Core;
@@ -29,7 +30,13 @@ internal sealed class AdministrationService(
             .. request.Add.Select(one => new MemberAddition(one.PeerUrls, one.IsLearner, one.Replaces)),
         ];
         var added = await TryAsync(
-                () => editor.ReconfigureAsync(add, request.Remove, context.CancellationToken),
+                async () =>
+                {
+                    await store.RequireRootAsync(context).ConfigureAwait(false);
+                    return await editor
+                        .ReconfigureAsync(add, request.Remove, context.CancellationToken)
+                        .ConfigureAwait(false);
+                },
                 "List the members before you repeat the change."
             )
             .ConfigureAwait(false);
@@ -48,11 +55,12 @@ internal sealed class AdministrationService(
         if (!request.Local)
         {
             // The read makes sure that the backup has everything that was acknowledged before the call.
-            await TryAsync(
+            var newest = await TryAsync(
                     () => store.ReadAsync(context.CancellationToken).AsTask(),
                     "'concord snapshot save FILE --local' saves this member's data, without a majority."
                 )
                 .ConfigureAwait(false);
+            newest.RequireRoot(context);
         }
 
         await SnapshotStream

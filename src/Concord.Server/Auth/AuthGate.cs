@@ -13,7 +13,7 @@ internal sealed class AuthGate(IStore store, NewMember newMember, CallerAuthenti
 {
     /// <summary>
     /// How long an administrative call waits for the newest state, because access control may have just been switched
-    /// on. Without a majority the call continues after that, and its writes fail by themselves.
+    /// on. Without a majority the call continues after that. See <see cref="RootCheck"/>.
     /// </summary>
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(1);
 
@@ -53,7 +53,7 @@ internal sealed class AuthGate(IStore store, NewMember newMember, CallerAuthenti
 
     /// <summary>
     /// Access control is off, as far as this member knows. Calls about keys are checked again when they are applied.
-    /// Administrative calls are checked only here, so this member reads the newest state first.
+    /// Some administrative calls are checked only here, so this member reads the newest state first.
     /// </summary>
     private async Task CatchUpAsync(HttpContext http, RequestDelegate next)
     {

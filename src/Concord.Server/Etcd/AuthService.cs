@@ -38,7 +38,7 @@ internal sealed class AuthService(
 
     public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)
     {
-        var view = await ReadAsync(context).ConfigureAwait(false);
+        var view = await ReadAsRootAsync(context).ConfigureAwait(false);
         return new()
         {
             Header = store.Header(view.Revision),
@@ -122,7 +122,7 @@ internal sealed class AuthService(
 
     public override async Task<AuthUserListResponse> UserList(AuthUserListRequest request, ServerCallContext context)
     {
-        var view = await ReadAsync(context).ConfigureAwait(false);
+        var view = await ReadAsRootAsync(context).ConfigureAwait(false);
         var answer = new AuthUserListResponse { Header = store.Header(view.Revision) };
         answer.Users.AddRange(view.Auth.Users.Keys);
         return answer;
@@ -199,7 +199,7 @@ internal sealed class AuthService(
 
     public override async Task<AuthRoleListResponse> RoleList(AuthRoleListRequest request, ServerCallContext context)
     {
-        var view = await ReadAsync(context).ConfigureAwait(false);
+        var view = await ReadAsRootAsync(context).ConfigureAwait(false);
         var answer = new AuthRoleListResponse { Header = store.Header(view.Revision) };
         answer.Roles.AddRange(view.Auth.Roles.Keys);
         return answer;
@@ -290,10 +290,12 @@ internal sealed class AuthService(
         }
     }
 
-    private ValueTask<KeySpaceView> ReadAsync(ServerCallContext context)
+    private async ValueTask<KeySpaceView> ReadAsRootAsync(ServerCallContext context)
     {
         store.CheckLeader(context);
-        return ReadNewestAsync(context);
+        var view = await ReadNewestAsync(context).ConfigureAwait(false);
+        view.RequireRoot(context);
+        return view;
     }
 
     private ValueTask<KeySpaceView> ReadNewestAsync(ServerCallContext context) =>

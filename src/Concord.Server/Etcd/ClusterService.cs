@@ -1,5 +1,6 @@
 using Concord.Protocol.Etcd;
 using Concord.Server.Administration;
+using Concord.Server.Auth;
 using Concord.Server.Errors;
 using Concord.Store;
 using Grpc.Core;
@@ -29,7 +30,7 @@ internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEd
 
     public override async Task<MemberAddResponse> MemberAdd(MemberAddRequest request, ServerCallContext context)
     {
-        store.CheckLeader(context);
+        await BeginChangeAsync(context).ConfigureAwait(false);
         var added = await TryAsync(() =>
                 editor.ReconfigureAsync(
                     [new MemberAddition(request.PeerURLs, request.IsLearner)],
@@ -57,7 +58,7 @@ internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEd
         ServerCallContext context
     )
     {
-        store.CheckLeader(context);
+        await BeginChangeAsync(context).ConfigureAwait(false);
         await TryAsync(() => editor.ReconfigureAsync([], [request.ID], context.CancellationToken))
             .ConfigureAwait(false);
         var answer = new MemberRemoveResponse { Header = store.Header(0) };
@@ -70,7 +71,7 @@ internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEd
         ServerCallContext context
     )
     {
-        store.CheckLeader(context);
+        await BeginChangeAsync(context).ConfigureAwait(false);
         await TryAsync(() => editor.UpdateAsync(request.ID, request.PeerURLs, context.CancellationToken))
             .ConfigureAwait(false);
         var answer = new MemberUpdateResponse { Header = store.Header(0) };
@@ -83,11 +84,17 @@ internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEd
         ServerCallContext context
     )
     {
-        store.CheckLeader(context);
+        await BeginChangeAsync(context).ConfigureAwait(false);
         await TryAsync(() => editor.PromoteAsync(request.ID, context.CancellationToken)).ConfigureAwait(false);
         var answer = new MemberPromoteResponse { Header = store.Header(0) };
         answer.Members.AddRange(List());
         return answer;
+    }
+
+    private async Task BeginChangeAsync(ServerCallContext context)
+    {
+        store.CheckLeader(context);
+        await TryAsync(() => store.Raw.RequireRootAsync(context)).ConfigureAwait(false);
     }
 
     private IEnumerable<Member> List() =>

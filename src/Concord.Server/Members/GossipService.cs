@@ -3,6 +3,8 @@ using Concord.Members;
 using Concord.Members.Keys;
 using Concord.Protocol.V1;
 using Concord.Server.Administration;
+using Concord.Server.Auth;
+using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;
 using GossipMember = Concord.Members.GossipMember;
@@ -13,7 +15,7 @@ namespace Concord.Server.Members;
 /// <summary>
 /// The Gossip service of concord.v1. If this server does not gossip, each call says how to switch it on.
 /// </summary>
-internal sealed class GossipService(IServiceProvider services, IHostApplicationLifetime lifetime)
+internal sealed class GossipService(IServiceProvider services, IStore store, IHostApplicationLifetime lifetime)
     : Protocol.V1.Gossip.GossipBase
 {
     /// <summary>
@@ -135,12 +137,18 @@ internal sealed class GossipService(IServiceProvider services, IHostApplicationL
                 "Use list, add, use or remove."
             ),
         };
+        var member = Member;
         try
         {
+            if (operation != Concord.Members.Keys.KeyringOperation.List)
+            {
+                await store.RequireRootAsync(context);
+            }
+
             var key = operation == Concord.Members.Keys.KeyringOperation.Add ? GossipKey.Of(request.Key.Span) : null;
             var answer = new ChangeKeyringResponse();
             foreach (
-                var one in await Member.KeyringAsync(operation, key, request.Fingerprint, context.CancellationToken)
+                var one in await member.KeyringAsync(operation, key, request.Fingerprint, context.CancellationToken)
             )
             {
                 answer.Members.Add(
@@ -158,6 +166,15 @@ internal sealed class GossipService(IServiceProvider services, IHostApplicationL
         catch (KeyringException error)
         {
             throw AdministrationErrors.Make(StatusCode.FailedPrecondition, "keyring_refused", error.Message);
+        }
+        catch (StoreException error)
+        {
+            throw AdministrationErrors.Make(
+                StatusCode.Unavailable,
+                "unavailable",
+                $"The keys were not changed, because the permission could not be checked: {error.Message}",
+                "Try again when the cluster has a leader, or ask another member."
+            );
         }
     }
 

@@ -1,6 +1,7 @@
 using Concord.Paxos;
 using Concord.Protocol.V1;
 using Concord.Server.Administration;
+using Concord.Server.Auth;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Rpc;
 using Concord.Store;
@@ -11,6 +12,7 @@ namespace Concord.Server.Regions;
 
 /// <summary>concord.v1's Regions service. Only the root role may use it.</summary>
 internal sealed class RegionsService(
+    IStore store,
     RegionDirectory regions,
     GlobalValues values,
     SharedReleases releases,
@@ -29,6 +31,7 @@ internal sealed class RegionsService(
     public override Task<ListRegionsResponse> ChangeRegions(ChangeRegionsRequest request, ServerCallContext context) =>
         TryAsync(async () =>
         {
+            await store.RequireRootAsync(context).ConfigureAwait(false);
             var present = regions.List.Regions;
             if (request.Leave || present is [var last] && last.Name == request.Remove)
             {
@@ -84,6 +87,7 @@ internal sealed class RegionsService(
                 );
             }
 
+            await store.RequireRootAsync(context).ConfigureAwait(false);
             var content = request.Value.ToByteArray();
             var (value, hasChanged) = await values
                 .ChangeAsync(
@@ -108,9 +112,13 @@ internal sealed class RegionsService(
         TryAsync(async () =>
         {
             Check(request.Key);
-            return request.Local
-                ? Show(values.Known.Get(request.Key))
-                : Show(await values.GetAsync(request.Key, context.CancellationToken).ConfigureAwait(false));
+            if (request.Local)
+            {
+                return Show(values.Known.Get(request.Key));
+            }
+
+            await store.RequireRootAsync(context).ConfigureAwait(false);
+            return Show(await values.GetAsync(request.Key, context.CancellationToken).ConfigureAwait(false));
         });
 
     public override Task<Protocol.V1.GlobalValue> SpreadRelease(
@@ -119,6 +127,7 @@ internal sealed class RegionsService(
     ) =>
         TryAsync(async () =>
         {
+            await store.RequireRootAsync(context).ConfigureAwait(false);
             var value = await releases
                 .SpreadAsync(request.Application, request.Environment, context.CancellationToken)
                 .ConfigureAwait(false);

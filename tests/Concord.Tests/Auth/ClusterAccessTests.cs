@@ -1,9 +1,12 @@
+using System.Net;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
 using Concord.Client.Users;
+using Concord.Members.Keys;
 using Concord.Protocol.Etcd;
 using Concord.Tests.Administration;
+using Google.Protobuf;
 using Grpc.Core;
 using static Concord.Tests.Etcd.EtcdServer;
 
@@ -31,6 +34,61 @@ public sealed class ClusterAccessTests
         await RefusedAsync(StatusCode.InvalidArgument, "etcdserver: user name is empty", () =>
             new KV.KVClient(cluster[follower]).RangeAsync(new() { Key = Bytes("a"), Serializable = true }).ResponseAsync
         );
+    }
+
+    [Fact]
+    public async Task A_member_that_missed_the_start_of_access_control_does_not_act_for_nobody()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, static options =>
+        {
+            var keys = new KeyringFile(Path.Combine(options.DataDir, "gossip.keys"));
+            keys.Write(GossipKeys.Of([GossipKey.Of(new byte[32])]));
+            return options with { GossipListen = new(IPAddress.Loopback, 0), GossipKeyFile = keys.Path };
+        });
+        await cluster.StopAsync(2);
+        await EnableAsync(cluster[await cluster.LeaderAsync()]);
+        await cluster.StopAsync(0);
+        await cluster.StopAsync(1);
+        await cluster.StartAsync(2);
+
+        // These calls reach other servers without the leader.
+        var regions = new Protocol.V1.Regions.RegionsClient(cluster[2]);
+        Task[] alone =
+        [
+            new Protocol.V1.Gossip.GossipClient(cluster[2])
+                .ChangeKeyringAsync(
+                    new() { Operation = Protocol.V1.KeyringOperation.Add, Key = ByteString.CopyFrom(new byte[16]) }
+                )
+                .ResponseAsync,
+            regions.SetGlobalAsync(new() { Key = "a" }).ResponseAsync,
+            regions.GetGlobalAsync(new() { Key = "a" }).ResponseAsync,
+            regions.ChangeRegionsAsync(new() { Remove = "eu" }).ResponseAsync,
+        ];
+        foreach (var call in alone)
+        {
+            Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => call)).StatusCode);
+        }
+
+        // These calls wait for the leader, and would then get the newest state.
+        var auth = new Protocol.Etcd.Auth.AuthClient(cluster[2]);
+        using var backup = cluster.Administration(2).SaveSnapshot(new());
+        Task[] waiting =
+        [
+            auth.UserListAsync(new()).ResponseAsync,
+            auth.RoleListAsync(new()).ResponseAsync,
+            cluster
+                .Cluster(2)
+                .MemberAddAsync(new() { PeerURLs = { cluster.PeerUrl(cluster.Add()) }, IsLearner = true })
+                .ResponseAsync,
+            backup.ResponseStream.MoveNext(),
+        ];
+        await cluster.StartAsync(0);
+        foreach (var call in waiting)
+        {
+            // On a slow machine, the call times out before there is a leader.
+            var refusal = await Assert.ThrowsAsync<RpcException>(() => call);
+            Assert.True(refusal.StatusCode is StatusCode.InvalidArgument or StatusCode.Unavailable, refusal.Message);
+        }
     }
 
     [Fact]
