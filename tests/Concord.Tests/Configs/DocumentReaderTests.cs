@@ -200,6 +200,13 @@ public sealed class DocumentReaderTests
             )
         );
 
+    [Theory]
+    [InlineData("a: &a {x: 1, y: 2}\nb:\n  !!merge <<: *a\n  y: 3\n", "a:x=1 a:y=2 b:x=1 b:y=3")]
+    [InlineData("a: {!!str <<: {x: 1}}\nb: {'<<': 2}\n", "a:<<:x=1 b:<<=2")]
+    [InlineData("!!com.example.Settings\na: !pool {x: 1}\nb: !hosts [y]\n", "a:x=1 b:0=y")]
+    public void Yaml_tags_on_merge_keys_mappings_and_lists(string text, string expected) =>
+        Assert.Equal(expected, Read(ConfigFormat.Yaml, text));
+
     [Fact]
     public void Properties_in_the_syntax_of_java() =>
         Assert.Equal(

@@ -137,7 +137,8 @@ internal sealed class YamlReader
         var plain = scalar is { Style: ScalarStyle.Plain, Tag.IsEmpty: true };
         return new(scalar.Value, plain ? Kind(scalar.Value) : TaggedKind(scalar), scalar.Start)
         {
-            IsMerge = plain && scalar.Value == "<<",
+            // Tools such as yq write the tag that a plain << has implicitly.
+            IsMerge = scalar.Value == "<<" && (plain || scalar.Tag == "tag:yaml.org,2002:merge"),
             Marked = Marked(scalar),
         };
     }
