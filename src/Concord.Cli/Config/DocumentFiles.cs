@@ -107,7 +107,7 @@ internal static class DocumentFiles
 
             return new(format, text)
             {
-                KeepsReferences = reading.KeepsReferences ?? (File.Exists(KeepMarkOf(file)) ? true : null),
+                KeepsReferences = reading.KeepsReferences ?? await ExportMark.KeepsReferencesAsync(file, stop),
             };
         }
         catch (DocumentEncodingException e)
@@ -120,13 +120,6 @@ internal static class DocumentFiles
             );
         }
     }
-
-    /// <summary>
-    /// An export writes this empty file beside a document whose <c>${…}</c> belong to another program. The document
-    /// itself cannot say so, and would get them filled in when it is uploaded again.
-    /// </summary>
-    public static string KeepMarkOf(string file) =>
-        Path.Join(Path.GetDirectoryName(file), $".keep-references.{Path.GetFileName(file)}");
 
     /// <summary>
     /// True for <c>.env</c> and <c>.env.production</c>. There the name shows the format, not the extension.

@@ -7,10 +7,12 @@ namespace Concord.Cli.Config;
 /// <summary>The JSON form of an export: the documents themselves, or with --to the files they went to.</summary>
 internal sealed record ExportedConfigurations(IReadOnlyList<ExportedConfiguration> Configurations);
 
+/// <param name="References">keep if the document keeps its <c>${…}</c>, as in REST. Otherwise null.</param>
 internal sealed record ExportedConfiguration(
     ConfigurationPath Path,
     DocumentFormat Format,
     long Release,
+    string? References,
     string? Content,
     string? File
 );
@@ -133,15 +135,7 @@ internal sealed class ExportCommand : CliCommand
             {
                 var file = Path.Combine(directory, FileNameOf(one));
                 await File.WriteAllTextAsync(file, one.Document.Content, stop);
-                if (one.Document.KeepsReferences is true)
-                {
-                    await File.WriteAllTextAsync(DocumentFiles.KeepMarkOf(file), "", stop);
-                }
-                else
-                {
-                    File.Delete(DocumentFiles.KeepMarkOf(file));
-                }
-
+                await ExportMark.WriteAsync(file, one.Document, stop);
                 saved.Add(Describe(one, content: null, file));
             }
         }
@@ -163,7 +157,14 @@ internal sealed class ExportCommand : CliCommand
     }
 
     private static ExportedConfiguration Describe(PublishedConfiguration one, string? content, string? file) =>
-        new(one.Path, one.Document.Format, one.Release, content, file);
+        new(
+            one.Path,
+            one.Document.Format,
+            one.Release,
+            one.Document.KeepsReferences is true ? "keep" : null,
+            content,
+            file
+        );
 
     /// <summary>The names come from a server, so they must not lead out of the directory.</summary>
     private static string FileNameOf(PublishedConfiguration one)

@@ -22,7 +22,7 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
         if (File.Exists(source))
         {
             var known = format != DocumentFormat.Unspecified ? format : DocumentFiles.FormatByName(source);
-            var target = await ImportTarget.Of(source, scope).OrExistingAsync(call, stop);
+            var target = await ImportTarget.FindAsync(call, source, scope, stop);
             return target.IsInScope(scope)
                 ? new([new(source, target, known)], [])
                 : throw new CommandException(
@@ -89,7 +89,7 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
                 continue;
             }
 
-            var target = await ImportTarget.Of(file, scope).OrExistingAsync(call, stop);
+            var target = await ImportTarget.FindAsync(call, file, scope, stop);
             if (!target.IsInScope(scope))
             {
                 skipped.Add(

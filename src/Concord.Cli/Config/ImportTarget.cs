@@ -17,6 +17,18 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
     private const string ServiceName = "application";
     private const string Defaults = "default";
 
+    /// <summary>True for a file of an export. It is one configuration, so no rule of a framework applies.</summary>
+    public bool IsExported { get; private init; }
+
+    /// <summary>The target of a file on the disk.</summary>
+    public static async Task<ImportTarget> FindAsync(Invocation call, string file, Scope scope, CancellationToken stop)
+    {
+        var target = Of(file, scope);
+        return ExportMark.Exists(file)
+            ? new(target.Literal, target.Literal, false) { IsExported = true }
+            : await target.OrExistingAsync(call, stop);
+    }
+
     public static ImportTarget Of(string file, Scope scope)
     {
         var name = System.IO.Path.GetFileNameWithoutExtension(file);

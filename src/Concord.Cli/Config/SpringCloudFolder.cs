@@ -61,7 +61,7 @@ internal static class SpringCloudFolder
 
     /// <summary>
     /// Without --spring-cloud, orders-prod.yml becomes a configuration with this name in all environments. That is
-    /// right for the files of an export, so the name alone does not decide.
+    /// right if services ask for that name, so the name alone does not decide.
     /// </summary>
     /// <returns>The parts, with a note for each that may be such a file.</returns>
     /// <exception cref="CommandException">The source has shared files and profiles, as such a folder has.</exception>
@@ -256,7 +256,7 @@ internal static class SpringCloudFolder
 
     /// <summary>A ConfigMap is often named after its application too, but its parts have other names.</summary>
     private static bool IsNamedAfter(ImportPart part, string name) =>
-        !part.IsOfConfigMap && ImportTarget.ProfileOf(part.Source, name) is not null;
+        !part.IsOfConfigMap && !part.Target.IsExported && ImportTarget.ProfileOf(part.Source, name) is not null;
 
     /// <summary>
     /// True for a file such as orders-prod.yml. A name such as orders-db.yml may be that of a configuration, and an

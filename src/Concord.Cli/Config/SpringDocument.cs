@@ -75,6 +75,18 @@ internal static partial class SpringDocument
             yield return "Concord does not follow 'spring.config.import'. "
                 + "Copy the settings that services need from there into this document.";
         }
+
+        var activating = settings
+            .Where(static one => one.Value.Length > 0 && MoreProfiles().IsMatch(one.SpringKey))
+            .Select(static one => $"'{one.ListOrKey}'")
+            .Distinct()
+            .ToList();
+        if (activating.Count > 0)
+        {
+            yield return $"Concord does not activate the further profiles in {string.Join(", ", activating)}. "
+                + "A service has one environment here, so it will not get their settings. "
+                + "Copy their settings into the profiles that need them before you publish.";
+        }
     }
 
     /// <summary>
@@ -125,17 +137,6 @@ internal static partial class SpringDocument
                     ExitCode.Usage,
                     $"{label} applies only under the condition '{setting.Key}', which does not name an environment.",
                     PutItYourself
-                );
-            }
-
-            if (MoreProfiles().IsMatch(key))
-            {
-                throw new CommandException(
-                    ExitCode.Usage,
-                    $"{label} activates further profiles with '{setting.ListOrKey}'. "
-                        + "A service has one environment here, so it would not get their settings.",
-                    "Copy their settings into the profiles that need them, remove the key, and import again. "
-                        + "To take the document as it is: concord config put APP/ENV --file FILE"
                 );
             }
         }

@@ -30,6 +30,11 @@ internal static partial class YamlParts
     /// part belongs.</exception>
     public static IReadOnlyList<ImportPart> Of(ImportFile file, ConfigurationDocument document, Scope scope)
     {
+        if (file.Target.IsExported)
+        {
+            return [new(file.File, file.File, file.Target, document)];
+        }
+
         var texts = document.Format == DocumentFormat.Yaml ? Divide(document.Content) : [document.Content];
         var parts = new List<ImportPart>();
         for (var i = 0; i < texts.Count; i++)

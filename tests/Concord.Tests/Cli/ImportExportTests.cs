@@ -352,8 +352,6 @@ public sealed class ImportExportTests : CliTests
     [InlineData("application.properties", "a=1\n#---\nspring.profiles=prod\nb=2\n", "Divide it")]
     [InlineData("application.yml", "spring.config.activate.on-profile: default\n", "no other profile is active")]
     [InlineData("application-default.yml", "a: 1\n", "no other profile is active")]
-    [InlineData("application.yml", "spring.profiles.group.prod: [db]\n", "further profiles")]
-    [InlineData("application.properties", "spring.profiles.include=common\n", "further profiles")]
     public async Task Parts_that_would_be_lost_or_misplaced_are_refused(string name, string text, string expected)
     {
         Server.Configs.On<GetConfigurationRequest>(_ => new GetConfigurationResponse());
@@ -364,6 +362,26 @@ public sealed class ImportExportTests : CliTests
         Assert.Empty(Server.Configs.Requests.OfType<PutDraftRequest>());
         Assert.Equal(2, run.ExitCode);
         Assert.Contains(expected, run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("application.yml", "spring.profiles.group.prod: [db, mq]\n", "'spring.profiles.group.prod'.")]
+    [InlineData("application.properties", "spring.profiles.include=common\n", "'spring:profiles:include'.")]
+    public async Task A_document_that_activates_further_profiles_is_imported_with_a_note(
+        string name,
+        string text,
+        string key
+    )
+    {
+        Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
+        using var directory = new TemporaryDirectory();
+
+        var run = await RunAsync("config", "import", directory.Write(name, text), "orders/default");
+
+        Assert.Equal(0, run.ExitCode);
+        var put = Assert.Single(Server.Configs.Requests.OfType<PutDraftRequest>());
+        Assert.Equal((Id("orders/default"), text), (put.Id, put.Document.Content));
+        Assert.Contains($"does not activate the further profiles in {key}", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -523,6 +541,84 @@ public sealed class ImportExportTests : CliTests
             ids.Zip(documents),
             Server.Configs.Requests.OfType<PutDraftRequest>().Select(request => (request.Id, request.Document))
         );
+    }
+
+    [Theory]
+    [InlineData("orders/prod/appsettings", Format.Json, "{}", References.Unspecified)]
+    [InlineData("orders/prod/appsettings.Staging", Format.Json, "{}", References.Keep)]
+    [InlineData("orders/default/application-eu", Format.Yaml, "a: 1\n", References.Unspecified)]
+    [InlineData("orders/default/orders", Format.Yaml, "a: 1\n", References.Unspecified)]
+    [InlineData("orders/default", Format.Yaml, "spring.config.activate.on-profile: prod\n", References.Unspecified)]
+    [InlineData(
+        "orders/prod/map",
+        Format.Yaml,
+        "apiVersion: v1\nkind: ConfigMap\ndata: {A: b}\n",
+        References.Unspecified
+    )]
+    [InlineData("orders/prod/banner", Format.Text, "Welcome to ${shop:name}", References.Fill)]
+    public async Task An_export_is_restored_into_an_empty_server_as_it_was(
+        string path,
+        Format format,
+        string text,
+        References references
+    )
+    {
+        var document = new Document
+        {
+            Format = format,
+            Content = text,
+            References = references,
+        };
+        Server.Configs.On<ListConfigurationsRequest>(_ => new ListConfigurationsResponse
+        {
+            Entries = { new ListConfigurationsResponse.Types.Entry { Id = Id(path) } },
+        });
+        Server.Configs.On<GetConfigurationRequest>(request => new GetConfigurationResponse
+        {
+            Published = new()
+            {
+                Id = request.Id,
+                Document = document,
+                Release = 3,
+            },
+        });
+        Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
+        using var directory = new TemporaryDirectory();
+        var scope = $"orders/{Id(path).Environment}";
+        await RunAsync("config", "export", scope, "--to", directory.Path);
+        Server.Configs.On<GetConfigurationRequest>(_ => new GetConfigurationResponse());
+
+        var run = await RunAsync("config", "import", directory.Path, scope);
+
+        Assert.Equal((0, ""), (run.ExitCode, run.Error));
+        var put = Assert.Single(Server.Configs.Requests.OfType<PutDraftRequest>());
+        Assert.Equal((Id(path), document), (put.Id, put.Document));
+    }
+
+    [Theory]
+    [InlineData(References.Keep, true)]
+    [InlineData(References.Unspecified, false)]
+    public async Task Export_in_json_says_whether_references_are_kept(References references, bool isKept)
+    {
+        Server.Configs.On<GetConfigurationRequest>(request => new GetConfigurationResponse
+        {
+            Published = new()
+            {
+                Id = request.Id,
+                Document = new()
+                {
+                    Format = Format.Text,
+                    Content = "${date}",
+                    References = references,
+                },
+                Release = 1,
+            },
+        });
+
+        var run = await RunAsync("config", "export", "orders/prod/layout", "-o", "json");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Equal(isKept, run.Out.Contains("\"references\": \"keep\"", StringComparison.Ordinal));
     }
 
     [Fact]
