@@ -7,11 +7,13 @@ namespace Concord.Cli.Config;
 internal sealed class DeleteCommand : CliCommand
 {
     private readonly Argument<ConfigurationPath> _path = ConfigArguments.Path();
+    private readonly Option<bool> _force = new("--force") { Description = "Also replace a draft by others" };
 
     public DeleteCommand()
         : base("delete", "Make a draft that removes a whole configuration when it is published.")
     {
         Add(_path);
+        Add(_force);
         Add(OutputOption.TableOrJson());
     }
 
@@ -19,7 +21,12 @@ internal sealed class DeleteCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var draft = await call.Client.Configs.PutDraftAsync(call.Get(_path), document: null, call.Author, stop);
+        var condition = new DraftCondition
+        {
+            Author = call.Author,
+            IfMatch = call.Get(_force) ? DraftCondition.Anything : null,
+        };
+        var draft = await call.Client.Configs.PutDraftAsync(call.Get(_path), document: null, condition, stop);
         return await DraftReport.WriteAsync(call, draft, stop);
     }
 }

@@ -13,11 +13,14 @@ internal sealed class UnsetCommand : CliCommand
         Arity = ArgumentArity.OneOrMore,
     };
 
+    private readonly Option<bool> _force = new("--force") { Description = "Also if that undoes a change by others" };
+
     public UnsetCommand()
         : base("unset", "Remove keys from a draft.")
     {
         Add(_path);
         Add(_keys);
+        Add(_force);
         Add(OutputOption.TableOrJson());
     }
 
@@ -26,7 +29,12 @@ internal sealed class UnsetCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var edit = new DraftEdit { Remove = call.Get(_keys) };
-        var draft = await call.Client.Configs.EditDraftAsync(call.Get(_path), edit, call.Author, stop);
+        var condition = new DraftCondition
+        {
+            Author = call.Author,
+            IfMatch = call.Get(_force) ? DraftCondition.Anything : null,
+        };
+        var draft = await call.Client.Configs.EditDraftAsync(call.Get(_path), edit, condition, stop);
         return await DraftReport.WriteAsync(call, draft, stop);
     }
 }

@@ -224,6 +224,24 @@ public sealed class ConfigWriteTests : CliTests
         Assert.Equal((0, 0), (unset.ExitCode, delete.ExitCode));
     }
 
+    [Theory]
+    [InlineData("*", "--force")]
+    [InlineData("")]
+    public async Task Unset_and_delete_overwrite_only_with_force(string expected, params string[] options)
+    {
+        Server.Configs.On<EditDraftRequest>(request => DraftOf(request.Id, Json("{}")));
+        Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
+        Server.Configs.On<DiffRequest>(_ => new DiffResponse());
+
+        Assert.Equal(0, (await RunAsync(["config", "unset", "orders/prod", "a", .. options])).ExitCode);
+        Assert.Equal(0, (await RunAsync(["config", "delete", "orders/prod", .. options])).ExitCode);
+
+        Assert.Equal(
+            (expected, expected),
+            (Server.Configs.Last<EditDraftRequest>().IfMatch, Server.Configs.Last<PutDraftRequest>().IfMatch)
+        );
+    }
+
     [Fact]
     public async Task Drafts_lists_what_is_not_published_and_discard_throws_it_away()
     {
