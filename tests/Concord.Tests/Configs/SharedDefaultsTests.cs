@@ -1,5 +1,6 @@
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
+using Concord.Server.Configs.Views;
 
 namespace Concord.Tests.Configs;
 
@@ -137,6 +138,114 @@ public sealed class SharedDefaultsTests
         await centre.PublishAsync("shop/default");
         Assert.Empty((await centre.PutAsync("shop/default", "url=${db}\nplace=${db}\n")).Notes);
     }
+
+    [Theory]
+    [InlineData("shop/qa")]
+    [InlineData("shared/qa")]
+    public async Task A_withdrawn_environment_does_not_block_new_defaults(string environment)
+    {
+        await using var centre = await ImportingAsync("n=1\n");
+        await centre.ReleaseAsync("shop/prod", "region=west\n");
+        await centre.ReleaseAsync(environment, "x=1\n");
+        await centre.PutAsync("shop/default", "place=${region}\n");
+        await RefusedAsync(centre, ConfigErrorCode.UnresolvedReference, "shop/default");
+        await WithdrawAsync(centre, environment);
+        await centre.PublishAsync(environment);
+
+        Assert.Empty((await centre.PutAsync("shop/default", "place=${region}\nurl=${db}\n")).Notes);
+        await centre.PublishAsync("shop/default");
+
+        Assert.Equal("db=y place=west region=west url=y zone=eu", centre.Settings("shop", "prod"));
+        Assert.Equal("db=x place=${region} url=x", centre.Settings("shop", "qa"));
+
+        // Its services keep what is filled in, like all others that have only the defaults.
+        await centre.PutAsync("shared/default", "other=1\n");
+        await RefusedAsync(centre, ConfigErrorCode.UnresolvedReference, "shared/default");
+    }
+
+    [Fact]
+    public async Task An_environment_is_not_withdrawn_while_the_defaults_need_its_key()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod", "db=y\n");
+        await centre.ReleaseAsync("shop/qa", "db=q\n");
+        await centre.ReleaseAsync("shop/default", "url=${db}\n");
+        await WithdrawAsync(centre, "shop/qa");
+
+        await RefusedAsync(centre, ConfigErrorCode.UnresolvedReference, "shop/qa");
+
+        await centre.PutAsync("shop/default", "url=${db}\ndb=x\n");
+        await centre.PublishAsync("shop/default", "shop/qa");
+    }
+
+    [Fact]
+    public async Task An_import_is_not_dropped_while_one_of_its_environments_fills_in_the_defaults()
+    {
+        await using var centre = await ImportingAsync("n=1\n");
+        await centre.ReleaseAsync("shared/qa", "zone=us\n");
+        await centre.ReleaseAsync("shop/prod", "zone=own\n");
+        await centre.ReleaseAsync("shop/default", "place=${zone}\n");
+        await WithdrawAsync(centre, "shop/default/imports");
+
+        var error = await RefusedAsync(centre, ConfigErrorCode.UnresolvedReference, "shop/default");
+
+        Assert.Contains("as shop/qa sees it", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Another_edit_of_a_document_does_not_allow_the_release_to_take_its_key()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/default", "db=x\n");
+        await centre.ReleaseAsync("shop/prod", "db=y\n");
+        await centre.ReleaseAsync("shop/default/orders", "url=${db}\n");
+        await centre.PutAsync("shop/default/orders", "url=${db}\nn=1\n");
+        await centre.PutAsync("shop/default", "other=1\n");
+
+        await RefusedAsync(centre, ConfigErrorCode.UnresolvedReference, "shop/default");
+    }
+
+    [Theory]
+    [InlineData("gateway")]
+    [InlineData("edge")]
+    public async Task Routes_stay_complete_where_only_defaults_serve_a_gateway(string application)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("edge/default", "n=1\n");
+        await centre.PutAsync("gateway/default/imports", ConfigFormat.Text, "edge\n");
+        await centre.ReleaseAsync("gateway/default", "Logging.LogLevel.Default=Warning\n");
+        await centre.ReleaseAsync("gateway/staging", "routes.a.service=s\nroutes.a.match.path=/s\n");
+
+        // Routes that were never complete are meant to be completed by the environments.
+        await centre.ReleaseAsync($"{application}/default", "routes.a.match.path=/old\n");
+        await centre.ReleaseAsync($"{application}/default", "routes.a.timeout=1s\n");
+        await centre.ReleaseAsync($"{application}/default", "routes.a.service=a\nroutes.a.match.path=/a\n");
+        await centre.PutAsync($"{application}/default", "routes.a.match.path=/a\n");
+
+        var error = await RefusedAsync(centre, ConfigErrorCode.MalformedDocument, $"{application}/default");
+
+        Assert.Contains("no 'service' as gateway/default/application", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("prod")]
+    [InlineData("default")]
+    public async Task Imported_routes_are_checked_beside_another_configuration_of_the_gateway(string environment)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync($"edge/{environment}", "routes.a.service=a\nroutes.a.match.path=/a\n");
+        await centre.PutAsync($"gateway/{environment}/imports", ConfigFormat.Text, "edge\n");
+        await centre.ReleaseAsync($"gateway/{environment}/inner", "routes.a.service=inner\n");
+        await centre.PutAsync($"edge/{environment}", "routes.a.match.path=/a\n");
+
+        await RefusedAsync(centre, ConfigErrorCode.MalformedDocument, $"edge/{environment}");
+    }
+
+    private static Task<StoredDraft> WithdrawAsync(ConfigCentre centre, string path) =>
+        centre.Drafts.PutAsync(ConfigCentre.Path(path), null, "ann", default);
+
+    private static Task<ConfigError> RefusedAsync(ConfigCentre centre, ConfigErrorCode code, string target) =>
+        ConfigErrors.Of(() => centre.PublishAsync(target), code, "targets");
 
     private static async Task<ConfigCentre> ImportingAsync(string defaults)
     {

@@ -178,7 +178,7 @@ internal static partial class DraftReferences
         var after = state.With(planned);
         var environments =
             path.Environment == ConfigNames.DefaultEnvironment
-                ? after.Environments(path.Application)
+                ? after.PublishedEnvironments(path.Application)
                 : [path.Environment];
         if (environments.Count > 1)
         {

@@ -30,7 +30,20 @@ internal static class AffectedScopes
             .ThenBy(static scope => scope.Environment, StringComparer.Ordinal);
     }
 
-    public static IEnumerable<string> WithChangedDefaults(IReadOnlyList<ReleaseStep> steps) =>
+    /// <summary>
+    /// The scopes in which changed defaults may be all that serves their application afterwards. That includes an
+    /// environment that came from an import, because the release may drop the import.
+    /// </summary>
+    public static IEnumerable<Scope> OfOwnDefaults(ConfigState before, IReadOnlyList<ReleaseStep> steps) =>
+        WithChangedDefaults(steps)
+            .SelectMany(application =>
+                Environments(before, application)
+                    .Prepend(ConfigNames.DefaultEnvironment)
+                    .Distinct()
+                    .Select(environment => new Scope(application, environment))
+            );
+
+    private static IEnumerable<string> WithChangedDefaults(IReadOnlyList<ReleaseStep> steps) =>
         steps
             .Where(static step => step.Path.Environment == ConfigNames.DefaultEnvironment)
             .Select(static step => step.Path.Application)
@@ -74,20 +87,21 @@ internal static class AffectedScopes
 
     /// <summary>
     /// The environments of the application and of what it imports. If there are none, the defaults serve everybody.
+    /// An environment in which everything is withdrawn gets the defaults, like one that never existed.
     /// </summary>
-    private static SortedSet<string> Environments(ConfigState after, string application)
+    private static SortedSet<string> Environments(ConfigState state, string application)
     {
-        var environments = after.Environments(application);
-        var imports = after.Head(
+        var environments = state.PublishedEnvironments(application);
+        var imports = state.Head(
             new(application, ConfigNames.DefaultEnvironment, ConfigNames.ImportsName, Labels.Empty)
         );
         foreach (
-            var imported in (imports is { Removed: false } ? after.Imports(imports) : [])
+            var imported in (imports is { Removed: false } ? state.Imports(imports) : [])
                 .Select(static import => import.Application)
                 .Distinct()
         )
         {
-            environments.UnionWith(after.Environments(imported));
+            environments.UnionWith(state.PublishedEnvironments(imported));
         }
 
         environments.Remove(ConfigNames.DefaultEnvironment);

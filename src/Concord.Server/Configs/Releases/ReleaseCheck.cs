@@ -35,12 +35,9 @@ internal static class ReleaseCheck
             }
         }
 
-        foreach (var application in AffectedScopes.WithChangedDefaults(steps))
+        foreach (var scope in AffectedScopes.OfOwnDefaults(before, steps).Except(affected))
         {
-            if (!affected.Contains(new(application, ConfigNames.DefaultEnvironment)))
-            {
-                views.CheckOwnDefaults(application);
-            }
+            views.CheckOwnDefaults(scope);
         }
 
         return affected;

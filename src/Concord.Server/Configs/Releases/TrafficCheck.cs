@@ -73,16 +73,12 @@ internal static class TrafficCheck
         IReadOnlyList<ReleaseStep> steps
     )
     {
-        var names = ViewKey.OfAll(after, scope.Application, scope.Environment).Names.ToList();
-        if (names.Count == 0)
-        {
-            // Callers and gateways follow a view even if it consists of imports alone.
-            return
-            [
-                [ConfigNames.DefaultName],
-            ];
-        }
-
+        // Callers and gateways follow the default configuration even if its view consists of imports alone.
+        var names = ViewKey
+            .OfAll(after, scope.Application, scope.Environment)
+            .Names.Prepend(ConfigNames.DefaultName)
+            .Distinct()
+            .ToList();
         var touched = steps
             .Select(static step => step.Path)
             .Select(path =>
@@ -97,11 +93,22 @@ internal static class TrafficCheck
         );
     }
 
-    /// <summary>Checks one view after a release. Problems that it had before do not count.</summary>
+    public static bool IsValid(ResolvedView view) => FaultsOf(view, static _ => true).Count == 0;
+
+    /// <summary>False also for the view of a gateway that has only settings of its process.</summary>
+    public static bool HasValidRules(ResolvedView view) =>
+        (
+            view.Key.Application == TrafficDocuments.GatewayApplication
+                ? view.Tree.TryGet(TrafficDocuments.RoutesSection, out var routes) && routes.Children.Count > 0
+                : view.Settings.Count > 0
+        ) && IsValid(view);
+
+    /// <summary>Checks one view after a release.</summary>
+    /// <param name="before">Problems that the view had in this state do not count. Null if all count.</param>
     /// <param name="seen">The view as the publisher may see it. It may be the same one.</param>
     /// <exception cref="ConfigException">Callers or gateways could not use the view any more.</exception>
     public static void View(
-        ConfigState before,
+        ConfigState? before,
         ResolvedView view,
         ResolvedView seen,
         PublisherVisibility sight,
@@ -109,19 +116,19 @@ internal static class TrafficCheck
     )
     {
         var path = new ConfigPath(view.Key.Application, view.Key.Environment, view.Key.Names[^1], view.Key.Labels);
-        var faults = FaultsOf(view, path, static _ => true);
+        var faults = FaultsOf(view, static _ => true);
         if (faults.Count == 0)
         {
             return;
         }
 
-        var known = FaultsOf(ResolvedView.Of(before, view.Key), path, static _ => true)
+        var known = (before is null ? [] : FaultsOf(ResolvedView.Of(before, view.Key), static _ => true))
             .Select(static fault => fault.Message)
             .ToHashSet();
         var fresh = faults.Where(fault => !known.Contains(fault.Message)).ToList();
         if (fresh.Count > 0 && !ReferenceEquals(seen, view))
         {
-            var shown = FaultsOf(seen, path, setting => sight.MaySee(seen.Layers.Layers[setting.Raw.Layer].Head.Path))
+            var shown = FaultsOf(seen, setting => sight.MaySee(seen.Layers.Layers[setting.Raw.Layer].Head.Path))
                 .Select(static fault => fault.Message)
                 .ToHashSet();
             fresh = fresh.FindAll(fault => shown.Contains(fault.Message));
@@ -142,14 +149,10 @@ internal static class TrafficCheck
         );
     }
 
-    private static IReadOnlyList<DocumentFault> FaultsOf(
-        ResolvedView view,
-        ConfigPath path,
-        Func<ResolvedSetting, bool> isShown
-    ) =>
+    private static IReadOnlyList<DocumentFault> FaultsOf(ResolvedView view, Func<ResolvedSetting, bool> isShown) =>
         TrafficDocuments.FaultsOf(
-            path.Application,
-            path.Name,
+            view.Key.Application,
+            view.Key.Names[^1],
             DocumentNode.FromSettings(
                 view.Settings.Where(isShown).Select(static setting => KeyValuePair.Create(setting.Key, setting.Value))
             ),

@@ -21,20 +21,7 @@ internal sealed class ViewCheck(
     private readonly Dictionary<ConfigPath, Dictionary<string, Written>> _writtenBefore = [];
 
     /// <exception cref="ConfigException">The first new problem, as far as the publisher may see it.</exception>
-    public void Check(Scope scope)
-    {
-        foreach (
-            var names in TrafficDocuments.IsJudged(scope.Application)
-                ? TrafficCheck.Stacks(after, scope, steps)
-                : Together(scope)
-        )
-        {
-            var plain = new ViewKey(scope.Application, scope.Environment, names, Labels.Empty);
-            CheckWithOverlays(plain, Check);
-        }
-
-        CheckApart(scope);
-    }
+    public void Check(Scope scope) => CheckViews(scope, Check);
 
     /// <summary>
     /// Checks an importer in the environments that only defaults serve. If defaults had problems before, their authors
@@ -42,36 +29,57 @@ internal sealed class ViewCheck(
     /// filled in must stay so, and an import that was found too.
     /// </summary>
     /// <inheritdoc cref="Check(Scope)"/>
-    public void CheckDefaults(string importer)
+    public void CheckDefaults(string importer) =>
+        CheckViews(new(importer, ConfigNames.DefaultEnvironment), key => CheckUsable(CheckImporter(key)));
+
+    /// <summary>
+    /// Checks an application whose own defaults change, in the environments that only defaults serve. A released
+    /// document may leave keys to the environments: its writer got a note. But the rest of the release must not take a
+    /// key from it, nor from any other document.
+    /// </summary>
+    /// <inheritdoc cref="Check(Scope)"/>
+    public void CheckOwnDefaults(Scope scope) =>
+        CheckViews(scope, key =>
+            CheckUsable(
+                CheckLost(
+                    ResolvedView.Of(after, key),
+                    path => StepOf(path) is not { Before.Document: null },
+                    allowsOwnLosses: true
+                )
+            )
+        );
+
+    private void CheckViews(Scope scope, Func<ViewKey, ResolvedView> check)
     {
-        var key = ViewKey.OfAll(after, importer, ConfigNames.DefaultEnvironment);
-        if (key.Names.Count > 0)
+        foreach (
+            var names in TrafficDocuments.IsJudged(scope.Application)
+                ? TrafficCheck.Stacks(after, scope, steps)
+                : Together(scope)
+        )
         {
-            CheckWithOverlays(key, CheckImporter);
-        }
-        else if (TrafficDocuments.IsJudged(importer))
-        {
-            // Callers and gateways follow a view even if it consists of imports alone.
-            CheckWithOverlays(new(importer, key.Environment, [ConfigNames.DefaultName], Labels.Empty), CheckImporter);
+            CheckWithOverlays(new(scope.Application, scope.Environment, names, Labels.Empty), check);
         }
 
-        CheckApart(new(importer, ConfigNames.DefaultEnvironment));
+        CheckApart(scope);
     }
 
     /// <summary>
-    /// Checks an application whose own defaults change, in the environments that only defaults serve. The released
-    /// documents may leave keys to the environments. But they must not take a key from a reference in another one.
+    /// Defaults that steer traffic may leave fields to the environments. But if callers or gateways could use them
+    /// alone, that must stay so: they refuse all rules of a view if one is wrong.
     /// </summary>
-    /// <inheritdoc cref="Check(Scope)"/>
-    public void CheckOwnDefaults(string application)
+    /// <remarks>References to hidden keys are not filled in, for the reason given at <see cref="CheckLost"/>.</remarks>
+    private ResolvedView CheckUsable(ResolvedView view)
     {
-        var key = ViewKey.OfAll(after, application, ConfigNames.DefaultEnvironment);
-        if (key.Names.Count > 0)
+        if (TrafficDocuments.IsJudged(view.Key.Application))
         {
-            CheckWithOverlays(key, CheckOthers);
+            var judged = sight.MaySeeAll(view) ? view : WithoutHiddenTargets(after, view.Key);
+            if (!TrafficCheck.IsValid(judged) && TrafficCheck.HasValidRules(WithoutHiddenTargets(before, view.Key)))
+            {
+                TrafficCheck.View(null, judged, Seen(view), sight, Removed);
+            }
         }
 
-        CheckApart(new(application, ConfigNames.DefaultEnvironment));
+        return view;
     }
 
     private ResolvedView CheckImporter(ViewKey key)
@@ -158,7 +166,7 @@ internal sealed class ViewCheck(
     /// Documents of the release itself may refer to other configurations: their writer got a note at the upload.
     /// </summary>
     private ResolvedView CheckOthers(ViewKey key) =>
-        CheckLost(ResolvedView.Of(after, key), path => !steps.Any(step => step.Path.Equals(path)));
+        CheckLost(ResolvedView.Of(after, key), path => StepOf(path) is null);
 
     /// <summary>
     /// Refuses the release if a setting was filled in before it and is not afterwards.
@@ -169,23 +177,47 @@ internal sealed class ViewCheck(
     /// publisher cannot have written them.
     /// </remarks>
     /// <param name="isChecked">Selects the configurations whose settings count.</param>
-    private ResolvedView CheckLost(ResolvedView view, Func<ConfigPath, bool> isChecked)
+    /// <param name="allowsOwnLosses">
+    /// True accepts a loss that a released document causes in itself, without the rest of the release.
+    /// </param>
+    private ResolvedView CheckLost(ResolvedView view, Func<ConfigPath, bool> isChecked, bool allowsOwnLosses = false)
     {
-        var key = view.Key;
-        var seen = sight.MaySeeAll(view) ? view : ResolvedView.Of(after, key, sight.MaySee, sight.IsForeign);
-        var broken = seen
-            .Problems.Where(problem => problem.Layer >= 0 && isChecked(seen.Layers.Layers[problem.Layer].Head.Path))
-            .ToList();
-        if (broken.Count > 0)
+        var seen = sight.MaySeeAll(view) ? view : WithoutHiddenTargets(after, view.Key);
+        var lost = FilledIn(before, [.. seen.Problems.Where(one => one.Layer >= 0 && isChecked(PathOf(one)))]);
+        if (allowsOwnLosses)
         {
-            var old = ResolvedView.Of(before, key, sight.MaySee, sight.IsForeign);
-            var worked = old.Settings.Select(static setting => setting.Key).ToHashSet(KeyText.Identity);
-            worked.ExceptWith(old.Problems.Select(static problem => problem.Key));
-            RefuseAny(view, seen, broken.FindAll(problem => worked.Contains(problem.Key)));
+            lost = lost.GroupBy(PathOf)
+                .SelectMany(inOne =>
+                    StepOf(inOne.Key) is { } step
+                        ? FilledIn(before.With([new(step.Path, step.After)]), [.. inOne])
+                        : inOne.ToList()
+                )
+                .ToList();
         }
 
+        RefuseAny(view, seen, lost);
         return view;
+
+        ConfigPath PathOf(ViewProblem problem) => seen.Layers.Layers[problem.Layer].Head.Path;
+
+        List<ViewProblem> FilledIn(ConfigState state, List<ViewProblem> broken)
+        {
+            if (broken.Count == 0)
+            {
+                return broken;
+            }
+
+            var old = WithoutHiddenTargets(state, view.Key);
+            var worked = old.Settings.Select(static setting => setting.Key).ToHashSet(KeyText.Identity);
+            worked.ExceptWith(old.Problems.Select(static problem => problem.Key));
+            return broken.FindAll(problem => worked.Contains(problem.Key));
+        }
     }
+
+    private ResolvedView WithoutHiddenTargets(ConfigState state, ViewKey key) =>
+        ResolvedView.Of(state, key, sight.MaySee, sight.IsForeign);
+
+    private ReleaseStep? StepOf(ConfigPath path) => steps.FirstOrDefault(step => step.Path.Equals(path));
 
     private IEnumerable<IReadOnlyList<string>> Together(Scope scope)
     {
@@ -284,9 +316,7 @@ internal sealed class ViewCheck(
         {
             var path = seen.Layers.Layers[problem.Layer].Head.Path;
             var text = texts.GetValueOrDefault(problem.Key);
-            var isNewText =
-                steps.FirstOrDefault(step => step.Path.Equals(path)) is { } step
-                && !WasWritten(step, problem.Key, text);
+            var isNewText = StepOf(path) is { } step && !WasWritten(step, problem.Key, text);
             var isNewTarget =
                 (sight.MaySee(path) || sight.Rights.MayPublish(path))
                 && !(Interpolation.IsNested(text ?? "") ? broken : unseen).Contains(problem.Key);

@@ -222,6 +222,14 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
             StringComparer.Ordinal
         );
 
+    /// <summary>As <see cref="Environments"/>, without those in which everything is withdrawn.</summary>
+    public SortedSet<string> PublishedEnvironments(string application)
+    {
+        var environments = Environments(application);
+        environments.RemoveWhere(one => Heads(application, one).All(static head => head.Removed && !head.IsUnreadable));
+        return environments;
+    }
+
     public IEnumerable<PublishedHead> AllHeads() =>
         Items(ConfigKeys.AllHeads).Select(Published).OfType<PublishedHead>();
 
