@@ -116,7 +116,10 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
                 facts.AppliedIndex,
                 facts.SizeBytes,
                 facts.IsLearner
-            );
+            )
+            {
+                IsStalled = _engine.IsDiskFull && !facts.IsSoleVoter,
+            };
         }
     }
 
@@ -305,15 +308,26 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     /// Like <see cref="ProposeAsync(Command, CancellationToken)"/>, but succeeds also a little beyond the quota. It is
     /// for small changes of existing data, without which the cluster would give wrong information.
     /// </summary>
+    /// <remarks>
+    /// On a full disk, these changes may use the rest of the log. Half of it is kept for the deletes that make room,
+    /// unless a majority of the members can store those deletes without this one.
+    /// </remarks>
     public ValueTask<CommandResult> ProposeOverQuotaAsync(Command command, CancellationToken cancellation) =>
         !CommandGrowth.Grows(command) ? ProposeAnywayAsync(command, cancellation)
-        : _engine.IsDiskShort ? ValueTask.FromException<CommandResult>(StoreFailures.DiskFull())
+        : _engine.IsReserveLow && !MajorityHasRoom() ? ValueTask.FromException<CommandResult>(StoreFailures.DiskFull())
         : _shared.Facts.SizeBytes - OverQuotaBytesMax > _options.QuotaBytes
             ? ValueTask.FromException<CommandResult>(StoreFailures.NoSpace(_options.QuotaBytes))
         : ProposeAnywayAsync(command, cancellation);
 
     public ValueTask<CommandResult> ProposeAnywayAsync(Command command, CancellationToken cancellation) =>
         Propose(command, isBrief: false, cancellation);
+
+    private bool MajorityHasRoom()
+    {
+        var (voters, conditions) = (Membership.Voters, Conditions);
+        return voters.Count(id => !conditions.GetValueOrDefault(id.Value).HasFlag(MemberCondition.DiskFull))
+            > voters.Count / 2;
+    }
 
     private ValueTask<CommandResult> Propose(Command command, bool isBrief, CancellationToken cancellation)
     {

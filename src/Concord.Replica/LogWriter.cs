@@ -31,6 +31,7 @@ internal sealed class LogWriter
     private bool _isStopping;
     private volatile bool _isDiskFull;
     private volatile bool _isDiskShort;
+    private volatile bool _isSegmentNearlyFull;
     private int _isPreparing;
 
     // Only the writer thread uses the fields below.
@@ -79,6 +80,9 @@ internal sealed class LogWriter
     /// that make room: deletes, compactions and snapshots.
     /// </summary>
     public bool IsDiskShort => _isDiskShort || _isDiskFull;
+
+    /// <summary>True while the disk is short, and at least half of the room that was left then is used.</summary>
+    public bool IsReserveLow => IsDiskShort && _isSegmentNearlyFull;
 
     /// <summary>Writes that were taken and not appended yet. For the simulator.</summary>
     internal Queue<LogWrite> Taken => _writes;
@@ -309,6 +313,7 @@ internal sealed class LogWriter
             _promises.Clear();
         }
 
+        _isSegmentNearlyFull = _log.IsSegmentNearlyFull;
         var last = _appended;
         _appended = 0;
         _inbox.Persisted(last, HasWaiting);

@@ -140,6 +140,9 @@ internal sealed class ReplicaEngine : IDisposable
     /// <inheritdoc cref="LogWriter.IsDiskShort"/>
     public bool IsDiskShort => _writer.IsDiskShort;
 
+    /// <inheritdoc cref="LogWriter.IsReserveLow"/>
+    public bool IsReserveLow => _writer.IsReserveLow;
+
     public IReadOnlyDictionary<MemberId, MemberCondition> Conditions => _loop.Conditions;
 
     /// <summary>For the simulator, like <see cref="Loop"/> and <see cref="Writer"/>.</summary>

@@ -51,8 +51,9 @@ public interface IStore
     ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation);
 
     /// <summary>
-    /// Like <see cref="ProposeAsync(Command, CancellationToken)"/>, but succeeds also a little beyond the quota. It is
-    /// for small changes of existing data, without which the store would give wrong information.
+    /// Like <see cref="ProposeAsync(Command, CancellationToken)"/>, but succeeds also a little beyond the quota, and on
+    /// a full disk while the log has room. It is for small changes of existing data, without which the store would give
+    /// wrong information.
     /// </summary>
     ValueTask<CommandResult> ProposeOverQuotaAsync(Command command, CancellationToken cancellation);
 

@@ -33,7 +33,7 @@ internal static class StoreFailures
         );
 
     /// <summary>
-    /// The error for calls that free space, when this member's disk is full. Other members have room for these calls.
+    /// The error for calls that another member may accept, when this member's disk is full.
     /// The error says "no leader", because clients then try another member.
     /// </summary>
     public static StoreException DiskFullHere() =>

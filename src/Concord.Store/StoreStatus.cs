@@ -17,6 +17,15 @@ public readonly record struct StoreStatus(
 {
     public bool HasLeader => LeaderId != 0;
 
+    /// <summary>
+    /// True if this server has no room even for the changes that other servers make. It still hears the leader and
+    /// renews leases, but its data gets older.
+    /// </summary>
+    public bool IsStalled { get; init; }
+
+    /// <summary>True if new changes reach this server.</summary>
+    public bool ReceivesChanges => HasLeader && !IsStalled;
+
     /// <summary>True if this server is the leader.</summary>
     public bool Leads => LeaderId == MemberId;
 }

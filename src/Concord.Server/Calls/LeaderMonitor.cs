@@ -6,6 +6,7 @@ namespace Concord.Server.Calls;
 /// <summary>
 /// Ends the streams that require a leader ("hasleader") if this member has known none for too long. One timer serves
 /// all streams. The monitor also ends streams that begin later, because another member may have a leader.
+/// A member that cannot store the leader's changes counts as one without a leader.
 /// </summary>
 internal sealed class LeaderMonitor(IStore store, ServerOptions options) : BackgroundService
 {
@@ -49,7 +50,7 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
     /// may be a little too early, but never too late.
     /// </summary>
     public DateTimeOffset? BehindSince =>
-        store.Status.HasLeader
+        store.Status.ReceivesChanges
             ? null
             : new DateTimeOffset(Volatile.Read(ref _ledUntil), TimeSpan.Zero)
                 - (options.ElectionTimeout * SilenceElections);
@@ -68,7 +69,7 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
     /// <summary>One check. Not to be called concurrently.</summary>
     internal Task LookAsync()
     {
-        if (store.Status.HasLeader)
+        if (store.Status.ReceivesChanges)
         {
             Volatile.Write(ref _ledUntil, store.Time.GetUtcNow().UtcTicks);
             (_looksWithout, _next) = (0, LooksPerAbsence);

@@ -37,6 +37,12 @@ internal sealed class RegistryStore : CallerStore
     /// <summary>This member knows who leads.</summary>
     public bool HasLeader() => Store.Status.HasLeader;
 
+    /// <inheritdoc cref="StoreStatus.IsStalled"/>
+    public bool IsStalled() => Store.Status.IsStalled;
+
+    /// <summary>The cluster has no other member.</summary>
+    public bool IsAlone() => Store.IsAlone;
+
     /// <summary>Other members gossip, as they have told this one.</summary>
     public bool OthersGossip() => _others?.IsThere() == true;
 

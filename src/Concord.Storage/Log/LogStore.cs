@@ -72,6 +72,9 @@ public sealed class LogStore : IDisposable
     /// </summary>
     public bool NeedsSegment => !_spare.IsReady && _segment.Room < _options.SegmentBytes / Sector.Size / 2;
 
+    /// <summary>True if the segment is more than three quarters full.</summary>
+    public bool IsSegmentNearlyFull => _segment.Room < _options.SegmentBytes / Sector.Size / 4;
+
     /// <summary>
     /// Appends the hard state and entries as one batch. After a crash, the log has the whole batch or nothing of it. If
     /// the log already has an entry at the first index, that entry and everything after it are replaced.

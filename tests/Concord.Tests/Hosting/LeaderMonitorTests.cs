@@ -29,6 +29,21 @@ public sealed class LeaderMonitorTests
         Assert.All(stays.Skip(7), static looks => Assert.Equal(15, looks));
     }
 
+    [Fact]
+    public async Task A_member_that_cannot_store_changes_sends_its_followers_away()
+    {
+        using var store = new BareStore(TimeProvider.System) { IsStalled = true };
+        using var monitor = new LeaderMonitor(store, new());
+        var lost = monitor.Lost;
+        for (var looks = 0; looks < 3; looks++)
+        {
+            await monitor.LookAsync();
+        }
+
+        Assert.True(lost.IsCancellationRequested);
+        Assert.NotNull(monitor.BehindSince);
+    }
+
     private sealed class LeaderlessStore() : BareStore(TimeProvider.System)
     {
         public override StoreStatus Status => base.Status with { LeaderId = 0 };

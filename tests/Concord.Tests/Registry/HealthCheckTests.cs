@@ -275,6 +275,42 @@ public sealed class HealthCheckTests : IAsyncDisposable
         await runner.StopAsync(default);
     }
 
+    [Fact]
+    public async Task A_member_that_cannot_store_results_leaves_its_checks_to_the_others()
+    {
+        Serve();
+        await _centre.StartHubAsync();
+        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var runner = new CheckRunner(
+            _centre.Store,
+            _centre.Signals,
+            new(),
+            probes,
+            _centre.Time,
+            NullLogger<CheckRunner>.Instance
+        );
+        await runner.StartAsync(default);
+        var check = Check(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/");
+        await _centre.Writer.RegisterAsync(
+            RegistryCentre.Instance("web", "a", persistent: true, check: check),
+            0,
+            0,
+            default
+        );
+        await UntilAsync(() => runner.RunningCount == 1);
+
+        _centre.Bare.IsStalled = true;
+        await UntilAsync(() => runner.RunningCount == 0);
+        var renewals = _centre.Bare.KeepAlives;
+        var until = _centre.Time.GetUtcNow() + TimeSpan.FromSeconds(5);
+        await UntilAsync(() => _centre.Time.GetUtcNow() >= until);
+        Assert.Equal(renewals, _centre.Bare.KeepAlives);
+
+        _centre.Bare.IsStalled = false;
+        await UntilAsync(() => runner.RunningCount == 1 && _centre.Bare.KeepAlives > renewals);
+        await runner.StopAsync(default);
+    }
+
     private static HealthCheck Check(HealthCheckKind kind, string target) =>
         HealthCheck.From(kind, target, "", "", 0, 1000, 5000, 2, 3, [], "check");
 

@@ -62,6 +62,51 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_client_that_comes_to_a_member_with_a_full_disk_is_sent_on()
+    {
+        _store.IsAlone = false;
+        _store.BeforeApply = static () => throw StoreFailures.DiskFull();
+        await using var call = new Call(this);
+        call.Send(Put);
+        Assert.Equal(
+            StoreFailure.NoLeader,
+            (await Assert.ThrowsAsync<StoreException>(() => call.Ended.WaitAsync(Wait.Bound))).Failure
+        );
+    }
+
+    [Fact]
+    public async Task A_client_that_has_a_change_for_a_stalled_member_is_sent_on()
+    {
+        await using var call = new Call(this);
+        await call.PutAsync();
+        _store.IsStalled = true;
+        call.Send(Put);
+        Assert.Equal(
+            StoreFailure.NoLeader,
+            (await Assert.ThrowsAsync<StoreException>(() => call.Ended.WaitAsync(Wait.Bound))).Failure
+        );
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task A_full_disk_ends_no_stream_of_a_single_server_and_none_with_instances(bool isAlone, bool holds)
+    {
+        _store.IsAlone = isAlone;
+        await using var call = new Call(this);
+        if (holds)
+        {
+            await call.PutAsync();
+        }
+
+        _store.BeforeApply = static () => throw StoreFailures.DiskFull();
+        call.Send(Put);
+        await Wait.UntilAsync(() => !call.Refusals.IsEmpty, "it is refused");
+        Assert.Equal("disk_full", Assert.Single(call.Refusals).Code);
+        await call.PutAsync();
+    }
+
+    [Fact]
     public async Task An_instance_that_registers_again_on_its_stream_does_not_supersede_itself()
     {
         await using var call = new Call(this);

@@ -183,6 +183,25 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
+    public async Task On_a_full_disk_states_of_instances_change_and_leave_room_for_deleting()
+    {
+        var disk = NewDisk();
+        await using var replica = await StartAsync(disk, Options with { Storage = new() { SegmentBytes = 1 << 20 } });
+        disk.Change(d => d.CapacityBytes = d.UsedBytes);
+
+        // The first write beyond half of the segment makes the replica try to allocate the next one.
+        await replica.ProposeAsync(Put("filler", new string('x', 530_000)), Patience);
+        await Until(() => replica.IsDiskFull);
+        Assert.True((await replica.ProposeOverQuotaAsync(Put("state", new string('x', 270_000)), Patience)).IsOk);
+
+        var error = await Assert.ThrowsAsync<StoreException>(async () =>
+            await replica.ProposeOverQuotaAsync(Put("state", "1"), Patience)
+        );
+        Assert.Equal(StoreFailure.DiskFull, error.Failure);
+        Assert.True((await replica.ProposeAsync(new WriteCommand(new DeleteOperation(KeyRange.All)), Patience)).IsOk);
+    }
+
+    [Fact]
     public async Task On_a_full_disk_deleting_goes_on_and_makes_room()
     {
         var disk = NewDisk();

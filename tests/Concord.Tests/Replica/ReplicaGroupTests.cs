@@ -510,6 +510,26 @@ public sealed class ReplicaGroupTests
         await ReplicaGroup.UntilAsync(() => group.Running.All(replica => replica.Conditions.Count == 0));
     }
 
+    [Fact]
+    public async Task A_member_with_a_full_disk_changes_states_until_it_is_stalled_if_the_others_have_room()
+    {
+        await using var group = await ReplicaGroup.StartAsync(3);
+        var full = (await group.LeaderAsync() + 1) % 3;
+        group.DiskOf(full).Change(disk => disk.CapacityBytes = disk.UsedBytes);
+        var patience = Patience;
+        while (!group[full].Status.IsStalled)
+        {
+            patience.ThrowIfCancellationRequested();
+            var call = group[full].ProposeOverQuotaAsync(Put("state", new string('x', 2000)), patience).AsTask();
+            await ReplicaGroup.UntilAsync(() => call.IsCompleted || group[full].Status.IsStalled);
+            var isRefused = call.Exception?.InnerException is StoreException { Failure: StoreFailure.DiskFull };
+            Assert.True(!isRefused || group[full].Status.IsStalled);
+        }
+
+        group.DiskOf(full).Change(disk => disk.CapacityBytes = long.MaxValue);
+        await ReplicaGroup.UntilAsync(() => group[full].Status.ReceivesChanges);
+    }
+
     /// <summary>
     /// Deletions are log entries too, and there is no room for them. There are three cases. The leader's log no longer
     /// has the entries that the member lacks. Or the member has received all of them but cannot write them. Or it has

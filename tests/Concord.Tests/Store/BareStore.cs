@@ -11,6 +11,7 @@ internal class BareStore : IStore, IDisposable
     private readonly KeySpace _keys = new();
     private readonly Lock _lock = new();
     private TaskCompletionSource _authChange = new();
+    private int _renewals;
 
     public BareStore(TimeProvider time)
     {
@@ -32,7 +33,12 @@ internal class BareStore : IStore, IDisposable
     /// <summary>The status names no leader. Calls still succeed, like those that wait until a leader is back.</summary>
     public bool KnowsNoLeader { get; set; }
 
-    public bool IsAlone => true;
+    public bool IsAlone { get; set; } = true;
+
+    public bool IsStalled { get; set; }
+
+    /// <summary>How often a lease was renewed.</summary>
+    public int KeepAlives => Volatile.Read(ref _renewals);
 
     public TimeProvider Time { get; }
 
@@ -57,7 +63,10 @@ internal class BareStore : IStore, IDisposable
     public Task AuthChange => Volatile.Read(ref _authChange).Task;
 
     public virtual StoreStatus Status =>
-        new(1, 7, "here", KnowsNoLeader ? 0 : LeaderWhenConnected, 1, 1, 1, 0, IsLearner: false);
+        new(1, 7, "here", KnowsNoLeader ? 0 : LeaderWhenConnected, 1, 1, 1, 0, IsLearner: false)
+        {
+            IsStalled = IsStalled,
+        };
 
     public ulong LeaderId => Status.LeaderId;
 
@@ -86,8 +95,11 @@ internal class BareStore : IStore, IDisposable
     public virtual ValueTask<CommandResult> ProposeOverQuotaAsync(Command command, CancellationToken cancellation) =>
         ProposeAsync(command, cancellation);
 
-    public virtual ValueTask<long> KeepAliveAsync(LeaseId lease, CancellationToken cancellation) =>
-        new(_keys.View.LeaseTtl(lease) ?? 0);
+    public virtual ValueTask<long> KeepAliveAsync(LeaseId lease, CancellationToken cancellation)
+    {
+        Interlocked.Increment(ref _renewals);
+        return new(_keys.View.LeaseTtl(lease) ?? 0);
+    }
 
     /// <summary>Leases do not count down here.</summary>
     public ValueTask<(long? SecondsLeft, KeySpaceView View)> TimeToLiveAsync(

@@ -122,8 +122,15 @@ internal sealed class CheckRunner(
         }
 
         _scans = false;
-        await AnnounceAsync(stop);
-        var members = store.State().Checkers();
+
+        // A stalled member cannot store results. It lets its lease end, so that the others take over its checks.
+        IReadOnlyList<string> members = [];
+        if (!store.IsStalled())
+        {
+            await AnnounceAsync(stop);
+            members = store.State().Checkers();
+        }
+
         if (isOther || !members.SequenceEqual(_members))
         {
             _members = members;

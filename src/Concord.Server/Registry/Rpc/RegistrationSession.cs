@@ -152,6 +152,12 @@ internal sealed class RegistrationSession(
         CancellationToken cancellation
     )
     {
+        if (request.RequestCase != RegisterRequest.RequestOneofCase.Heartbeat && store.IsStalled())
+        {
+            // The lease keeps the instances until the client continues them at another member.
+            throw StoreFailures.DiskFullHere();
+        }
+
         var (service, id) = request.RequestCase switch
         {
             RegisterRequest.RequestOneofCase.Put => (
@@ -204,6 +210,11 @@ internal sealed class RegistrationSession(
                 Id = id,
                 Refused = RegistryMessages.Error(e.Error),
             };
+        }
+        catch (StoreException e) when (e.Failure == StoreFailure.DiskFull && !store.IsAlone() && Held().Length == 0)
+        {
+            // After a refusal, the client would try here again and again, although other members may have room.
+            throw StoreFailures.DiskFullHere();
         }
         catch (StoreException e) when (e.Failure != StoreFailure.Stopped && store.HasLeader())
         {
