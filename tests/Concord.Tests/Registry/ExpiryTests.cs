@@ -52,13 +52,51 @@ public sealed class ExpiryTests : IAsyncDisposable
         await RegisterAsync(5);
         foreach (var id in (string[])["i0", "i1", "i2"])
         {
-            await _centre.Writer.SetStateAsync("orders", id, 0, InstanceState.Draining, "", default);
+            await _centre.Writer.SetStateAsync("orders", id, 0, InstanceState.Draining, "", default, isOwn: true);
         }
 
         _centre.EndLeases("orders", "i0", "i1", "i2");
         await _centre.Sweeper.RunOnceAsync(default);
 
         Assert.Equal("i3 i4", _centre.Ids(RegistryCentre.Query("orders")));
+    }
+
+    [Fact]
+    public async Task An_instance_that_an_operator_has_drained_may_return_late_and_stays_drained()
+    {
+        await RegisterAsync(5);
+        var generation = _centre.Find("orders", "i0")!.Record.Generation;
+        foreach (var id in (string[])["i0", "i1", "i2"])
+        {
+            await _centre.Writer.SetStateAsync("orders", id, 0, InstanceState.Draining, "", default);
+        }
+
+        _centre.EndLeases("orders", "i0", "i1", "i2");
+        await _centre.Sweeper.RunOnceAsync(default);
+        _centre.Time.Advance(Rules.RemoveAfter - TimeSpan.FromSeconds(1));
+        await _centre.Sweeper.RunOnceAsync(default);
+        Assert.Equal("i0 i1 i2 i3 i4", _centre.Ids(RegistryCentre.Query("orders")));
+
+        await _centre.Writer.RegisterAsync(RegistryCentre.Instance("orders", "i0"), generation, 10, default);
+        _centre.Time.Advance(TimeSpan.FromSeconds(1));
+        await _centre.Sweeper.RunOnceAsync(default);
+
+        Assert.Equal("i0 i3 i4", _centre.Ids(RegistryCentre.Query("orders")));
+        Assert.Equal(InstanceState.Draining, _centre.Find("orders", "i0")!.State);
+    }
+
+    [Fact]
+    public void A_service_is_evaluated_until_nothing_is_left_to_remember_about_it()
+    {
+        var plan = new ExpiryPlan(Rules);
+        var expired = new RegistryInstance("job", "a", new(1, InstanceState.Critical, "", 0, 0), 1, 0, 0, null);
+        Assert.Single(plan.Evaluate("job", [expired], static _ => false, TimeSpan.Zero, 0).Gone);
+        plan.Charge("job", TimeSpan.Zero, gone: 1);
+
+        plan.Evaluate("job", [], static _ => false, TimeSpan.Zero, 0);
+        Assert.Equal("job", Assert.Single(plan.Open));
+        plan.Evaluate("job", [], static _ => false, Rules.Interval, 0);
+        Assert.Empty(plan.Open);
     }
 
     [Fact]

@@ -387,7 +387,11 @@ public sealed class RegistrationTests : IAsyncDisposable
             10,
             default
         );
-        Assert.Equal(InstanceState.Warning, _centre.Find("orders", "a")!.State);
+        Assert.Equal(InstanceState.Draining, _centre.Find("orders", "a")!.State);
+
+        // Only its recovery ends the drain, as on a stream.
+        await _centre.Writer.RegisterAsync(instance, one.Generation, 10, default);
+        Assert.Equal(InstanceState.Passing, _centre.Find("orders", "a")!.State);
 
         // The instance has drained itself, and then decides to continue.
         await _centre.Writer.SetStateAsync("orders", "a", 0, InstanceState.Draining, "", default, isOwn: true);
@@ -398,6 +402,21 @@ public sealed class RegistrationTests : IAsyncDisposable
         await _centre.Writer.SetStateAsync("orders", "a", 0, InstanceState.Draining, "", default);
         await _centre.Writer.RegisterAsync(instance, 0, 10, default);
         Assert.Equal(InstanceState.Passing, _centre.Find("orders", "a")!.State);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_drain_outlasts_a_move_after_the_instance_has_reported_by_a_call(bool namesGeneration)
+    {
+        var instance = RegistryCentre.Instance("orders", "a");
+        var one = await _centre.Writer.RegisterAsync(instance with { State = InstanceState.Starting }, 0, 10, default);
+        await _centre.Writer.SetStateAsync("orders", "a", one.Generation, InstanceState.Passing, "", default);
+        var generation = namesGeneration ? one.Generation : 0;
+        await _centre.Writer.SetStateAsync("orders", "a", generation, InstanceState.Draining, "", default);
+
+        await _centre.Writer.RegisterAsync(instance, one.Generation, 10, default);
+        Assert.Equal(InstanceState.Draining, _centre.Find("orders", "a")!.State);
     }
 
     [Theory]

@@ -37,9 +37,8 @@ internal sealed class ExpiryPlan(ExpiryRules rules)
         public bool IsEmpty => Seen.Count + Critical.Count + Gone.Count == 0;
     }
 
-    /// <summary>Services with expired instances.</summary>
-    public IReadOnlyCollection<string> Open =>
-        [.. _pages.Where(static page => page.Value.Seen.Count > 0).Select(static page => page.Key)];
+    /// <summary>Services with expired instances, now or within the last interval.</summary>
+    public IReadOnlyCollection<string> Open => [.. _pages.Keys];
 
     /// <summary>Another member leads.</summary>
     /// <param name="now">
@@ -97,9 +96,11 @@ internal sealed class ExpiryPlan(ExpiryRules rules)
 
             if (one.Record.State == InstanceState.Draining)
             {
-                if (one is { IsExpired: true, Record.Persistent: false })
+                // An instance that has announced its end has left. One that an operator has drained may only be late.
+                // If it were removed at once, it would register anew and get calls again.
+                var hasLeft = one.Record.Said == InstanceState.Draining || now - seen.Since >= rules.RemoveAfter;
+                if (hasLeft && one is { IsExpired: true, Record.Persistent: false })
                 {
-                    // It was draining, so it has left as announced.
                     gone.Add(one);
                 }
             }

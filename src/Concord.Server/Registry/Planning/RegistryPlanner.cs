@@ -18,7 +18,7 @@ internal static class RegistryPlanner
 {
     /// <summary>
     /// Registers an instance, or continues one. If an operator has set the instance to draining, it stays draining when
-    /// it is continued, unless the client reports a new state. The reason is that a client that only moved to another
+    /// it is continued, unless the client has become passing. The reason is that a client that only moved to another
     /// server does not know about the operator's change.
     /// </summary>
     /// <param name="generation">The generation to continue. 0 means a new registration.</param>
@@ -56,7 +56,10 @@ internal static class RegistryPlanner
         var writes = new List<Operation>();
         if (generation != 0 && known is not null)
         {
-            if (known.Record.State == InstanceState.Draining && (known.Record.Said ?? record.State) == record.State)
+            if (
+                StaysDrained(known.Record, record.State)
+                || (known.Record.State == InstanceState.Draining && (known.Record.Said ?? record.State) == record.State)
+            )
             {
                 record = record with { State = InstanceState.Draining, Reason = known.Record.Reason };
             }
@@ -175,16 +178,20 @@ internal static class RegistryPlanner
         var known = Require(state.Instance(service, id), service, id, generation);
 
         // Without a stream that accepts its reports, an instance reports by a call that names its generation.
-        var staysDrained =
-            (isOwn || generation != 0)
-            && known.Record is { State: InstanceState.Draining, Said: not InstanceState.Draining }
-            && next is not (InstanceState.Passing or InstanceState.Draining);
+        if ((isOwn || generation != 0) && StaysDrained(known.Record, next))
+        {
+            return Write(known, known.Record with { Said = next });
+        }
 
-        // Register compares with the last report when the instance moves to another server.
-        return staysDrained
-            ? Write(known, known.Record with { Said = next })
-            : Evaluate(known, next, reason, now, isOwn);
+        // Register must know that the instance was passing before a drain, or it would take that for a recovery. Other
+        // states in a call are not noted, because an operator may name the generation too.
+        return Evaluate(known, next, reason, now, isOwn || (generation != 0 && next == InstanceState.Passing));
     }
+
+    /// <summary>An operator has drained the instance, and this report of the instance does not end that.</summary>
+    private static bool StaysDrained(InstanceRecord record, InstanceState reported) =>
+        record is { State: InstanceState.Draining, Said: not InstanceState.Draining }
+        && reported is not (InstanceState.Passing or InstanceState.Draining);
 
     /// <summary>
     /// The result of a check by the servers. It does not change a draining instance or another generation. If the
