@@ -250,6 +250,27 @@ public sealed class HostLossTests : IAsyncDisposable
         }
     }
 
+    [Fact]
+    public async Task A_forgotten_host_that_returns_gives_instances_without_a_check_their_state_back()
+    {
+        var writer = new RegistryWriter(_centre.Store, _centre.Time) { Node = "host-a" };
+        await writer.RegisterAsync(RegistryCentre.Instance("db", "a", persistent: true), 0, 0, default);
+        await writer.RegisterAsync(RegistryCentre.Instance("mail", "a", persistent: true), 0, 0, default);
+        _centre.SayOfHosts(dead: "host-a");
+        await _centre.Sweeper.RunOnceAsync(default);
+        _centre.SayOfHosts();
+        await _centre.Sweeper.RunOnceAsync(default);
+        _centre.Time.Advance(TimeSpan.FromMinutes(2));
+        await _centre.Sweeper.RunOnceAsync(default);
+        Assert.Null(_centre.Find("db", "a")!.Record.BeforeLoss);
+        await _centre.Writer.SetStateAsync("mail", "a", 0, InstanceState.Critical, "moved", default);
+
+        _centre.SayOfHosts(alive: "host-a");
+        await _centre.Sweeper.RunOnceAsync(default);
+        Assert.Equal((InstanceState.Passing, ""), (_centre.Find("db", "a")!.State, _centre.Find("db", "a")!.Reason));
+        Assert.Equal("moved", _centre.Find("mail", "a")!.Reason);
+    }
+
     private void SayRun(long run, bool dead)
     {
         _centre.SayOfHosts(dead ? "host-a" : "", dead ? "" : "host-a");

@@ -230,7 +230,7 @@ internal sealed class ExpirySweeper(
 
     /// <summary>Its host was lost and is back, and the instance has not expired.</summary>
     private bool IsFound(RegistryInstance one) =>
-        one is { IsExpired: false, Record: { Node: { } node, BeforeLoss: not null } } && _hosts.Alive.Contains(node);
+        one is { IsExpired: false, Record: { Node: { } node, OnReturn: not null } } && _hosts.Alive.Contains(node);
 
     private bool IsForgotten(RegistryInstance one) =>
         one is { IsExpired: false, Record: { Node: { } node, BeforeLoss: not null } }

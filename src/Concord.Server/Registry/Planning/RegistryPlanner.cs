@@ -405,15 +405,16 @@ internal static class RegistryPlanner
                         one.Id,
                         one.Record with
                         {
-                            State = isNewRun ? InstanceState.Starting : one.Record.BeforeLoss!.Value,
+                            State = isNewRun ? InstanceState.Starting : one.Record.OnReturn!.Value,
                             Reason =
                                 isNewRun
                                     ? $"its host {one.Record.Node} was started anew, "
                                         + $"and the instance was not checked since"
-                                : one.Record.BeforeLoss == InstanceState.Critical ? one.Record.Reason
+                                : one.Record.OnReturn == InstanceState.Critical ? one.Record.Reason
                                 : "",
                             StateSinceUnixMs = now,
                             BeforeLoss = null,
+                            BeforeForgotten = null,
                             LostRun = null,
                         }
                     );
@@ -425,7 +426,7 @@ internal static class RegistryPlanner
     /// <summary>
     /// The gossip group no longer knows the lost host. Instances with checks or renewals get their former state, and
     /// the checks or renewals correct it later. Nothing is known about the other instances, so they stay critical until
-    /// a new state is reported.
+    /// the host is back or a new state is reported.
     /// </summary>
     public static RegistryPlan ForgetHost(IReadOnlyList<RegistryInstance> forgotten, long now) =>
         Known(
@@ -446,6 +447,7 @@ internal static class RegistryPlanner
                             }
                             : one.Record with
                             {
+                                BeforeForgotten = one.Record.BeforeLoss,
                                 BeforeLoss = null,
                                 LostRun = null,
                             }
@@ -584,6 +586,7 @@ internal static class RegistryPlanner
                 Reason = reason,
                 StateSinceUnixMs = known.Record.State == next ? known.Record.StateSinceUnixMs : now,
                 BeforeLoss = null,
+                BeforeForgotten = null,
                 LostRun = null,
                 Said = isOwn ? next : known.Record.Said,
             }

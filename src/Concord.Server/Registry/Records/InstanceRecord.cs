@@ -51,6 +51,17 @@ internal sealed record InstanceRecord(
     public InstanceState? BeforeLoss { get; init; }
 
     /// <summary>
+    /// Takes the place of <see cref="BeforeLoss"/> when the gossip group forgets the host. The instance still gets this
+    /// state when the host comes back, but a reported state takes effect at once and replaces it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public InstanceState? BeforeForgotten { get; init; }
+
+    /// <summary>The state that the instance gets when its host comes back. Null if it does not wait for that.</summary>
+    [JsonIgnore]
+    public InstanceState? OnReturn => BeforeLoss ?? BeforeForgotten;
+
+    /// <summary>
     /// The run of the host's agent that was lost. Null if the host is not lost, or if the agent does not report runs.
     /// See <see cref="Expiry.HostView.Runs"/>.
     /// </summary>
