@@ -1,3 +1,4 @@
+using Concord.Mvcc.Auth;
 using Concord.Server.Auth;
 using Concord.Server.Configs;
 using Concord.Server.Configs.Releases;
@@ -15,16 +16,22 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
     /// </summary>
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(10);
 
-    /// <remarks>
-    /// The order matters. Clients are answered when the member has caught up, and by then it follows the releases. So
-    /// nobody reads settings without a later invalidation.
-    /// </remarks>
+    private readonly TaskCompletionSource _follows = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long _revision;
+    private volatile AuthState? _auth;
+
+    /// <summary>Whether clients are served, and were notified of all releases and changes of rights so far.</summary>
+    internal bool IsUpToDate =>
+        redisPort.IsReady
+        && ReferenceEquals(_auth, store.View().Auth)
+        && store.State().AllHeads().All(head => head.Revision <= Volatile.Read(ref _revision));
+
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var changes = store.Follower(redisPort.Time, redisPort.Log.FollowFailed);
         return Task.WhenAll(
             changes.FollowAsync([new(ConfigKeys.AllHeads)], Take, stoppingToken),
-            changes.FollowAuthAsync(() => redisPort.Listeners.Evaluate(store.View().Auth), stoppingToken),
+            changes.FollowAuthAsync(CheckUsers, stoppingToken),
             changes.RunAsync(CatchUpAsync, stoppingToken)
         );
     }
@@ -36,6 +43,7 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
             case WatchNotice.Created:
                 // Releases since the end of the previous watch were not reported to anybody.
                 redisPort.Listeners.TellAll();
+                _follows.TrySetResult();
                 break;
             case WatchNotice.Events events when !redisPort.Listeners.IsEmpty:
                 // A watch that is behind gets several releases at once. Each is announced separately, because a client
@@ -47,10 +55,21 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
 
                 break;
         }
+
+        Volatile.Write(ref _revision, notice.Revision);
+    }
+
+    private void CheckUsers()
+    {
+        var auth = store.View().Auth;
+        redisPort.Listeners.Evaluate(auth);
+        _auth = auth;
     }
 
     private async Task CatchUpAsync(CancellationToken cancellation)
     {
+        // The start of the watch disconnects subscribers, so no client is answered before it.
+        await _follows.Task.WaitAsync(cancellation).ConfigureAwait(false);
         var since = redisPort.Time.GetTimestamp();
         while (!redisPort.IsReady)
         {

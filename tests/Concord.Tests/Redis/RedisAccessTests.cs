@@ -23,7 +23,7 @@ public sealed class RedisAccessTests
     public async Task Nothing_is_answered_before_the_client_has_signed_in()
     {
         await using var server = await StartAsync();
-        using var client = await RawRedisClient.ConnectAsync(server.Server.RedisUrls[0]);
+        using var client = await ConnectAsync(server);
         Assert.Equal("-NOAUTH Authentication required.\r\n", await client.AskAsync("HGETALL orders/prod"));
         Assert.Equal("-NOAUTH Authentication required.\r\n", await client.AskAsync("KEYS *"));
         Assert.Equal("-NOAUTH Authentication required.\r\n", await client.AskAsync("NOSUCH"));
@@ -49,7 +49,7 @@ public sealed class RedisAccessTests
     {
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");
-        using var client = await RawRedisClient.ConnectAsync(server.Server.RedisUrls[0]);
+        using var client = await ConnectAsync(server);
         Assert.StartsWith("%7\r\n", await client.AskAsync("HELLO 3 AUTH alice alice"), StringComparison.Ordinal);
         foreach (
             var command in (string[])
@@ -76,7 +76,7 @@ public sealed class RedisAccessTests
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");
         await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/")));
-        using var client = await RawRedisClient.ConnectAsync(server.Server.RedisUrls[0]);
+        using var client = await ConnectAsync(server);
         await client.AskAsync("AUTH alice alice");
         await client.AskAsync("PSUBSCRIBE __keyevent*");
         await PublishAsync(root, "billing/prod", "secret=4");
@@ -97,7 +97,7 @@ public sealed class RedisAccessTests
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");
         await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/")));
-        using var client = await RawRedisClient.ConnectAsync(server.Server.RedisUrls[0]);
+        using var client = await ConnectAsync(server);
         await client.AskAsync("HELLO 3 AUTH alice alice");
         await client.AskAsync("CLIENT TRACKING on");
         Assert.StartsWith("-NOPERM ", await client.AskAsync("HGETALL billing/prod"), StringComparison.Ordinal);
@@ -116,7 +116,7 @@ public sealed class RedisAccessTests
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");
         await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/")));
-        using var client = await RawRedisClient.ConnectAsync(server.Server.RedisUrls[0]);
+        using var client = await ConnectAsync(server);
         await client.AskAsync("HELLO 3 AUTH alice alice");
         await client.AskAsync("CLIENT TRACKING on BCAST");
 
@@ -135,8 +135,8 @@ public sealed class RedisAccessTests
     public async Task Only_connections_of_the_same_user_get_the_invalidations_of_a_client()
     {
         await using var server = await StartAsync();
-        using var root = await RawRedisClient.ConnectAsync(server.Server.RedisUrls[0]);
-        using var alice = await RawRedisClient.ConnectAsync(server.Server.RedisUrls[0]);
+        using var root = await ConnectAsync(server);
+        using var alice = await ConnectAsync(server);
         await root.AskAsync("AUTH root root");
         await alice.AskAsync("AUTH alice alice");
         var id = (await alice.AskAsync("CLIENT ID"))[1..].TrimEnd();
@@ -236,6 +236,12 @@ public sealed class RedisAccessTests
         await PublishAsync(root, "orders/prod", "b=2");
         await PublishAsync(root, "billing/prod", "secret=3");
         return server;
+    }
+
+    private static async Task<RawRedisClient> ConnectAsync(AuthServer server)
+    {
+        await RedisPortServer.WaitForNotificationsAsync(server.Server);
+        return await RawRedisClient.ConnectAsync(server.Server.RedisUrls[0]);
     }
 
     private static async Task PublishAsync(ConcordClient client, string path, string content)

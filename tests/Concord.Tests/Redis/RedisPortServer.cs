@@ -3,8 +3,11 @@ using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Hosting;
+using Concord.Server.Redis;
 using Concord.Server.Settings;
+using Concord.Tests.Client;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -33,6 +36,15 @@ internal sealed class RedisPortServer : IAsyncDisposable
         return new(await ConcordServer.StartAsync(configure?.Invoke(options) ?? options));
     }
 
+    /// <summary>
+    /// Notifications follow a moment after a release or a change of rights. A client that begins to listen in that
+    /// moment gets them too.
+    /// </summary>
+    public static Task WaitForNotificationsAsync(ConcordServer server) =>
+        server.Services.GetServices<IHostedService>().OfType<RedisNotifier>().SingleOrDefault() is { } notifier
+            ? Wait.UntilAsync(() => notifier.IsUpToDate, "the notifications are sent")
+            : Task.CompletedTask;
+
     /// <param name="path">APP/ENV[/NAME]</param>
     /// <param name="content">In the format .properties, unless another one is given. Null withdraws the
     /// configuration.</param>
@@ -51,6 +63,7 @@ internal sealed class RedisPortServer : IAsyncDisposable
             new("ann", ""),
             default
         );
+        await WaitForNotificationsAsync(Server);
     }
 
     public Task<RawRedisClient> ConnectAsync() => RawRedisClient.ConnectAsync(Url);
