@@ -27,11 +27,9 @@ internal sealed class ConsoleChanges(IStore store, ConfigHub hub, FleetInstances
     {
         // The reader may leave without a cancellation, and then all work for it must stop.
         using var left = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        using var watch = store.Watches.OpenStream();
-        watch.Create(new(Shown));
         var reported = hub.Pushes.News.Next();
         var looked = LookAsync(await SeenAsync(), left.Token);
-        var written = watch.ReadAsync(left.Token).AsTask();
+        var written = WrittenAsync(left.Token);
         try
         {
             // The page may have been made before the watch began.
@@ -52,17 +50,13 @@ internal sealed class ConsoleChanges(IStore store, ConfigHub hub, FleetInstances
                 }
                 else
                 {
-                    var notice = await NoticeAsync(written);
-                    if (notice is null or WatchNotice.Canceled)
+                    if (!await written)
                     {
                         yield break;
                     }
 
-                    written = watch.ReadAsync(left.Token).AsTask();
-                    if (notice is WatchNotice.Events)
-                    {
-                        yield return true;
-                    }
+                    written = WrittenAsync(left.Token);
+                    yield return true;
                 }
             }
         }
@@ -74,16 +68,21 @@ internal sealed class ConsoleChanges(IStore store, ConfigHub hub, FleetInstances
         }
     }
 
-    /// <summary>Null if this member is stopping; the browser connects again.</summary>
-    private static async Task<WatchNotice?> NoticeAsync(Task<WatchNotice> written)
+    /// <summary>Waits for the next change. The watch ends with it, so no events wait for a slow browser.</summary>
+    /// <returns>False if this member is stopping; the browser connects again.</returns>
+    private async Task<bool> WrittenAsync(CancellationToken cancellation)
     {
         try
         {
-            return await written;
+            using var watch = store.Watches.OpenStream();
+            watch.Create(new(Shown));
+            while (await watch.ReadAsync(cancellation) is WatchNotice.Created) { }
+
+            return true;
         }
         catch (StoreException)
         {
-            return null;
+            return false;
         }
     }
 
