@@ -49,4 +49,12 @@ internal sealed partial class ConnectionsLog(ILogger logger)
             + "the HTTP/2 streams use {Taken} of {Most} bytes. Check which client opens so many"
     )]
     public partial void StreamsRefused(string address, long taken, long most);
+
+    [LoggerMessage(
+        1116,
+        LogLevel.Warning,
+        "Ended a watch stream from {Address} that is among the slowest: the events that wait for clients "
+            + "may use {Most} bytes. Check why the client does not read"
+    )]
+    public partial void WatchTooSlow(string address, long most);
 }

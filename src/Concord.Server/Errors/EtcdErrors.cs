@@ -72,6 +72,13 @@ internal static class EtcdErrors
     public static RpcException TooManyRequests() =>
         Error(StatusCode.ResourceExhausted, "etcdserver: too many requests");
 
+    /// <summary>Clients of etcd resume their watches after "unavailable", but not after "too many requests".</summary>
+    public static RpcException WatchTooSlow() =>
+        Error(
+            StatusCode.Unavailable,
+            "etcdserver: too many events wait for this stream; watch again from the next revision"
+        );
+
     public static RpcException NoLeader() => Error(StatusCode.Unavailable, "etcdserver: no leader");
 
     public static RpcException Stopped() => Error(StatusCode.Unavailable, "etcdserver: server stopped");

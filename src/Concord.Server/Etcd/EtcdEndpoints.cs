@@ -13,6 +13,7 @@ internal static class EtcdEndpoints
         services.AddSingleton<EtcdLimits>();
         services.AddSingleton<EtcdStore>();
         services.AddSingleton<EtcdStreams>();
+        services.AddSingleton<WatchBacklogs>();
         services.AddSingleton<Downgrades>();
         services.AddSingleton<ManualAlarms>();
         services.AddHostedService(provider => provider.GetRequiredService<ManualAlarms>());

@@ -52,7 +52,7 @@ internal sealed class OldValues(IReadOnlyList<KeyVersion> pairs, long bytes, lon
         return _oldBytes;
     }
 
-    private static long BytesOf(KeyVersion pair) => PairBytes + pair.KeySpan.Length + pair.ValueSpan.Length;
+    public static long BytesOf(KeyVersion pair) => PairBytes + pair.KeySpan.Length + pair.ValueSpan.Length;
 
     private List<KeyVersion> Sample()
     {

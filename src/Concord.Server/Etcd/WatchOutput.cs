@@ -57,6 +57,9 @@ internal sealed class WatchOutput(PipeWriter body)
     /// <summary>The size of the list of previous pairs that the next flush keeps while it waits.</summary>
     public long ListBytes => (long)IntPtr.Size * (_long.Previous?.Length ?? 0);
 
+    /// <summary>The previous pairs that the next flush keeps while it waits, or null.</summary>
+    public IReadOnlyList<KeyVersion?>? LongPrevious => _long.Previous;
+
     public void Add(WatchResponse answer)
     {
         var size = answer.CalculateSize();

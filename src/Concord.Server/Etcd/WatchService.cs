@@ -6,8 +6,12 @@ using Grpc.Core;
 namespace Concord.Server.Etcd;
 
 /// <summary>The Watch service of etcd. Each stream has one session with any number of watches.</summary>
-internal sealed class WatchService(EtcdStore store, CallerAuthenticator callers, EtcdStreams streams)
-    : Protocol.Etcd.Watch.WatchBase
+internal sealed class WatchService(
+    EtcdStore store,
+    CallerAuthenticator callers,
+    EtcdStreams streams,
+    WatchBacklogs backlogs
+) : Protocol.Etcd.Watch.WatchBase
 {
     public override async Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream,
@@ -19,6 +23,7 @@ internal sealed class WatchService(EtcdStore store, CallerAuthenticator callers,
         var http = context.GetHttpContext();
         using var session = new WatchSession(
             store,
+            backlogs,
             http.Response.BodyWriter,
             http.Features.Get<CallReservation>(),
             () => callers.IdentifyAsync(http)

@@ -5,6 +5,7 @@ using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
 using Concord.Server.Calls;
 using Concord.Server.Errors;
+using Concord.Server.Http.Grpc;
 using Concord.Store;
 using Grpc.Core;
 
@@ -22,6 +23,7 @@ namespace Concord.Server.Etcd;
 /// <param name="share">Counts the memory of the watches. Null if calls are not counted.</param>
 internal sealed class WatchSession(
     EtcdStore store,
+    WatchBacklogs backlogs,
     PipeWriter body,
     CallReservation? share,
     Func<ValueTask<(Caller? Caller, AuthRefusal Refusal)>> identify
@@ -57,17 +59,22 @@ internal sealed class WatchSession(
     /// <summary>Runs until the client disconnects or <paramref name="ending"/> is cancelled.</summary>
     public async Task RunAsync(IAsyncStreamReader<WatchRequest> input, CancellationTokenSource ending)
     {
+        using var backlog = backlogs.Add(_stream, share?.Address ?? "");
         var reading = ReadRequestsAsync(input, ending.Token);
-        var writing = WriteAnswersAsync(ending.Token);
+        var writing = WriteAnswersAsync(backlog, ending.Token);
         var checking = CheckAgainAsync(ending.Token);
         try
         {
-            var ended = await Task.WhenAny(reading, writing, checking).ConfigureAwait(false);
+            var ended = await Task.WhenAny(reading, writing, checking, backlog.TooSlow).ConfigureAwait(false);
             await ended.ConfigureAwait(false);
 
-            // The client sends no more requests. Its watches continue until it disconnects.
-            ended = await Task.WhenAny(writing, checking).ConfigureAwait(false);
+            // If the client only sends no more requests, its watches continue until it disconnects.
+            ended = await Task.WhenAny(writing, checking, backlog.TooSlow).ConfigureAwait(false);
             await ended.ConfigureAwait(false);
+            if (ended == backlog.TooSlow)
+            {
+                throw EtcdErrors.WatchTooSlow();
+            }
         }
         finally
         {
@@ -247,7 +254,7 @@ internal sealed class WatchSession(
         return false;
     }
 
-    private async Task WriteAnswersAsync(CancellationToken cancellation)
+    private async Task WriteAnswersAsync(WatchBacklog backlog, CancellationToken cancellation)
     {
         var notices = new List<WatchNotice>();
         try
@@ -256,6 +263,12 @@ internal sealed class WatchSession(
             {
                 notices.Add(await _stream.ReadAsync(cancellation).ConfigureAwait(false));
                 _stream.TryRead(notices, NoticesMax);
+                var historyBytes = HistoryBytes(notices);
+                if (share?.TryHoldList(historyBytes) == false)
+                {
+                    throw EtcdErrors.WatchTooSlow();
+                }
+
                 var header = store.Header(0);
                 foreach (var notice in notices)
                 {
@@ -268,18 +281,32 @@ internal sealed class WatchSession(
                     {
                         Add(notice, header);
                     }
-                    else if (!await WriteFragmentsAsync(events, header, cancellation).ConfigureAwait(false))
+                    else if (
+                        !await WriteFragmentsAsync(events, header, backlog, notices, cancellation).ConfigureAwait(false)
+                    )
                     {
                         return;
                     }
 
-                    if (_output.IsFull && !await FlushFullAsync(cancellation).ConfigureAwait(false))
+                    if (_output.IsFull)
                     {
-                        return;
+                        var previous = _output.LongPrevious;
+                        var flush = FlushFullAsync(historyBytes, cancellation);
+                        if (!flush.IsCompleted)
+                        {
+                            backlog.Keep(notices, notice, previous);
+                        }
+
+                        if (!await flush.ConfigureAwait(false))
+                        {
+                            return;
+                        }
                     }
                 }
 
                 notices.Clear();
+                backlog.Release();
+                share?.TryHoldList(0);
                 if (!await _output.FlushAsync(cancellation).ConfigureAwait(false))
                 {
                     return;
@@ -350,6 +377,8 @@ internal sealed class WatchSession(
     private async ValueTask<bool> WriteFragmentsAsync(
         WatchNotice.Events events,
         ResponseHeader header,
+        WatchBacklog backlog,
+        List<WatchNotice> taken,
         CancellationToken cancellation
     )
     {
@@ -364,26 +393,50 @@ internal sealed class WatchSession(
         foreach (var fragment in WatchAnswers.Split(header, events.WatchId, all, store.Limits.FragmentBytesMax))
         {
             _output.Add(fragment);
-            if (_output.IsFull && !await _output.FlushAsync(cancellation).ConfigureAwait(false))
+            if (_output.IsFull)
             {
-                return false;
+                backlog.Keep(taken, events, previous: null);
+                if (!await _output.FlushAsync(cancellation).ConfigureAwait(false))
+                {
+                    return false;
+                }
             }
         }
 
         return true;
     }
 
-    /// <returns>False if the client has disconnected.</returns>
-    private async ValueTask<bool> FlushFullAsync(CancellationToken cancellation)
+    /// <summary>
+    /// The size of the long lists that only this stream has. They count at once, because many streams can make them
+    /// between two checks of <see cref="WatchBacklogs"/>.
+    /// </summary>
+    private static long HistoryBytes(List<WatchNotice> notices)
     {
-        if (share?.TryAnnounceAnswer(_output.LongBytes) == false || share?.TryHoldList(_output.ListBytes) == false)
+        var bytes = 0L;
+        foreach (var notice in notices)
+        {
+            bytes += notice is WatchNotice.Events { IsFromHistory: true } events ? WatchBacklog.ListBytes(events) : 0;
+        }
+
+        return bytes > LeanCall.PartBytes ? bytes : 0;
+    }
+
+    /// <returns>False if the client has disconnected.</returns>
+    private async ValueTask<bool> FlushFullAsync(long historyBytes, CancellationToken cancellation)
+    {
+        if (share?.TryAnnounceAnswer(_output.LongBytes) == false)
         {
             throw EtcdErrors.TooManyRequests();
         }
 
+        if (share?.TryHoldList(historyBytes + _output.ListBytes) == false)
+        {
+            throw EtcdErrors.WatchTooSlow();
+        }
+
         var isConnected = await _output.FlushAsync(cancellation).ConfigureAwait(false);
         share?.TryAnnounceAnswer(0);
-        share?.TryHoldList(0);
+        share?.TryHoldList(historyBytes);
         return isConnected;
     }
 

@@ -63,6 +63,9 @@ internal static class MemoryShare
     /// </summary>
     public static long CallBytes(long memoryBytes) => Math.Max(memoryBytes / 4, 32 << 20);
 
+    /// <summary>The events that wait for the clients of all watches: an eighth of the memory.</summary>
+    public static long BacklogBytes(long memoryBytes) => Math.Max(memoryBytes / 8, 16 << 20);
+
     /// <summary>
     /// The number of short KV calls that are answered without being counted: one thirty-second of the memory.
     /// </summary>

@@ -38,6 +38,7 @@ internal sealed class WatchGroup(WatchFilter filter)
     private readonly List<WatchShare> _shares = [];
     private readonly Dictionary<WatchStream, WatchShare> _shareOf = [];
     private List<KeyVersion>? _changes;
+    private bool _hasDropped;
 
     public WatchFilter Filter { get; } = filter;
 
@@ -73,17 +74,34 @@ internal sealed class WatchGroup(WatchFilter filter)
     }
 
     /// <summary>Adds a change of the revision that is being delivered. True if it is the first one.</summary>
-    public bool Collect(KeyVersion change)
+    /// <param name="room">How many more changes all groups may collect. Without room, this group drops its own.</param>
+    public bool Collect(KeyVersion change, ref long room)
     {
+        if (_hasDropped)
+        {
+            return false;
+        }
+
         var isFirst = _changes is null;
-        (_changes ??= []).Add(change);
+        if (room > 0)
+        {
+            room--;
+            (_changes ??= []).Add(change);
+        }
+        else
+        {
+            room += _changes?.Count ?? 0;
+            (_changes, _hasDropped) = (null, true);
+        }
+
         return isFirst;
     }
 
-    public List<KeyVersion> TakeChanges()
+    /// <summary>Null if there was no room for them.</summary>
+    public List<KeyVersion>? TakeChanges()
     {
-        var changes = _changes!;
-        _changes = null;
+        var changes = _changes;
+        (_changes, _hasDropped) = (null, false);
         return changes;
     }
 }

@@ -60,13 +60,14 @@ internal sealed class WatchGroups
     }
 
     /// <summary>Adds a change of the revision that is being delivered to all groups that it concerns.</summary>
-    public void Collect(KeyVersion change)
+    /// <param name="room">How many more changes the groups may collect together.</param>
+    public void Collect(KeyVersion change, ref long room)
     {
         _matches.Clear();
         _index.Find(change.Key.Span, _matches);
         foreach (var group in _matches)
         {
-            if (group.Filter.Admits(change) && group.Collect(change))
+            if (group.Filter.Admits(change) && group.Collect(change, ref room))
             {
                 _collected.Add(group);
             }
@@ -74,9 +75,10 @@ internal sealed class WatchGroups
     }
 
     /// <summary>
-    /// Takes the changes that were collected since the last call. Watches may leave during the enumeration.
+    /// Takes the changes that were collected since the last call. Watches may leave during the enumeration. A
+    /// group has null if there was no room for its changes.
     /// </summary>
-    public IEnumerable<(WatchGroup Group, IReadOnlyList<KeyVersion> Changes)> TakeCollected()
+    public IEnumerable<(WatchGroup Group, IReadOnlyList<KeyVersion>? Changes)> TakeCollected()
     {
         foreach (var group in _collected)
         {

@@ -30,6 +30,13 @@ public sealed class WatchHub : IDisposable
     /// <summary>The most changes that are read from a view at once. This limits the size of the list.</summary>
     private const int ChangesMax = 1024;
 
+    /// <summary>
+    /// Each group gets a list of its own, so one large deletion in many overlapping ranges could use up the memory. The
+    /// lists of one revision may have this many entries, and four more for each change. The watches of the other groups
+    /// read the revision from the history.
+    /// </summary>
+    private const int CollectedMax = 1 << 19;
+
     private readonly Lock _lock = new();
     private readonly WatchGroups _groups = new();
     private readonly HashSet<WatchStream> _streams = [];
@@ -539,16 +546,17 @@ public sealed class WatchHub : IDisposable
                 return;
             }
 
+            var room = CollectedMax + (4L * (end - start));
             for (var i = start; i < end; i++)
             {
-                _groups.Collect(_changes[i]);
+                _groups.Collect(_changes[i], ref room);
             }
 
             var events = 0L;
             foreach (var (group, changes) in _groups.TakeCollected())
             {
                 var bytes = 0L;
-                for (var i = 0; i < changes.Count; i++)
+                for (var i = 0; changes is not null && i < changes.Count; i++)
                 {
                     bytes += changes[i].KeySpan.Length + changes[i].ValueSpan.Length;
                 }
@@ -557,7 +565,7 @@ public sealed class WatchHub : IDisposable
                 for (var i = shares.Count - 1; i >= 0; i--)
                 {
                     var taken = shares[i].Stream.Offer(shares[i], revision, changes, bytes, view, _left);
-                    events += (long)taken * changes.Count;
+                    events += (long)taken * (changes?.Count ?? 0);
                     _left.ForEach(_groups.Leave);
                     _left.Clear();
                 }

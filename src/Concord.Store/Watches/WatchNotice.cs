@@ -28,6 +28,9 @@ public abstract record WatchNotice(long WatchId, long Revision)
         /// <summary>The view of the changes. Null without <see cref="WatchOptions.WithViews"/>.</summary>
         public KeySpaceView? View { get; init; }
 
+        /// <summary>True if the changes were read for this watch alone, so that no other notice shares them.</summary>
+        public bool IsFromHistory { get; init; }
+
         /// <inheritdoc cref="KeySpaceView.Before(KeyVersion)"/>
         public KeyVersion? Before(KeyVersion change) => KeySpaceView.Before(change, CompactedRevision);
     }

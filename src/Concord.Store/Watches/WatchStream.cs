@@ -159,10 +159,12 @@ public sealed class WatchStream : IDisposable
 
     /// <summary>
     /// Adds the notices that are there now, until <paramref name="notices"/> has <paramref name="max"/> elements. It
-    /// takes the lock once for many notices.
+    /// takes the lock once for many notices. It also ends after a long piece of history, because a slow reader keeps
+    /// all that it has taken.
     /// </summary>
     public void TryRead(List<WatchNotice> notices, int max)
     {
+        var (changes, bytes) = (0L, 0L);
         while (notices.Count < max)
         {
             Watch? behind;
@@ -178,6 +180,12 @@ public sealed class WatchStream : IDisposable
             if (behind is not null && CatchUp(behind) is { } history)
             {
                 notices.Add(history);
+                changes += history.Changes.Count;
+                bytes += history.Changes.Sum(static change => (long)change.KeySpan.Length + change.ValueSpan.Length);
+                if (changes >= HistoryChangesMax || bytes >= HistoryBytesMax)
+                {
+                    return;
+                }
             }
         }
     }
@@ -202,6 +210,15 @@ public sealed class WatchStream : IDisposable
                 notice = history;
                 return true;
             }
+        }
+    }
+
+    /// <summary>Adds the notices that wait for the reader, and leaves them in the queue. Any thread may ask.</summary>
+    public void CopyWaiting(List<WatchNotice> notices)
+    {
+        lock (_gate)
+        {
+            notices.AddRange(_waiting);
         }
     }
 
@@ -256,13 +273,14 @@ public sealed class WatchStream : IDisposable
     /// Queues the events of one revision for the watches of a group. If the queue has no room for a watch's events, the
     /// watch is behind from now on.
     /// </summary>
+    /// <param name="changes">Null if the hub had no room for them. Then all watches are behind.</param>
     /// <param name="bytes">The size of the changes.</param>
     /// <param name="behind">Gets the watches that fell behind. They must leave their group.</param>
     /// <returns>The number of watches that got the events.</returns>
     internal int Offer(
         WatchShare share,
         long revision,
-        IReadOnlyList<KeyVersion> changes,
+        IReadOnlyList<KeyVersion>? changes,
         long bytes,
         KeySpaceView view,
         List<Watch> behind
@@ -280,7 +298,7 @@ public sealed class WatchStream : IDisposable
                     continue;
                 }
 
-                if (IsFull || _queuedBytes >= WaitingBytesMax)
+                if (changes is null || IsFull || _queuedBytes >= WaitingBytesMax)
                 {
                     // The watch got all earlier events, so its history starts here.
                     watch.Next = revision;
@@ -291,11 +309,11 @@ public sealed class WatchStream : IDisposable
 
                 watch.Next = revision + 1;
                 watch.HadEvents = true;
-                _waiting.Enqueue(EventsOf(watch, revision, changes, view));
+                _waiting.Enqueue(EventsOf(watch, revision, changes, view, isFromHistory: false));
                 taken++;
             }
 
-            if (taken > 0)
+            if (taken > 0 || changes is null)
             {
                 _queuedBytes += bytes;
                 WakeReader();
@@ -559,19 +577,21 @@ public sealed class WatchStream : IDisposable
             RequestProgress();
         }
 
-        return changes.Count > 0 ? EventsOf(watch, view.Revision, changes, view) : null;
+        return changes.Count > 0 ? EventsOf(watch, view.Revision, changes, view, isFromHistory: true) : null;
     }
 
     private static WatchNotice.Events EventsOf(
         Watch watch,
         long revision,
         IReadOnlyList<KeyVersion> changes,
-        KeySpaceView view
+        KeySpaceView view,
+        bool isFromHistory
     ) =>
         new(watch.Id, revision, changes, view.CompactedRevision)
         {
             State = watch.Options.State,
             View = watch.Options.WithViews ? view : null,
+            IsFromHistory = isFromHistory,
         };
 
     private long LowestFree()

@@ -214,10 +214,12 @@ public sealed class CountedCallTests
         );
         Assert.True(await watch.ResponseStream.MoveNext(_cancellation));
         await kv.DeleteRangeAsync(new() { Key = start, RangeEnd = end }, cancellationToken: _cancellation);
-        await RefusedAsync(watch.ResponseStream.MoveNext(_cancellation));
 
-        static async Task RefusedAsync(Task call) =>
-            Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(() => call)).StatusCode);
+        // Clients resume a watch after this status.
+        await RefusedAsync(watch.ResponseStream.MoveNext(_cancellation), StatusCode.Unavailable);
+
+        static async Task RefusedAsync(Task call, StatusCode code = StatusCode.ResourceExhausted) =>
+            Assert.Equal(code, (await Assert.ThrowsAsync<RpcException>(() => call)).StatusCode);
     }
 
     [Fact]

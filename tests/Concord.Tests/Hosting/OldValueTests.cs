@@ -51,6 +51,68 @@ public sealed class OldValueTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Only_the_slowest_watch_is_ended_when_the_dropped_values_take_too_much(bool inFragments)
+    {
+        await using var server = await StartAsync();
+        server.Server.Services.GetRequiredService<WatchBacklogs>().Most = 3 * ValueBytes;
+        var request = new WatchCreateRequest
+        {
+            Key = Bytes("k"),
+            RangeEnd = Bytes("l"),
+            Fragment = inFragments,
+        };
+        using var slowest = await StallAsync(server, request);
+        await ReplaceAsync(server, 2);
+
+        // These two share their events, so they fit together.
+        using var first = await StallAsync(server, request);
+        using var second = await StallAsync(server, request);
+        await ReplaceAsync(server, 2);
+
+        await slowest.Client.ReadUntilAsync(() => slowest.Call.IsOver);
+        Assert.InRange(slowest.Call.Data.Count, 0, ValueBytes);
+        foreach (var (client, call) in new[] { first, second })
+        {
+            client.Allow(null, 4 * ValueBytes);
+            client.Allow(call, 4 * ValueBytes);
+            await client.ReadUntilAsync(() => call.IsOver || call.Data.Count > 2 * ValueBytes);
+            Assert.False(call.IsOver);
+        }
+    }
+
+    [Fact]
+    public async Task The_previous_pairs_of_a_watch_count_only_after_a_compaction()
+    {
+        await using var server = await StartAsync();
+        var backlogs = server.Server.Services.GetRequiredService<WatchBacklogs>();
+        backlogs.Most = ValueBytes;
+        var request = new WatchCreateRequest
+        {
+            Key = Bytes("k"),
+            RangeEnd = Bytes("l"),
+            PrevKv = true,
+        };
+        using var watch = await StallAsync(server, request);
+        var before = watch.Call.Data.Count;
+        await new KV.KVClient(server.Anonymous).DeleteRangeAsync(
+            new() { Key = Bytes("k"), RangeEnd = Bytes("l") },
+            cancellationToken: _cancellation
+        );
+        await watch.Client.ReadUntilAsync(() => watch.Call.Data.Count > before);
+
+        backlogs.Check();
+        watch.Client.Allow(null, ValueBytes);
+        watch.Client.Allow(watch.Call, ValueBytes);
+        await watch.Client.ReadUntilAsync(() => watch.Call.IsOver || watch.Call.Data.Count > ValueBytes);
+        Assert.False(watch.Call.IsOver);
+
+        await ReplaceAsync(server, 0);
+        await watch.Client.ReadUntilAsync(() => watch.Call.IsOver);
+    }
+
+    [Theory]
     [InlineData(1)]
     [InlineData(ValueBytes)]
     public async Task An_observer_keeps_no_state_of_the_store(int leaderBytes)
@@ -86,6 +148,23 @@ public sealed class OldValueTests
         {
             clients.ForEach(static client => client.Dispose());
         }
+    }
+
+    private sealed record StalledWatch(StrictHttp2Client Client, StrictHttp2Client.Call Call) : IDisposable
+    {
+        public void Dispose() => Client.Dispose();
+    }
+
+    /// <summary>Creates a watch whose client takes only the first bytes.</summary>
+    private static async Task<StalledWatch> StallAsync(AuthServer server, WatchCreateRequest request)
+    {
+        var client = await StrictHttp2Client.ConnectAsync(new(server.Url), streamWindow: 1000);
+        var call = client.Write(
+            StrictHttp2Client.Block([0x04, .. StrictHttp2Client.Text("/etcdserverpb.Watch/Watch")]),
+            new WatchRequest { CreateRequest = request }
+        );
+        await client.ReadUntilAsync(() => call.Data.Count > 0);
+        return new(client, call);
     }
 
     private static async Task<StrictHttp2Client> ConnectAsync(AuthServer server, LeaderRequest request)

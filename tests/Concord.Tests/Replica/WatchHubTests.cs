@@ -1,3 +1,4 @@
+using System.Text;
 using Concord.Mvcc;
 using Concord.Store;
 using Concord.Tests.Client;
@@ -54,6 +55,53 @@ public sealed class WatchHubTests : IDisposable
         }
 
         Assert.Equal(Enumerable.Range(2, 21).Select(static i => (long)i), revisions);
+    }
+
+    [Fact]
+    public async Task A_large_deletion_is_not_listed_for_all_ranges_at_once_and_each_watch_gets_it()
+    {
+        const int Keys = 10_000;
+        const int Ranges = 100;
+        for (var i = 0; i < Keys; i++)
+        {
+            _space.Apply(new WriteCommand(new PutOperation(Encoding.ASCII.GetBytes($"a{i}"), "v"u8.ToArray())));
+        }
+
+        using var hub = WatchHub.Stepped(_space.Publish(), _time, TimeSpan.FromMinutes(10), 10, skipsOnCatchUp: false);
+        var streams = Enumerable.Range(0, Ranges).Select(_ => hub.OpenStream()).ToList();
+        for (var i = 0; i < Ranges; i++)
+        {
+            streams[i].Create(new(new("a"u8.ToArray(), Encoding.ASCII.GetBytes($"b{i}"))));
+            Assert.True(streams[i].TryRead(out _));
+        }
+
+        var reads = streams.ConvertAll(static stream => stream.ReadAsync(Patience).AsTask());
+        _space.Apply(new WriteCommand(new DeleteOperation(KeyRange.Prefix("a"u8.ToArray()))));
+        hub.Notify(_space.Publish());
+        while (hub.Step()) { }
+
+        var all = (await Task.WhenAll(reads)).Cast<WatchNotice.Events>().ToList();
+        Assert.All(all, static events => Assert.Equal(Keys, events.Changes.Count));
+        Assert.InRange(all.Count(static events => !events.IsFromHistory), 50, 60);
+        Assert.All(streams, static stream => Assert.False(stream.TryRead(out _)));
+    }
+
+    [Fact]
+    public void A_reader_takes_one_long_piece_of_history_at_a_time()
+    {
+        for (var i = 0; i < 5; i++)
+        {
+            _space.Apply(new WriteCommand(new PutOperation("a"u8.ToArray(), new byte[1 << 20])));
+        }
+
+        _hub.Notify(_space.Publish());
+        using var stream = _hub.OpenStream();
+        stream.Create(new(KeyRange.All, StartRevision: 1));
+
+        List<WatchNotice> notices = [];
+        stream.TryRead(notices, max: 100);
+
+        Assert.Single(notices.OfType<WatchNotice.Events>());
     }
 
     [Theory]
