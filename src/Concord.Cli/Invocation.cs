@@ -41,6 +41,9 @@ internal sealed class Invocation : IAsyncDisposable
 
     public string Author => _global.AuthorOf(Parsed, Host);
 
+    /// <summary>The user that signs in with a password. Null if there is none.</summary>
+    public string? User => _global.CredentialsOf(Parsed, Host)?.User;
+
     public ConcordClient Client => _client ??= Connect(Endpoints);
 
     /// <summary>Whether the user wants JSON. False if the command has no such option.</summary>

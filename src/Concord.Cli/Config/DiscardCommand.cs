@@ -94,9 +94,18 @@ internal sealed class DiscardCommand : CliCommand
     {
         var others = new[] { draft?.Author }
             .Concat(draft?.Others ?? [])
-            .Where(author => !string.IsNullOrEmpty(author) && author.Split(" (as ")[0] != call.Author)
+            .Where(author => !string.IsNullOrEmpty(author) && !IsCaller(call, author))
             .Distinct()
             .ToList();
         return others.Count == 0 ? "" : $", edited by {Visible.Of(string.Join(", ", others))}";
     }
+
+    /// <summary>
+    /// The server writes <c>AUTHOR (as USER)</c> for a user. Two users can give the same author, such as
+    /// <c>root@bastion</c>.
+    /// </summary>
+    private static bool IsCaller(Invocation call, string author) =>
+        author.Split(" (as ", 2) is [var given, var user]
+            ? given == call.Author && (call.User is null || user == $"{call.User})")
+            : author == call.Author;
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Concord.Tests.Auth;
 using Concord.Tests.Configs.Rest;
 
 namespace Concord.Tests.Cli;
@@ -62,6 +63,27 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
         Assert.Contains($"edited by bob? {Prompt}", run.Error, StringComparison.Ordinal);
         var drafts = await Script.RunAsync("config", "drafts");
         Assert.Equal(exitCode != 0, drafts.Out.Contains(_path, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("ann:secret", 0)]
+    [InlineData("root:secret", 3)]
+    public async Task The_draft_of_another_user_with_the_same_author_is_asked_about(string user, int exitCode)
+    {
+        await using var guarded = await AuthServer.StartAsync();
+        var person = Person("\n") with { Endpoint = guarded.Url };
+        string[][] steps =
+        [
+            ["auth", "enable", "--root-password", "secret"],
+            ["user", "add", "ann:secret", "--role", "root", "--user", "root:secret"],
+            ["config", "put", _path, "a=1", "--user", "ann:secret"],
+        ];
+        foreach (var step in steps)
+        {
+            Assert.Equal(0, (await person.RunAsync(step)).ExitCode);
+        }
+
+        Assert.Equal(exitCode, (await person.RunAsync("config", "discard", _path, "--user", user)).ExitCode);
     }
 
     [Fact]
