@@ -146,6 +146,113 @@ public sealed class DraftWritingTests
         Assert.Contains(draft.Notes, static note => note.Contains("release 1", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(15)]
+    public async Task A_copy_that_lacks_several_releases_undoes_none_of_them(int releases)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", Text(0));
+        for (var changed = 1; changed <= releases; changed++)
+        {
+            await ReleaseAsync(centre, "bob", Text(changed));
+        }
+
+        var draft = await PutAsync(centre, "ann", Text(0) + "own=1\n");
+
+        Assert.Equal(Text(releases) + "own=1\n", draft.Record.Content);
+        Assert.Contains("copy of release 1.", Assert.Single(draft.Notes), StringComparison.Ordinal);
+
+        static string Text(int changed) =>
+            string.Concat(Enumerable.Range(0, 20).Select(key => $"k{key}={(key < changed ? 2 : 1)}\n"));
+    }
+
+    [Fact]
+    public async Task A_copy_that_collides_with_the_first_of_two_releases_is_refused()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\nc=1\nd=1\n");
+        await ReleaseAsync(centre, "bob", "a=2\nb=2\nc=1\nd=1\n");
+        await ReleaseAsync(centre, "bob", "a=2\nb=2\nc=2\nd=1\n");
+
+        var refused = await Assert.ThrowsAsync<ConfigException>(() => PutAsync(centre, "ann", "a=3\nb=1\nc=1\nd=1\n"));
+
+        Assert.Equal([new KeyCollision("a", "1", "2", "3")], refused.Error.Collisions);
+    }
+
+    [Fact]
+    public async Task A_copy_takes_back_an_own_release_and_keeps_a_later_one_of_others()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
+        await ReleaseAsync(centre, "ann", "a=2\nb=1\n");
+        await ReleaseAsync(centre, "bob", "a=2\nb=2\n");
+
+        Assert.Equal("a=1\nb=2\n", (await PutAsync(centre, "ann", "a=1\nb=1\n")).Record.Content);
+    }
+
+    /// <summary>The file has the change of release 4, so it is no copy of the releases before.</summary>
+    [Theory]
+    [InlineData("a=1\nb=1\nc=2\nd=1\n", "others have published: a, b.")]
+    [InlineData("a=1\nb=1\nc=2\nd=2\n", "others have published: a, b.")]
+    [InlineData("a=3\nb=1\nc=2\nd=1\n", "release 2 by bob has published: b.")]
+    public async Task A_note_names_all_that_a_mixed_file_undoes(string file, string undone)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\nc=1\nd=1\n");
+        await ReleaseAsync(centre, "bob", "a=2\nb=2\nc=1\nd=1\n");
+        await ReleaseAsync(centre, "bob", "a=3\nb=2\nc=1\nd=1\n");
+        await ReleaseAsync(centre, "ann", "a=3\nb=2\nc=2\nd=1\n");
+        await ReleaseAsync(centre, "bob", "a=3\nb=2\nc=2\nd=2\n");
+
+        var draft = await PutAsync(centre, "ann", file);
+
+        Assert.Contains("d=2", draft.Record.Content, StringComparison.Ordinal);
+        Assert.Contains(draft.Notes, note => note.StartsWith($"This undoes what {undone}", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_draft_that_changes_nothing_does_not_let_an_older_copy_undo_a_release()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
+        await ReleaseAsync(centre, "bob", "a=2\nb=1\n");
+        await PutAsync(centre, "cy", "a=2\nb=1\n");
+
+        Assert.Equal("a=2\nb=2\n", (await PutAsync(centre, "ann", "a=1\nb=2\n")).Record.Content);
+    }
+
+    [Fact]
+    public async Task A_note_names_a_published_comment_that_an_older_copy_drops()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
+        await ReleaseAsync(centre, "bob", "# why\na=2\nb=1\n");
+
+        var draft = await PutAsync(centre, "ann", "a=1\n# mine\nb=2\n");
+
+        Assert.Contains(draft.Notes, static note => note.Contains("'# why'", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true, "b: 1\na: 1\n", "b: 1\na: 2\n")]
+    [InlineData(false, "b=1\na=1\n", "b=1\na=2\n")]
+    public async Task A_key_that_is_set_on_an_older_base_keeps_the_format_and_order_of_others(
+        bool isYaml,
+        string theirs,
+        string expected
+    )
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
+        var format = isYaml ? ConfigFormat.Yaml : ConfigFormat.Properties;
+        await centre.Drafts.PutAsync(Orders, new(format, theirs), "bob", default);
+
+        var draft = await SetKeyAsync(centre, "ann", "a", "2", "1");
+
+        Assert.Equal((format, expected), (draft.Record.Format, draft.Record.Content));
+    }
+
     /// <summary>
     /// Both people changed one key, so both values are shown. The change of the other key must not be undone without a
     /// message.
@@ -581,7 +688,7 @@ public sealed class DraftWritingTests
 
         var draft = await PutAsync(centre, "ann", "a=5\nb=1\nc=1\nd=2\n");
 
-        Assert.Contains(draft.Notes, static note => note.Contains("have published: b.", StringComparison.Ordinal));
+        Assert.Contains(draft.Notes, static note => note.Contains("has published: b.", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -939,6 +1046,21 @@ public sealed class DraftWritingTests
         }
 
         Assert.Equal([written], centre.Store.State().Environments("orders"));
+    }
+
+    [Fact]
+    public async Task An_import_that_is_only_drafted_is_not_called_misspelt()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("shared/prod", "a=1\n");
+        var imports = ConfigCentre.Path("orders/prod/imports");
+        await centre.Drafts.PutAsync(imports, new(ConfigFormat.Yaml, "- shared\n"), "ann", default);
+
+        var refused = await Assert.ThrowsAsync<ConfigException>(() =>
+            centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod")], new("ann", ""), default)
+        );
+
+        Assert.EndsWith("of 'shared' is published.", refused.Error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -11,19 +11,24 @@ namespace Concord.Server.Configs.Edits;
 /// </summary>
 internal static class AssumedBase
 {
-    /// <summary>How many releases are looked at. A copy of an older one is treated as a new document.</summary>
-    private const int ReleasesMax = 10;
+    /// <summary>How many releases are looked at before the newest one, or before the best match so far.</summary>
+    private const int ReleasesBeyond = 10;
 
-    /// <param name="Release">The release whose text is most similar to the document.</param>
-    /// <param name="Document">
-    /// The text of that release. Null if the document has parts of later releases, so that its base is not clear. Then
-    /// <paramref name="Release"/> is the release by other people that the document undoes.
+    /// <summary>Each release has to be parsed, so the search ends here.</summary>
+    private const int ReleasesMax = 50;
+
+    /// <summary>The release whose text is most similar to the document.</summary>
+    /// <param name="Differences">In how many keys the document differs. 0: somebody puts an old version back.</param>
+    /// <param name="Since">The keys that have changed since that release.</param>
+    public sealed record Copied(long Release, ConfigDocument Document, int Differences, IReadOnlyList<string> Since);
+
+    /// <param name="Base">Null if the document does not look like a copy of an older release.</param>
+    /// <param name="Undone">
+    /// Keys to which the document gives an older value, each with the release in which others last changed it.
     /// </param>
-    /// <param name="IsSame">The document equals that release in every key: somebody puts an old version back.</param>
-    /// <param name="Undone">Keys that others have changed since. The document has them as they were before.</param>
-    public sealed record Found(long Release, ConfigDocument? Document, bool IsSame, IReadOnlyList<string> Undone);
+    public sealed record Found(Copied? Base, IReadOnlyDictionary<string, long> Undone);
 
-    /// <summary>Null if others have published nothing since, or if the document has what they published.</summary>
+    /// <summary>Null if there is nothing to compare.</summary>
     public static Found? Of(ConfigState state, PublishedHead head, ConfigDocument yours, string author)
     {
         try
@@ -37,7 +42,7 @@ internal static class AssumedBase
         }
     }
 
-    private static Found? Find(ConfigState state, PublishedHead head, ConfigDocument yours, string author)
+    private static Found Find(ConfigState state, PublishedHead head, ConfigDocument yours, string author)
     {
         var releases = state
             .Newest(ConfigKeys.ContentsUpTo(head.Path, head.Release), ReleasesMax + 1)
@@ -45,57 +50,66 @@ internal static class AssumedBase
             .ToList();
         var now = KeyDiff.Settings(head.Path, state.Document(head));
         var your = KeyDiff.Settings(head.Path, yours);
+        var differing = DocumentMerge.Changes(now, your);
+        var lastChanges = new Dictionary<string, (long Release, bool IsOfOthers)>(KeyText.Identity);
+        var undone = new Dictionary<string, long>(KeyText.Identity);
         var byOthers = false;
-        var newer = now;
-        Found? unclear = null;
-        for (var i = 1; i < releases.Count; i++)
+        Copied? best = null;
+        for (int i = 1, last = ReleasesBeyond; i < releases.Count && i <= last; i++)
         {
             var isOfOthers =
                 People.Others(state.Rights, WritersOf(state, head.Path, releases[i - 1]), author).Count > 0;
             byOthers |= isOfOthers;
             var document = state.Document(head.Path, releases[i]);
-            var old = KeyDiff.Settings(head.Path, document);
+            if (Readable(head.Path, document) is not { } old)
+            {
+                break;
+            }
+
             var since = DocumentMerge.Changes(old, now);
+            since.ForEach(key => lastChanges.TryAdd(key, (releases[i - 1], isOfOthers)));
+            if (document is null)
+            {
+                continue;
+            }
+
+            foreach (var key in differing.Where(key => your.GetValueOrDefault(key) == old.GetValueOrDefault(key)))
+            {
+                if (lastChanges[key] is (var release, true))
+                {
+                    undone[key] = release;
+                }
+            }
+
+            // A copy of release 1 lacks release 3 as a copy of release 2 does, so the first match is not enough. The
+            // writer's own releases do not count here, because a file may take back an own change.
+            var differences = DocumentMerge.Changes(old, your).Count;
             if (
-                byOthers
-                && document is not null
-                && since.Count > 0
+                (best is null ? byOthers : isOfOthers && differences < best.Differences)
                 && HasNoneOf(since, old, now, your)
                 && IsLike(old, your)
             )
             {
-                return new(releases[i], document, DocumentMerge.Changes(old, your).Count == 0, since);
+                best = new(releases[i], document, differences, since);
+                last = i + ReleasesBeyond;
             }
-
-            if (
-                unclear is null
-                && isOfOthers
-                && document is not null
-                && Undone(old, newer, now, your) is [_, ..] undone
-            )
-            {
-                unclear = new(releases[i - 1], null, false, undone);
-            }
-
-            newer = old;
         }
 
-        return unclear;
+        return new(best, undone);
     }
 
-    /// <summary>The changes of one release that are still published, and that the document undoes.</summary>
-    private static List<string> Undone(
-        Dictionary<string, Written> before,
-        Dictionary<string, Written> after,
-        Dictionary<string, Written> now,
-        Dictionary<string, Written> your
-    ) =>
-        DocumentMerge
-            .Changes(before, after)
-            .FindAll(key =>
-                now.GetValueOrDefault(key) == after.GetValueOrDefault(key)
-                && your.GetValueOrDefault(key) == before.GetValueOrDefault(key)
-            );
+    /// <summary>Null if another version of the server stored a text that this one cannot read.</summary>
+    private static Dictionary<string, Written>? Readable(ConfigPath path, ConfigDocument? document)
+    {
+        try
+        {
+            return KeyDiff.Settings(path, document);
+        }
+        catch (ConfigException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>The people who drafted what a release published. Other people may have published it.</summary>
     private static IReadOnlyList<string> WritersOf(ConfigState state, ConfigPath path, long release)

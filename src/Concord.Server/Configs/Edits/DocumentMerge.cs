@@ -24,12 +24,16 @@ internal static partial class DocumentMerge
 
     /// <param name="before">The document that both started from. Null if there was none.</param>
     /// <param name="settled">What the second writer has decided about collisions.</param>
+    /// <param name="keepsTheirText">
+    /// The second writer has only set keys. So the format and the order of the first writer's text stay.
+    /// </param>
     public static Result Merge(
         ConfigPath path,
         ConfigDocument? before,
         ConfigDocument? theirs,
         ConfigDocument? yours,
-        ConflictResolution? settled = null
+        ConflictResolution? settled = null,
+        bool keepsTheirText = false
     )
     {
         settled ??= ConflictResolution.None;
@@ -96,7 +100,10 @@ internal static partial class DocumentMerge
         }
 
         var kept = different.Intersect(theirChanges.Concat(GivenUp(settled, different)), KeyText.Identity).ToList();
-        var merged = OnlyTheyCommented(before, theirs, yours) ? InTheirs() ?? InYours() : InYours() ?? InTheirs();
+        var merged =
+            keepsTheirText || OnlyTheyCommented(before, theirs, yours)
+                ? InTheirs() ?? InYours()
+                : InYours() ?? InTheirs();
         return merged is null ? new(null, [], different.ConvertAll(Collision)) : new(merged, kept, []);
 
         ConfigDocument? InYours() => Apply(path, settings, yours, theirs, kept);

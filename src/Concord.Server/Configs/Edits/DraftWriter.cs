@@ -127,9 +127,10 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             var start = Read(match!);
             var replacesOwn = IsOwnDraft && IsRelease(match!);
             var edited = edit(start);
-            written = Merge(start, edited, MatchField, replacesOwn);
+            written = Merge(start, edited, MatchField, replacesOwn, keepsTheirText: true);
             RequireSet(keys, edited, written, replacesOwn);
             written = replacesOwn ? edit(StartOfEdit(match)) : written;
+            DraftWarnings.CompareFormats(Present, written, _notes);
         }
 
         written = KeepEdit(written, here => Named(keys, here), "set", isForced: match is Anything or Overwrite);
@@ -330,6 +331,12 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
         RequireSight("document");
         var before = DraftBase;
+        if (_draft.Record.Document == before)
+        {
+            // A draft that changes nothing does not tell what the writer has read.
+            return KeepReleases(document);
+        }
+
         if (KnowsDraft(before, document))
         {
             NoteLostComments(before, _draft.Record.Document, document);
@@ -350,16 +357,28 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         if (state.Rights.MayReadDraft(path) && FindBase(written) is { } found)
         {
             var (drafted, here) = (KeyDiff.Settings(path, _draft!.Record.Document), KeyDiff.Settings(path, written));
-            if (found.Undone.Intersect(DocumentMerge.Changes(drafted, here), KeyText.Identity).ToList() is [_, ..] keys)
-            {
-                _notes.Add(
-                    $"This undoes what others have published: {Keys(keys)}. "
-                        + $"If your file lacks that, get the present one with 'concord config export {path}'."
-                );
-            }
+            NoteUndone(found, DocumentMerge.Changes(drafted, here));
         }
 
         return written;
+    }
+
+    /// <summary>Names those of <paramref name="changed"/> that undo a release of others.</summary>
+    private void NoteUndone(AssumedBase.Found found, IEnumerable<string> changed)
+    {
+        var keys = changed.Where(found.Undone.ContainsKey).ToList();
+        if (keys.Count == 0)
+        {
+            return;
+        }
+
+        var by = keys.Select(key => found.Undone[key]).Distinct().ToList() is [var release]
+            ? $"release {release}{state.ByWhom(release)} has"
+            : "others have";
+        _notes.Add(
+            $"This undoes what {by} published: {Keys(keys)}. "
+                + $"If your file is an old copy, get the present one with 'concord config export {path}'."
+        );
     }
 
     private AssumedBase.Found? FindBase(ConfigDocument? document) =>
@@ -375,35 +394,34 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             return document;
         }
 
-        if (found.Document is null)
+        var undone = found.Undone.Keys.Order(KeyText.ByteOrder);
+        if (found.Base is not { } copied)
+        {
+            NoteUndone(found, undone);
+            return document;
+        }
+
+        if (copied.Differences == 0)
         {
             _notes.Add(
-                $"This undoes what release {found.Release}{state.ByWhom(found.Release)} has published: "
-                    + $"{Keys(found.Undone)}. "
-                    + $"If your file lacks that release, get the present one with 'concord config export {path}'."
+                $"This is the content of release {copied.Release}. "
+                    + $"It undoes what others have published since: {Keys(copied.Since)}."
             );
             return document;
         }
 
-        if (found.IsSame)
-        {
-            _notes.Add(
-                $"This is the content of release {found.Release}. "
-                    + $"It undoes what others have published since: {Keys(found.Undone)}."
-            );
-            return document;
-        }
-
-        var merged = DocumentMerge.Merge(path, found.Document, Published, document);
+        var merged = DocumentMerge.Merge(path, copied.Document, Published, document);
         if (merged.Collisions.Count > 0)
         {
-            throw Collision(merged.Collisions, found.Release, "document", isPublished: true);
+            throw Collision(merged.Collisions, copied.Release, "document", isPublished: true);
         }
 
         _notes.Add(
-            $"The document looks like an edited copy of release {found.Release}. "
+            $"The document looks like an edited copy of release {copied.Release}. "
                 + $"What others have published since is kept: {Keys(merged.Kept)}."
         );
+        NoteUndone(found, undone.Except(merged.Kept, KeyText.Identity));
+        NoteLostComments(copied.Document, Published, merged.Document);
         return merged.Document;
     }
 
@@ -465,18 +483,19 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         var settings = new ComparedSettings(path, before, drafted, document);
         var (old, there, here) = (settings.Of(before), settings.Of(drafted), settings.Of(document));
         var changes = DocumentMerge.Changes(old, there);
-        return (changes.Count > 0 || drafted == before)
-            && changes.TrueForAll(key => ComparedSettings.Agree(key, old, there, here));
+        return changes.Count > 0 && changes.TrueForAll(key => ComparedSettings.Agree(key, old, there, here));
     }
 
     /// <param name="replacesOwn">The present draft is the writer's own and is replaced. The text is compared only with
     /// what is published.</param>
+    /// <param name="keepsTheirText">As in <see cref="DocumentMerge.Merge"/>.</param>
     private ConfigDocument? Merge(
         ConfigDocument? before,
         ConfigDocument? document,
         string field,
         bool replacesOwn = false,
-        ConflictResolution? settled = null
+        ConflictResolution? settled = null,
+        bool keepsTheirText = false
     )
     {
         RequireSight(field);
@@ -488,7 +507,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             return document;
         }
 
-        var merged = DocumentMerge.Merge(path, before, there, document, settled);
+        var merged = DocumentMerge.Merge(path, before, there, document, settled, keepsTheirText);
         var isWithdrawn = document is not null && merged.Document is null && settled?.Theirs.Contains("") is not true;
         if (merged.Collisions.Count > 0 || isWithdrawn)
         {

@@ -5,7 +5,7 @@ internal static class NearestName
 {
     /// <summary>
     /// The candidate with the smallest edit distance, without regard to case, if it is near enough to be a misspelling.
-    /// Of equally near ones it is the first in order.
+    /// Of equally near ones it is the first in order. Null if the name itself is a candidate: then it is not misspelt.
     /// </summary>
     public static string? Of(string name, IEnumerable<string> candidates)
     {
@@ -33,7 +33,7 @@ internal static class NearestName
             }
         }
 
-        return best;
+        return best == name ? null : best;
     }
 
     /// <summary>
