@@ -275,6 +275,21 @@ public sealed class ConfigAccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_withdrawal_cannot_turn_a_reference_to_a_hidden_value()
+    {
+        await PublishAsync(Root, "shop/prod/db", "password=hunter2");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/prod/web");
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/web");
+        await PublishAsync(Alice, "shop/prod/web", "password=x");
+        await PublishAsync(Alice, "shop/prod/web2", "a=${password}");
+        await Alice.Configs.PutDraftAsync(Path("shop/prod/web"), document: null, "test");
+
+        var error = await Assert.ThrowsAsync<ConcordServerException>(TryWebAsync);
+
+        Assert.Equal("unresolved_reference", error.Code);
+    }
+
+    [Fact]
     public async Task A_reference_of_somebody_else_to_a_hidden_value_may_stay_unless_it_is_nested()
     {
         await PublishAsync(Root, "shop/prod/db", "password=hunter2");

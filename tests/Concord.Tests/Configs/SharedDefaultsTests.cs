@@ -206,6 +206,59 @@ public sealed class SharedDefaultsTests
     }
 
     [Theory]
+    [InlineData("shop/prod", "shop/prod/db")]
+    [InlineData("shop/prod/orders", "shop/prod")]
+    [InlineData("shop/default", "shop/default/db")]
+    public async Task A_configuration_is_not_withdrawn_while_another_one_needs_its_key(string user, string owner)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/qa", "db=q\n");
+        await centre.ReleaseAsync(owner, "db=x\n");
+        await centre.ReleaseAsync(user, "url=${db}\n");
+        await WithdrawAsync(centre, owner);
+
+        await RefusedAsync(centre, ConfigErrorCode.UnresolvedReference, owner);
+
+        await centre.ReleaseAsync(user, "url=${db}\ndb=own\n");
+    }
+
+    [Fact]
+    public async Task A_configuration_keeps_its_key_for_the_default_one_until_it_is_withdrawn()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod/east", "db=e\n");
+        await centre.ReleaseAsync("shop/prod/west", "db=w\n");
+        await centre.ReleaseAsync("shop/prod", "url=${db}\n");
+        await centre.PutAsync("shop/prod/east", "other=1\n");
+
+        await RefusedAsync(centre, ConfigErrorCode.UnresolvedReference, "shop/prod");
+
+        await WithdrawAsync(centre, "shop/prod/east");
+        await centre.PublishAsync("shop/prod");
+    }
+
+    [Theory]
+    [InlineData("shop/default")]
+    [InlineData("shared/default")]
+    public async Task A_further_configuration_does_not_stand_in_for_the_key_of_an_edited_document(string owner)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/default", "n=1\n");
+        await centre.PutAsync("shop/prod/imports", ConfigFormat.Text, "shared\n");
+        await centre.ReleaseAsync("shop/prod/reports", "db=r\n");
+        await centre.ReleaseAsync(owner, "db=x\n");
+        await centre.ReleaseAsync("shop/prod", "url=${db}\n");
+        await centre.PutAsync("shop/prod", "url=${db}\nn=2\n");
+        await centre.PutAsync(owner, "other=1\n");
+
+        await ConfigErrors.Of(
+            () => centre.PublishAsync("shop/prod", owner),
+            ConfigErrorCode.UnresolvedReference,
+            "targets"
+        );
+    }
+
+    [Theory]
     [InlineData("gateway")]
     [InlineData("edge")]
     public async Task Routes_stay_complete_where_only_defaults_serve_a_gateway(string application)

@@ -33,34 +33,33 @@ internal sealed class ViewCheck(
         CheckViews(new(importer, ConfigNames.DefaultEnvironment), key => CheckUsable(CheckImporter(key)));
 
     /// <summary>
-    /// Checks an application whose own defaults change, in the environments that only defaults serve. A released
-    /// document may leave keys to the environments: its writer got a note. But the rest of the release must not take a
-    /// key from it, nor from any other document.
+    /// Checks an application whose own defaults change, in the environments that only defaults serve. Defaults may
+    /// leave keys to the environments, so only losses count.
     /// </summary>
     /// <inheritdoc cref="Check(Scope)"/>
     public void CheckOwnDefaults(Scope scope) =>
-        CheckViews(scope, key =>
-            CheckUsable(
-                CheckLost(
-                    ResolvedView.Of(after, key),
-                    path => StepOf(path) is not { Before.Document: null },
-                    allowsOwnLosses: true
-                )
-            )
-        );
+        CheckViews(scope, key => CheckUsable(CheckLost(ResolvedView.Of(after, key))));
 
     private void CheckViews(Scope scope, Func<ViewKey, ResolvedView> check)
     {
-        foreach (
-            var names in TrafficDocuments.IsJudged(scope.Application)
-                ? TrafficCheck.Stacks(after, scope, steps)
-                : Together(scope)
-        )
+        if (TrafficDocuments.IsJudged(scope.Application))
         {
-            CheckWithOverlays(new(scope.Application, scope.Environment, names, Labels.Empty), check);
+            foreach (var names in TrafficCheck.Stacks(after, scope, steps))
+            {
+                CheckWithOverlays(new(scope.Application, scope.Environment, names, Labels.Empty), check);
+            }
         }
-
-        CheckApart(scope);
+        else if (ViewKey.OfAll(after, scope.Application, scope.Environment).Names is { Count: > 0 } staying)
+        {
+            // The view includes what the release withdraws. Otherwise its keys would seem to have been missing before.
+            var names = staying
+                .Union(ViewKey.OfAll(before, scope.Application, scope.Environment).Names)
+                .OrderBy(static name => name != ConfigNames.DefaultName)
+                .ThenBy(static name => name, StringComparer.Ordinal);
+            var all = new ViewKey(scope.Application, scope.Environment, [.. names], Labels.Empty);
+            CheckWithOverlays(all, check);
+            CheckApart(all, staying);
+        }
     }
 
     /// <summary>
@@ -97,7 +96,7 @@ internal sealed class ViewCheck(
             RefuseAny(view, Seen(view), [.. fresh]);
         }
 
-        return CheckLost(view, static _ => true);
+        return CheckLost(view);
     }
 
     /// <summary>
@@ -135,70 +134,61 @@ internal sealed class ViewCheck(
     /// Checks the views of services that read the default configuration alone, or with one other. If a further
     /// configuration has the same key, the view of all together does not show that these services lose it.
     /// </summary>
-    private void CheckApart(Scope scope)
+    /// <param name="staying">The names that are published after the release.</param>
+    private void CheckApart(ViewKey all, IReadOnlyList<string> staying)
     {
-        var all = ViewKey.OfAll(after, scope.Application, scope.Environment);
-        if (all.Names.Count < 2 || TrafficDocuments.IsJudged(scope.Application))
+        if (all.Names.Count < 2)
         {
             return;
         }
 
-        var referring = after
-            .Heads(scope.Application, ConfigNames.DefaultEnvironment)
-            .Concat(after.Heads(scope.Application, after.Spelled(scope.Application, scope.Environment)))
+        // Only a view with references can lose a setting. Imports are in every view, like the default configuration.
+        var referring = ViewLayers
+            .Of(after, all)
+            .Scopes.SelectMany(scope => after.Heads(scope.Application, scope.Environment))
             .Where(head =>
                 after.Document(head) is { KeepsReferences: not true } document
                 && document.Content.Contains("${", StringComparison.Ordinal)
             )
-            .Select(static head => head.Path.Name)
+            .Select(head => head.Path.Application == all.Application ? head.Path.Name : ConfigNames.DefaultName)
             .ToHashSet();
-        foreach (var name in all.Names.Where(name => name == ConfigNames.DefaultName || referring.Contains(name)))
+        foreach (var name in staying)
         {
             var names = all.Names.Where(one => one == ConfigNames.DefaultName || one == name).ToList();
-            if (names.Count < all.Names.Count)
+            if (
+                names.Count < all.Names.Count
+                && (referring.Contains(ConfigNames.DefaultName) || referring.Contains(name))
+            )
             {
-                CheckWithOverlays(new(scope.Application, scope.Environment, names, Labels.Empty), CheckOthers);
+                CheckWithOverlays(new(all.Application, all.Environment, names, Labels.Empty), key =>
+                    CheckLost(ResolvedView.Of(after, key))
+                );
             }
         }
     }
 
     /// <summary>
-    /// Documents of the release itself may refer to other configurations: their writer got a note at the upload.
-    /// </summary>
-    private ResolvedView CheckOthers(ViewKey key) =>
-        CheckLost(ResolvedView.Of(after, key), path => StepOf(path) is null);
-
-    /// <summary>
-    /// Refuses the release if a setting was filled in before it and is not afterwards.
+    /// Refuses the release if a setting was filled in before it and is not afterwards. A document of the application
+    /// itself may leave a key to environments or to other configurations, because its writer got a note. So a loss is
+    /// accepted if that document is new, or causes the loss in itself without the rest of the release.
     /// </summary>
     /// <remarks>
     /// References to hidden keys do not count as filled in. Otherwise the refusal would tell whether a nested reference
     /// had found its key, and so what the hidden value is. References in foreign configurations do count, because the
     /// publisher cannot have written them.
     /// </remarks>
-    /// <param name="isChecked">Selects the configurations whose settings count.</param>
-    /// <param name="allowsOwnLosses">
-    /// True accepts a loss that a released document causes in itself, without the rest of the release.
-    /// </param>
-    private ResolvedView CheckLost(ResolvedView view, Func<ConfigPath, bool> isChecked, bool allowsOwnLosses = false)
+    private ResolvedView CheckLost(ResolvedView view)
     {
         var seen = sight.MaySeeAll(view) ? view : WithoutHiddenTargets(after, view.Key);
-        var lost = FilledIn(before, [.. seen.Problems.Where(one => one.Layer >= 0 && isChecked(PathOf(one)))]);
-        if (allowsOwnLosses)
-        {
-            lost = lost.GroupBy(PathOf)
-                .SelectMany(inOne =>
-                    StepOf(inOne.Key) is { } step
-                        ? FilledIn(before.With([new(step.Path, step.After)]), [.. inOne])
-                        : inOne.ToList()
-                )
-                .ToList();
-        }
-
-        RefuseAny(view, seen, lost);
+        var lost = FilledIn(before, [.. seen.Problems.Where(static problem => problem.Layer >= 0)])
+            .GroupBy(problem => seen.Layers.Layers[problem.Layer].Head.Path)
+            .SelectMany(inOne =>
+                inOne.Key.Application != view.Key.Application || StepOf(inOne.Key) is not { } step ? inOne.ToList()
+                : step.Before.Document is null ? []
+                : FilledIn(before.With([new(step.Path, step.After)]), [.. inOne])
+            );
+        RefuseAny(view, seen, [.. lost]);
         return view;
-
-        ConfigPath PathOf(ViewProblem problem) => seen.Layers.Layers[problem.Layer].Head.Path;
 
         List<ViewProblem> FilledIn(ConfigState state, List<ViewProblem> broken)
         {
@@ -218,12 +208,6 @@ internal sealed class ViewCheck(
         ResolvedView.Of(state, key, sight.MaySee, sight.IsForeign);
 
     private ReleaseStep? StepOf(ConfigPath path) => steps.FirstOrDefault(step => step.Path.Equals(path));
-
-    private IEnumerable<IReadOnlyList<string>> Together(Scope scope)
-    {
-        var names = ViewKey.OfAll(after, scope.Application, scope.Environment).Names;
-        return names.Count == 0 ? [] : [names];
-    }
 
     private ResolvedView Check(ViewKey key)
     {
