@@ -140,6 +140,9 @@ internal sealed class ReplicaEngine : IDisposable
     /// <inheritdoc cref="LogWriter.IsDiskShort"/>
     public bool IsDiskShort => _writer.IsDiskShort;
 
+    /// <inheritdoc cref="ReplicaLoop.IsDiskHanging"/>
+    public bool IsDiskHanging => _loop.IsDiskHanging;
+
     /// <inheritdoc cref="LogWriter.IsReserveLow"/>
     public bool IsReserveLow => _writer.IsReserveLow;
 

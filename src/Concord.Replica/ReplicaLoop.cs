@@ -86,6 +86,13 @@ internal sealed class ReplicaLoop
     private MemberId _lastLeader;
     private long _appliedInTurn;
 
+    /// <summary>The newest write that was given to the log writer, and the newest that is durable.</summary>
+    private ulong _written;
+    private ulong _persisted;
+
+    /// <summary>The ticks for which writes have waited while none became durable.</summary>
+    private long _unflushedTicks;
+
     /// <summary>The store that has a vote in this cluster. Null if only servers vote.</summary>
     private StoreVoterHost? _store;
 
@@ -139,6 +146,13 @@ internal sealed class ReplicaLoop
     /// <summary>Other members that have no room. May be read on any thread.</summary>
     public IReadOnlyDictionary<MemberId, MemberCondition> Conditions =>
         _conditions?.Others ?? ReadOnlyDictionary<MemberId, MemberCondition>.Empty;
+
+    /// <summary>
+    /// True while a write takes so long that a leader would hand over. May be read on any thread. The time is counted
+    /// in ticks, so a pause of the whole process does not count.
+    /// </summary>
+    public bool IsDiskHanging =>
+        Volatile.Read(ref _unflushedTicks) >= ReplicaRecovery.SlowFlushHeartbeats * _options.HeartbeatTicks;
 
     public void Start() => _thread.Start();
 
@@ -409,6 +423,8 @@ internal sealed class ReplicaLoop
         Tick(_calls.TurnBegan);
         if (_turn.Persisted != 0)
         {
+            _persisted = _turn.Persisted;
+            Volatile.Write(ref _unflushedTicks, 0);
             _node.Persisted(_turn.Persisted);
         }
 
@@ -459,6 +475,7 @@ internal sealed class ReplicaLoop
         }
 
         _lastTick = now - ((now - _lastTick) % _tickTimestamps);
+        Volatile.Write(ref _unflushedTicks, _written > _persisted ? _unflushedTicks + 1 : 0);
         _node.Tick();
         _store?.Tick();
         _leader.Retry();
@@ -525,6 +542,7 @@ internal sealed class ReplicaLoop
         Send(effects.SendNow);
         foreach (var write in effects.Writes)
         {
+            _written = write.Sequence;
             _writer.Write(write);
         }
 

@@ -15,7 +15,7 @@ internal static class ReplicaRecovery
     /// A leader whose flush takes this many heartbeats transfers its leadership. With the default heartbeat, that is
     /// five seconds.
     /// </summary>
-    private const int SlowFlushHeartbeats = 50;
+    public const int SlowFlushHeartbeats = 50;
 
     public static RecoveredReplica Load(
         ReplicaOptions options,

@@ -39,6 +39,10 @@ internal static class StoreFailures
     public static StoreException DiskFullHere() =>
         new(StoreFailure.NoLeader, "The disk of this member is full, so it accepts no writes. Use another member.");
 
+    /// <summary>The error of a member that is stalled. It says "no leader", so clients try another member.</summary>
+    public static StoreException Stalled() =>
+        new(StoreFailure.NoLeader, "The disk of this member is full or does not answer. Use another member.");
+
     public static StoreException TimedOut(bool isDiskFull) =>
         new(
             StoreFailure.TimedOut,

@@ -36,6 +36,7 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
     private const int SilenceElections = 2;
 
     private CancellationTokenSource _lost = new();
+    private CancellationTokenSource _lostForRenewals = new();
     private long _ledUntil = store.Time.GetUtcNow().UtcTicks;
     private long _looksWithout;
     private long _next = LooksPerAbsence;
@@ -44,6 +45,12 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
     /// This token is cancelled when there was no leader for too long. Get a new token for each stream.
     /// </summary>
     public CancellationToken Lost => Volatile.Read(ref _lost).Token;
+
+    /// <summary>
+    /// Like <see cref="Lost"/>, for streams that renew leases. A member that cannot store changes still renews them,
+    /// and a client may give up its lease when it is told that there is no leader.
+    /// </summary>
+    public CancellationToken LostForRenewals => Volatile.Read(ref _lostForRenewals).Token;
 
     /// <summary>
     /// The time since which this member may lack changes, because there is no leader. Null while there is one. The time
@@ -82,6 +89,12 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
         }
 
         _next += Math.Clamp(_next / AgainAfterPart, LooksPerAbsence, AgainAfterLooksMax);
-        return Interlocked.Exchange(ref _lost, new CancellationTokenSource()).CancelAsync();
+        return Task.WhenAll(
+            EndAsync(ref _lost),
+            store.Status.HasLeader ? Task.CompletedTask : EndAsync(ref _lostForRenewals)
+        );
     }
+
+    private static Task EndAsync(ref CancellationTokenSource streams) =>
+        Interlocked.Exchange(ref streams, new CancellationTokenSource()).CancelAsync();
 }

@@ -13,9 +13,20 @@ internal sealed class EtcdStreams(LeaderMonitor leader, IHostApplicationLifetime
 {
     /// <param name="serve">Serves the stream until the source is cancelled. It may cancel the source itself.</param>
     /// <exception cref="RpcException">The reason for the end, in the words of etcd.</exception>
-    public async Task RunAsync(ServerCallContext context, Func<CancellationTokenSource, Task> serve)
+    public Task RunAsync(ServerCallContext context, Func<CancellationTokenSource, Task> serve) =>
+        RunAsync(context, serve, leader.Lost);
+
+    /// <summary>Runs a stream that renews leases: see <see cref="LeaderMonitor.LostForRenewals"/>.</summary>
+    public Task RunRenewalsAsync(ServerCallContext context, Func<CancellationTokenSource, Task> serve) =>
+        RunAsync(context, serve, leader.LostForRenewals);
+
+    private async Task RunAsync(
+        ServerCallContext context,
+        Func<CancellationTokenSource, Task> serve,
+        CancellationToken lost
+    )
     {
-        var leaderLost = EtcdStore.RequiresLeader(context) ? leader.Lost : CancellationToken.None;
+        var leaderLost = EtcdStore.RequiresLeader(context) ? lost : CancellationToken.None;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(
             context.CancellationToken,
             leaderLost,

@@ -91,7 +91,7 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
     )
     {
         var caller = store.Enter(context);
-        await streams.RunAsync(context, RenewAsync).ConfigureAwait(false);
+        await streams.RunRenewalsAsync(context, RenewAsync).ConfigureAwait(false);
 
         async Task RenewAsync(CancellationTokenSource ending)
         {

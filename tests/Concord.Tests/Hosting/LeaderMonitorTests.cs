@@ -44,6 +44,22 @@ public sealed class LeaderMonitorTests
         Assert.NotNull(monitor.BehindSince);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_member_that_cannot_store_changes_renews_leases_while_it_has_a_leader(bool knowsNoLeader)
+    {
+        using var store = new BareStore(TimeProvider.System) { IsStalled = true, KnowsNoLeader = knowsNoLeader };
+        using var monitor = new LeaderMonitor(store, new());
+        var lost = monitor.LostForRenewals;
+        for (var looks = 0; looks < 3; looks++)
+        {
+            await monitor.LookAsync();
+        }
+
+        Assert.Equal(knowsNoLeader, lost.IsCancellationRequested);
+    }
+
     private sealed class LeaderlessStore() : BareStore(TimeProvider.System)
     {
         public override StoreStatus Status => base.Status with { LeaderId = 0 };

@@ -107,6 +107,19 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_heartbeat_long_after_a_renewal_renews_the_lease_at_once()
+    {
+        await using var call = new Call(this);
+        await call.PutAsync();
+        await call.RenewAsync(2);
+        var renewals = _store.Renewals;
+
+        _centre.Time.Advance(TimeToLive / 4);
+        call.Send(new() { Heartbeat = new() });
+        await Wait.UntilAsync(() => _store.Renewals > renewals, "it is renewed");
+    }
+
+    [Fact]
     public async Task An_instance_that_registers_again_on_its_stream_does_not_supersede_itself()
     {
         await using var call = new Call(this);

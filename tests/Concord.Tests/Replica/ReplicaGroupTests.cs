@@ -511,6 +511,21 @@ public sealed class ReplicaGroupTests
     }
 
     [Fact]
+    public async Task A_member_is_stalled_while_its_disk_hangs()
+    {
+        await using var group = await ReplicaGroup.StartAsync(3);
+        var leader = await group.LeaderAsync();
+        var hanging = (leader + 1) % 3;
+        using (group.DiskOf(hanging).HoldFlushes())
+        {
+            Assert.True((await group[leader].ProposeAsync(Put("a", "1"), Patience)).IsOk);
+            await ReplicaGroup.UntilAsync(() => group[hanging].Status.IsStalled);
+        }
+
+        await ReplicaGroup.UntilAsync(() => group.Running.All(replica => replica.Status.ReceivesChanges));
+    }
+
+    [Fact]
     public async Task A_member_with_a_full_disk_changes_states_until_it_is_stalled_if_the_others_have_room()
     {
         await using var group = await ReplicaGroup.StartAsync(3);

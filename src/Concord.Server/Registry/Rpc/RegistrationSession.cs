@@ -45,6 +45,19 @@ internal sealed class RegistrationSession(
     private long _lastHeard = time.GetTimestamp();
     private volatile bool _isAnswering;
 
+    /// <summary>Null until the stream has a lease.</summary>
+    private volatile Renewal? _renewal;
+
+    /// <summary>The last renewal of the lease.</summary>
+    /// <param name="Begun">The time when it began.</param>
+    private sealed record Renewal(long Begun)
+    {
+        /// <summary>Completed if the next renewal must not wait for the end of the period.</summary>
+        public TaskCompletionSource Due { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private TimeSpan Period => TimeSpan.FromSeconds(_ttlSeconds) / RenewalsPerTtl;
+
     public void Dispose() => _writing.Dispose();
 
     /// <summary>Takes requests until the client has no more.</summary>
@@ -142,6 +155,14 @@ internal sealed class RegistrationSession(
             var answer = await AnswerAsync(requests.Current, started, cancellation);
             Volatile.Write(ref _lastHeard, time.GetTimestamp());
             _isAnswering = false;
+
+            // If this server freezes after the answer, the client waits two periods before it moves. The lease must
+            // last longer than that. So renewals fall in step with the heartbeats, and are then no more frequent.
+            if (_renewal is { } last && time.GetElapsedTime(last.Begun) >= Period / 2)
+            {
+                last.Due.TrySetResult();
+            }
+
             await WriteAsync(answer, cancellation);
         }
     }
@@ -155,7 +176,7 @@ internal sealed class RegistrationSession(
         if (request.RequestCase != RegisterRequest.RequestOneofCase.Heartbeat && store.IsStalled())
         {
             // The lease keeps the instances until the client continues them at another member.
-            throw StoreFailures.DiskFullHere();
+            throw StoreFailures.Stalled();
         }
 
         var (service, id) = request.RequestCase switch
@@ -363,12 +384,15 @@ internal sealed class RegistrationSession(
     private async Task KeepAsync(Task started, CancellationToken cancellation)
     {
         await started.WaitAsync(cancellation);
-        var period = TimeSpan.FromSeconds(_ttlSeconds) / RenewalsPerTtl;
-        var renewed = time.GetTimestamp();
+        var period = Period;
+        var last = _renewal = new(time.GetTimestamp());
         while (true)
         {
-            var pause = period - time.GetElapsedTime(renewed);
-            await Task.Delay(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, time, cancellation);
+            var pause = period - time.GetElapsedTime(last.Begun);
+            await last
+                .Due.Task.WaitAsync(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
             if (!_isAnswering && time.GetElapsedTime(Volatile.Read(ref _lastHeard)) >= period * RenewalsPerTtl)
             {
                 throw new RegistryException(
@@ -379,7 +403,7 @@ internal sealed class RegistrationSession(
                 );
             }
 
-            var begun = time.GetTimestamp();
+            last = _renewal = new(time.GetTimestamp());
             if (await RenewAsync(period, cancellation) == 0)
             {
                 throw new RegistryException(
@@ -390,7 +414,6 @@ internal sealed class RegistrationSession(
                 );
             }
 
-            renewed = begun;
             foreach (var (service, id, generation) in Held())
             {
                 if (Loss(service, id, generation) is { } error && Drop(service, id, generation))
