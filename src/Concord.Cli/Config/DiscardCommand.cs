@@ -32,18 +32,14 @@ internal sealed class DiscardCommand : CliCommand
         {
             foreach (var path in await TargetsWithDrafts.PathsAsync(configs, target, stop))
             {
-                // A user who names a whole environment may not know that it has drafts by others.
-                var state =
-                    canAsk || (target.Name is null && !call.WantsJson)
-                        ? await ReplacedDocument.FindAsync(call, path, stop)
-                        : null;
+                var state = await ReplacedDocument.FindAsync(call, path, stop);
                 found.Add((path, OthersOf(call, state?.Draft), state?.ETag));
             }
         }
 
         var others = found
             .Where(static one => one.Whose.Length > 0)
-            .Select(static one => one.Path + one.Whose)
+            .Select(static one => $"{one.Path}, edited by {one.Whose}")
             .ToList();
         if (
             canAsk
@@ -67,7 +63,15 @@ internal sealed class DiscardCommand : CliCommand
                 discarded.Add(path);
                 if (!call.WantsJson)
                 {
-                    call.Screen.Line("Discarded the draft of ", Ink.Strong(path.ToString()), whose);
+                    call.Screen.Line("Discarded the draft of ", Ink.Strong(path.ToString()));
+                }
+
+                if (!canAsk && whose.Length > 0)
+                {
+                    call.ErrorScreen.Line(
+                        new Ink("note: ", Palette.Warning),
+                        $"{path} held changes that {whose} drafted."
+                    );
                 }
             }
         }
@@ -89,15 +93,14 @@ internal sealed class DiscardCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>The other authors of a draft, as a part of a sentence.</summary>
+    /// <summary>The other authors of a draft, with commas between them. Empty if there are none.</summary>
     private static string OthersOf(Invocation call, ConfigurationDraft? draft)
     {
         var others = new[] { draft?.Author }
             .Concat(draft?.Others ?? [])
             .Where(author => !string.IsNullOrEmpty(author) && !IsCaller(call, author))
-            .Distinct()
-            .ToList();
-        return others.Count == 0 ? "" : $", edited by {Visible.Of(string.Join(", ", others))}";
+            .Distinct();
+        return Visible.Of(string.Join(", ", others));
     }
 
     /// <summary>

@@ -266,13 +266,6 @@ public sealed class ConfigWriteTests : CliTests
             """,
             discard
         );
-        Printed(
-            """
-            Discarded the draft of orders/prod/application, edited by ada@desk
-            Discarded the draft of orders/prod/limits, edited by ada@desk
-            """,
-            await RunAsync("config", "discard", "orders/prod", "--author", "bob")
-        );
     }
 
     [Fact]
@@ -301,6 +294,7 @@ public sealed class ConfigWriteTests : CliTests
     [Fact]
     public async Task Discarding_a_missing_draft_is_an_error()
     {
+        Server.Configs.On<GetConfigurationRequest>(_ => new GetConfigurationResponse());
         Server.Configs.On<DiscardDraftRequest>(_ => new DiscardDraftResponse());
 
         var run = await RunAsync("config", "discard", "orders/prod/limits");

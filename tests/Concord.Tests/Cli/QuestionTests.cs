@@ -66,6 +66,20 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
     }
 
     [Theory]
+    [InlineData("", "table")]
+    [InlineData("", "json")]
+    [InlineData("/application", "table")]
+    public async Task A_script_gets_a_note_when_it_discards_the_draft_of_another(string name, string output)
+    {
+        await DraftAsBobAsync("fresh=2");
+
+        var run = await Script.RunAsync("config", "discard", _path + name, "-o", output);
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Equal($"note: {_path}/application held changes that bob drafted.", run.Error.Trim());
+    }
+
+    [Theory]
     [InlineData("ann:secret", 0)]
     [InlineData("root:secret", 3)]
     public async Task The_draft_of_another_user_with_the_same_author_is_asked_about(string user, int exitCode)
