@@ -828,6 +828,28 @@ public sealed class DraftWritingTests
         Assert.Contains("'A:B'", Assert.Single(edit.Notes), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("hosts[1]", "hosts:1")]
+    [InlineData("db.hosts[0].port", "db:hosts:0:port")]
+    public async Task A_key_with_an_index_in_brackets_gets_a_hint(string typed, string meant)
+    {
+        await using var centre = new ConfigCentre();
+
+        var draft = await SetKeyAsync(centre, "ann", typed, "z");
+
+        Assert.EndsWith($"Did you mean '{meant}'?", Assert.Single(draft.Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Who_drafted_only_a_new_format_stays_an_author()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\n");
+        await centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, "a: 1\n"), "bob", default);
+
+        Assert.Equal(["bob"], (await SetKeyAsync(centre, "ann", "b", "2")).Record.Others);
+    }
+
     [Fact]
     public async Task A_note_lists_the_imports_that_an_environment_loses_by_its_own_list()
     {

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Views;
@@ -7,7 +8,7 @@ namespace Concord.Server.Configs.Edits;
 /// <summary>
 /// Notes about what is allowed but often a mistake. The writer of a draft gets them at once, before it is published.
 /// </summary>
-internal static class DraftWarnings
+internal static partial class DraftWarnings
 {
     /// <summary>
     /// A draft for an application or environment that does not exist creates it. The name may be misspelt, so the
@@ -57,7 +58,10 @@ internal static class DraftWarnings
         }
     }
 
-    /// <summary>In environment variables two underscores mean ':'. In a document they belong to the name.</summary>
+    /// <summary>
+    /// In environment variables two underscores mean ':', and in .properties files <c>[1]</c> is an element of a list.
+    /// In a key that is set, both belong to the name.
+    /// </summary>
     public static void CheckKeys(IEnumerable<string> keys, List<string> notes)
     {
         foreach (var key in keys.Where(static key => key.Trim('_').Contains("__", StringComparison.Ordinal)).Take(3))
@@ -68,5 +72,16 @@ internal static class DraftWarnings
                     + $"did you mean '{ConfigNames.Shorten(key.Replace("__", ":", StringComparison.Ordinal))}'?"
             );
         }
+
+        foreach (var key in keys.Where(static key => ListIndex().IsMatch(key)).Take(3))
+        {
+            notes.Add(
+                $"'{ConfigNames.Shorten(key)}' is a key with brackets in its name, not an element of a list. "
+                    + $"Did you mean '{ConfigNames.Shorten(ListIndex().Replace(key.Replace('.', ':'), ":$1"))}'?"
+            );
+        }
     }
+
+    [GeneratedRegex(@"(?<=[^.:])\[([0-9]+)\]")]
+    private static partial Regex ListIndex();
 }

@@ -650,7 +650,8 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             || DocumentMerge
                 .NewComments(Published, drafted)
                 .Intersect(DocumentMerge.NewComments(Published, written))
-                .Any();
+                .Any()
+            || (Published is { } published && drafted.Format != published.Format && written.Format == drafted.Format);
         return stays ? People.Others(state.Rights, [_draft.Record.Author, .. _draft.Record.Others ?? []], author) : [];
 
         // Elements of a list get other numbers when one before them is added or removed.
