@@ -207,6 +207,23 @@ public sealed class DocumentReaderTests
     public void Yaml_tags_on_merge_keys_mappings_and_lists(string text, string expected) =>
         Assert.Equal(expected, Read(ConfigFormat.Yaml, text));
 
+    [Theory]
+    [InlineData(ConfigFormat.Yaml, "a: 1\n--- # end\n", "Remove this line '---'")]
+    [InlineData(ConfigFormat.Yaml, "a: 1\n---\nb: 2\n", "Keep one document")]
+    [InlineData(ConfigFormat.Toml, "a = -1\nmask = 0xFFFF_FFFF_FFFF_FFFF", "Put it in quotes")]
+    [InlineData(ConfigFormat.Toml, "a = 0x7FFFFFFFFFFFFFFF\nb = [0x8000000000000000]", "Put it in quotes")]
+    internal void A_new_document_is_refused_with_the_remedy_that_fits(ConfigFormat format, string text, string remedy)
+    {
+        var error = ConfigErrors.Of(
+            () => new ConfigDocument(format, text).Parse("x", isNew: true),
+            ConfigErrorCode.MalformedDocument,
+            "document.content"
+        );
+
+        Assert.Equal(2, error.Line);
+        Assert.StartsWith(remedy, error.Remedy, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Properties_in_the_syntax_of_java() =>
         Assert.Equal(

@@ -104,6 +104,18 @@ public sealed class RenderedDocumentTests
                 iter: 10_000
             );
 
+    [Fact]
+    public void Yaml_has_escapes_for_the_characters_that_other_readers_refuse()
+    {
+        var view = new ConfigNode("");
+        var value = new ConfigValue("\uFFFF", ScalarKind.Text, 0, 0);
+        view.Child("\uFFFE").Value = value;
+
+        var rendered = ViewRenderer.Render(view, [new("\uFFFE", value.Text, value)], ConfigFormat.Yaml);
+
+        Assert.Equal("\"\\ufffe\": \"\\uffff\"\n", rendered);
+    }
+
     private static Gen<string> OneOf(params string[] texts) => Gen.Int[0, texts.Length - 1].Select(at => texts[at]);
 
     private static ConfigNode Parent(bool isList, (string Name, ConfigNode Node)[] members)

@@ -81,6 +81,14 @@ internal sealed class TomlReader
                 }
 
                 break;
+            case IntegerValueSyntax { Value: < 0, Token.Text: ['0', ..] } when _tree.IsNew:
+                // The parser takes the highest bit of 0x…, 0o… and 0b… as a sign, but these numbers have none.
+                throw DocumentTree.Malformed(
+                    $"The number of '{node.Name}' is larger than {long.MaxValue}, the largest integer of TOML.",
+                    "Put it in quotes to keep it as a text.",
+                    line,
+                    column
+                );
             case IntegerValueSyntax integer:
                 var whole = Spelling(integer.Token!);
                 _tree.SetValue(

@@ -62,8 +62,10 @@ internal sealed class YamlReader
             {
                 throw Malformed(
                     "There is a second document.",
-                    "Keep one document; put the other in a separate configuration. "
-                        + "'concord config import FILE APP/default' splits Spring files.",
+                    _parser.Accept<ScalarEvent>(out var only) && only is { Style: ScalarStyle.Plain, Value: "" }
+                        ? "Remove this line '---': it begins a document without settings."
+                        : "Keep one document; put the other in a separate configuration. "
+                            + "'concord config import FILE APP/default' splits Spring files.",
                     second.Start
                 );
             }

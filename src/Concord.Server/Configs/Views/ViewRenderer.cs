@@ -126,7 +126,11 @@ internal sealed class ViewRenderer
     private string Yaml(ConfigNode root)
     {
         var lines = YamlMapping(root, null);
-        return lines.Count == 0 ? "{}\n" : string.Join('\n', lines) + "\n";
+        var text = lines.Count == 0 ? "{}\n" : string.Join('\n', lines) + "\n";
+
+        // Other readers refuse these two unless they are escaped. Every text that has one is in double quotes.
+        return text.Replace("\uFFFE", "\\ufffe", StringComparison.Ordinal)
+            .Replace("\uFFFF", "\\uffff", StringComparison.Ordinal);
     }
 
     private List<string> YamlMapping(ConfigNode node, string? key)
