@@ -76,20 +76,18 @@ internal sealed class ExportCommand : CliCommand
     )
     {
         var configs = call.Client.Configs;
-        IEnumerable<ConfigurationPath> paths = target.Name is not null
-            ? [new(target.Application, target.Environment, target.Name, target.Labels)]
-            : (
-                await configs.ListConfigurationsAsync(
-                    target.Application,
-                    target.Environment,
-                    call.Get(_release) ?? 0,
-                    stop
-                )
-            ).Select(one => one.Path);
+        var wanted = call.Get(_release);
+
+        // Each document is read at the release that the list names, so a publish in between cannot mix two states.
+        IEnumerable<(ConfigurationPath Path, long Release)> listed = target.Name is not null
+            ? [(new ConfigurationPath(target.Application, target.Environment, target.Name, target.Labels), 0L)]
+            : (await configs.ListConfigurationsAsync(target.Application, target.Environment, wanted ?? 0, stop))
+                .Where(static one => one.Release > 0)
+                .Select(static one => (one.Path, one.Release));
         var published = new List<PublishedConfiguration>();
-        foreach (var path in paths)
+        foreach (var (path, release) in listed)
         {
-            if (await configs.GetConfigurationAsync(path, call.Get(_release) ?? 0, stop) is { Published: { } one })
+            if (await configs.GetConfigurationAsync(path, wanted ?? release, stop) is { Published: { } one })
             {
                 published.Add(one);
             }

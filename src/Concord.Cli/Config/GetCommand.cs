@@ -75,6 +75,7 @@ internal sealed class GetCommand : CliCommand
                 break;
             case OutputFormat.Json:
                 RenderedDocument.WriteJson(call.Host.Out, snapshot.Rendered, settings);
+                WarnOfKeysBelowValue(call, settings);
                 break;
             case OutputFormat.Yaml:
                 RenderedDocument.WriteText(call.Host.Out, snapshot.Rendered);
@@ -103,6 +104,21 @@ internal sealed class GetCommand : CliCommand
             OutputFormat.Properties => DocumentFormat.Properties,
             _ => DocumentFormat.Unspecified,
         };
+
+    /// <summary>A node of JSON is a value or a group, but a key of a flat format can be both.</summary>
+    private static void WarnOfKeysBelowValue(Invocation call, Settings settings)
+    {
+        if (settings.Pairs.Count > 1 && settings.Pairs.Any(pair => pair.Key.Length == settings.Key?.Length))
+        {
+            call.ErrorScreen.Line(
+                new Ink("warning: ", Palette.Warning),
+                Visible.Of(
+                    $"'{settings.Key}' has a value and keys below it. JSON shows only the value. "
+                        + "To get all of them, use -o properties, or leave KEY out."
+                )
+            );
+        }
+    }
 
     private static void WriteValue(Invocation call, Settings settings)
     {

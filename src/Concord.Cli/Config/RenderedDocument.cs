@@ -92,35 +92,36 @@ internal static class RenderedDocument
         return key.ToString();
     }
 
-    private static JsonElement Find(JsonElement root, Settings settings)
-    {
-        var at = root;
-        foreach (var part in settings.Key?.Split(':') ?? [])
-        {
-            if (Step(at, part) is not { } next)
-            {
-                throw new CommandException(
+    private static JsonElement Find(JsonElement root, Settings settings) =>
+        settings.Key is null
+            ? root
+            : Find(root, settings.Key)
+                ?? throw new CommandException(
                     ExitCode.Failure,
                     $"'{settings.Key}' is a setting, but is not a separate node in the rendered document.",
                     "Use -o value or -o properties."
                 );
-            }
 
-            at = next;
+    /// <summary>A name can have several parts: the keys below a value are written beside it, as <c>a:b</c>.</summary>
+    private static JsonElement? Find(JsonElement at, string key)
+    {
+        foreach (var (name, value) in Members(at).Where(member => Settings.IsAtOrBelow(key, member.Name)))
+        {
+            if ((name.Length == key.Length ? value : Find(value, key[(name.Length + 1)..])) is { } found)
+            {
+                return found;
+            }
         }
 
-        return at;
+        return null;
     }
 
-    private static JsonElement? Step(JsonElement at, string part) =>
+    private static IEnumerable<(string Name, JsonElement Value)> Members(JsonElement at) =>
         at.ValueKind switch
         {
-            JsonValueKind.Object => at.EnumerateObject()
-                .Where(member => member.Name.Equals(part, StringComparison.OrdinalIgnoreCase))
-                .Select(member => (JsonElement?)member.Value)
-                .FirstOrDefault(),
-            JsonValueKind.Array when int.TryParse(part, out var index) && index >= 0 && index < at.GetArrayLength() =>
-                at[index],
-            _ => null,
+            JsonValueKind.Object => at.EnumerateObject().Select(static member => (member.Name, member.Value)),
+            JsonValueKind.Array => at.EnumerateArray()
+                .Select(static (element, index) => (index.ToString(CultureInfo.InvariantCulture), element)),
+            _ => [],
         };
 }

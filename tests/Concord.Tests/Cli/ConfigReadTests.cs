@@ -147,6 +147,32 @@ public sealed class ConfigReadTests : CliTests
         Assert.Equal(expected, (await RunAsync("config", "get", "orders/prod", key, "-o", "properties")).Out);
     }
 
+    [Theory]
+    [InlineData("level:org", "\"warn\"\n", true)]
+    [InlineData("level:org:sql", "{\n  \"bind\": \"trace\"\n}\n", false)]
+    [InlineData("level:org:sql:bind", "\"trace\"\n", false)]
+    public async Task Json_reaches_the_keys_below_a_value_and_warns_if_it_leaves_them_out(
+        string key,
+        string expected,
+        bool warns
+    )
+    {
+        Server.Configs.On<GetEffectiveRequest>(_ => new EffectiveConfiguration
+        {
+            Settings =
+            {
+                new Setting { Key = "level:org", Value = "warn" },
+                new Setting { Key = "level:org:sql:bind", Value = "trace" },
+            },
+            Rendered = """{"level": {"org": "warn", "org:sql": {"bind": "trace"}}}""",
+        });
+
+        var run = await RunAsync("config", "get", "orders/prod", key, "-o", "json");
+
+        Assert.Equal((0, expected), (run.ExitCode, run.Out));
+        Assert.Equal(warns, run.Error.Contains("JSON shows only the value", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Dots_in_names_and_texts_that_look_like_references_stay_what_they_are()
     {

@@ -518,7 +518,7 @@ public sealed class ImportExportTests : CliTests
         ConfigurationId[] ids = [Id("orders/prod"), Id("orders/prod/limits@zone=eu")];
         Server.Configs.On<ListConfigurationsRequest>(_ => new ListConfigurationsResponse
         {
-            Entries = { ids.Select(id => new ListConfigurationsResponse.Types.Entry { Id = id }) },
+            Entries = { ids.Select(id => new ListConfigurationsResponse.Types.Entry { Id = id, Release = 3 }) },
         });
         Server.Configs.On<GetConfigurationRequest>(request => new GetConfigurationResponse
         {
@@ -571,7 +571,10 @@ public sealed class ImportExportTests : CliTests
         };
         Server.Configs.On<ListConfigurationsRequest>(_ => new ListConfigurationsResponse
         {
-            Entries = { new ListConfigurationsResponse.Types.Entry { Id = Id(path) } },
+            Entries =
+            {
+                new ListConfigurationsResponse.Types.Entry { Id = Id(path), Release = 3 },
+            },
         });
         Server.Configs.On<GetConfigurationRequest>(request => new GetConfigurationResponse
         {
@@ -651,6 +654,30 @@ public sealed class ImportExportTests : CliTests
     }
 
     [Fact]
+    public async Task An_export_has_the_state_of_its_list_although_a_publish_follows()
+    {
+        Server.Configs.On<ListConfigurationsRequest>(_ => new ListConfigurationsResponse
+        {
+            Entries =
+            {
+                new ListConfigurationsResponse.Types.Entry { Id = Id("orders/prod/a"), Release = 3 },
+                new ListConfigurationsResponse.Types.Entry { Id = Id("orders/prod/b"), HasDraft = true },
+            },
+        });
+        Server.Configs.On<GetConfigurationRequest>(request => new GetConfigurationResponse
+        {
+            Published = new()
+            {
+                Id = request.Id,
+                Document = Json(request.Release == 3 ? "{\"old\": 1}" : "{\"new\": 1}"),
+                Release = request.Release == 3 ? 3 : 4,
+            },
+        });
+
+        Printed("{\"old\": 1}", await RunAsync("config", "export", "orders/prod"));
+    }
+
+    [Fact]
     public async Task Export_explains_when_there_is_no_configuration_or_more_than_one()
     {
         Server.Configs.On<GetConfigurationRequest>(request =>
@@ -670,8 +697,8 @@ public sealed class ImportExportTests : CliTests
         {
             Entries =
             {
-                new ListConfigurationsResponse.Types.Entry { Id = Id("orders/prod/a") },
-                new ListConfigurationsResponse.Types.Entry { Id = Id("orders/prod/b") },
+                new ListConfigurationsResponse.Types.Entry { Id = Id("orders/prod/a"), Release = 3 },
+                new ListConfigurationsResponse.Types.Entry { Id = Id("orders/prod/b"), Release = 3 },
             },
         });
 
@@ -694,7 +721,10 @@ public sealed class ImportExportTests : CliTests
         id.Selector["zone"] = "/../../evil";
         Server.Configs.On<ListConfigurationsRequest>(_ => new ListConfigurationsResponse
         {
-            Entries = { new ListConfigurationsResponse.Types.Entry { Id = id } },
+            Entries =
+            {
+                new ListConfigurationsResponse.Types.Entry { Id = id, Release = 3 },
+            },
         });
         Server.Configs.On<GetConfigurationRequest>(request => new GetConfigurationResponse
         {
