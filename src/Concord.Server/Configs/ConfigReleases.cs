@@ -148,6 +148,17 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
             {
                 state.Rights.RequireSomeDrafts(target.Application, target.Environment);
             }
+
+            // A named configuration is refused even if it has not changed. Otherwise the answer would tell that.
+            if (target.Name is not null)
+            {
+                var named = new ConfigPath(target.Application, target.Environment, target.Name, target.Selector);
+                state.Rights.RequireRead(named);
+                if (from == 0 && to == 0)
+                {
+                    state.Rights.RequireReadDraft(named);
+                }
+            }
         }
 
         ReleaseTarget.Check(targets, state);
@@ -171,18 +182,10 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
                     .OrderBy(static pair => pair.Path.Text, StringComparer.Ordinal)
             )
             {
-                // The caller needs the right to read a configuration. Without it, a configuration that the caller named
-                // is refused. One that was found in a named environment is left out, as in lists.
-                var mayRead = state.Rights.MayRead(path) && (from != 0 || to != 0 || state.Rights.MayReadDraft(path));
-                if (!mayRead && target.Name is null)
+                // A hidden configuration in a named environment is left out, as in lists.
+                if (!state.Rights.MayRead(path) || (from == 0 && to == 0 && !state.Rights.MayReadDraft(path)))
                 {
                     continue;
-                }
-
-                state.Rights.RequireRead(path);
-                if (from == 0 && to == 0)
-                {
-                    state.Rights.RequireReadDraft(path);
                 }
 
                 var count = changes.Count;

@@ -20,6 +20,8 @@ internal sealed class ConfigRights(AccessRights rights, string user)
 
     public bool IsSignedIn => user.Length > 0;
 
+    public bool IsRoot => rights.IsRoot;
+
     public bool MayRead(ConfigPath path) => rights.Allows(Access.Read, Head(path));
 
     public bool MayReadDraft(ConfigPath path) => rights.Allows(Access.Read, Draft(path));

@@ -147,6 +147,8 @@ public sealed class ClusterAccessTests
 
             Assert.Matches("^[0-9a-f]{16}$", whole.SentVersion);
             Assert.Equal(("hidden", "hidden"), (shown.SentVersion, shown.AppliedVersion));
+            Assert.Equal(["application"], whole.View.Names);
+            Assert.Equal(["hidden"], shown.View.Names);
         }
 
         static async Task<ConnectedInstance> AppliedAsync(ConcordClient client)

@@ -263,7 +263,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         var kept = holder == "web" ? reference : "";
         await PutAsync(Alice, $"shop/prod/{holder}", reference);
         await PutAsync(Alice, "shop/prod/web", $"password=x\nguess-x=1\n{kept}");
-        await Alice.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], new() { Author = "x", Message = "m" });
+        await Root.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], new() { Author = "x", Message = "m" });
 
         Assert.Equal(await RefusalAsync("wrong"), await RefusalAsync("hunter2"));
 
@@ -281,7 +281,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/prod/web");
         await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/web");
         await PublishAsync(Alice, "shop/prod/web", "password=x");
-        await PublishAsync(Alice, "shop/prod/web2", "a=${password}");
+        await PublishAsync(Root, "shop/prod/web2", "a=${password}");
         await Alice.Configs.PutDraftAsync(Path("shop/prod/web"), document: null, "test");
 
         var error = await Assert.ThrowsAsync<ConcordServerException>(TryWebAsync);
@@ -380,6 +380,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/web");
         await PutAsync(Alice, "shop/prod/web", "a=${guess-${password}}");
         await PutAsync(Alice, "shop/prod/web2", "password=x\nguess-x=1");
+        await Root.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], new() { Author = "x", Message = "m" });
         await PublishAsync(Alice, "shop/prod/web@zone=eu", $"guess-{guess}=1");
 
         await PublishAsync(Alice, "shop/prod/web@zone=eu", "other=1");

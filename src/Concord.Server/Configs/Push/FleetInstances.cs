@@ -63,7 +63,13 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
             .SelectMany(same =>
                 MayRead(state, same.Key)
                     ? same
-                    : same.Select(static one => one with { Status = one.Status.WithoutContent() })
+                    : same.Select(one => new ConnectedInstance(
+                        one.Status.WithoutContent(state.Rights),
+                        one.Labels,
+                        one.ConnectedUnixMs,
+                        one.Number,
+                        one.Server
+                    ))
             )
             .ToList();
         var own = (
@@ -71,12 +77,7 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
                 ? hub.Connected(state, application, wanted)
                 : hub.Instances(asker, application, environment)
         ).Select(one => ConnectedInstance.Of(one, store.MemberName(), state.Rights));
-        return (
-            elsewhere.Count == 0
-                ? own.ToList()
-                : own.Concat(elsewhere).OrderBy(static one => one.Place, StringComparer.Ordinal).ToList(),
-            others.Silent
-        );
+        return (own.Concat(elsewhere).OrderBy(static one => one.Place, StringComparer.Ordinal).ToList(), others.Silent);
     }
 
     /// <summary>

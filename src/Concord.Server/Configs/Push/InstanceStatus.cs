@@ -1,3 +1,4 @@
+using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Views;
 
 namespace Concord.Server.Configs.Push;
@@ -21,6 +22,7 @@ internal sealed record InstanceStatus(
     /// <summary>Stands for a reason that the caller may not see.</summary>
     public const string Hidden = "(hidden: you may not read this configuration)";
 
+    private const string HiddenName = "hidden";
     private const string HiddenVersion = "hidden";
     private const string OtherHiddenVersion = "hidden-other";
 
@@ -44,16 +46,23 @@ internal sealed record InstanceStatus(
             report is { Applied: false } ? report.Reason : "",
             report?.TimeUnixMs ?? 0
         );
-        return rights is null || rights.MayReadView(current) ? status : status.WithoutContent();
+        return rights is null || rights.MayReadView(current) ? status : status.WithoutContent(rights);
     }
 
     /// <summary>
     /// The status for a caller who may not read the view. A reason may quote values. A version is a hash of the
     /// settings, so the caller could test guesses of a password with it. It still shows whether the two are equal.
     /// </summary>
-    public InstanceStatus WithoutContent() =>
+    public InstanceStatus WithoutContent(ConfigRights rights) =>
         this with
         {
+            View = new(
+                View.Application,
+                View.Environment,
+                [.. View.Names.Select(name => MayKnow(rights, name) ? name : HiddenName)],
+                View.Labels,
+                View.Release
+            ),
             SentVersion = SentVersion.Length == 0 ? "" : HiddenVersion,
             AppliedVersion =
                 AppliedVersion.Length == 0 ? ""
@@ -61,4 +70,8 @@ internal sealed record InstanceStatus(
                 : OtherHiddenVersion,
             Reason = Reason.Length == 0 ? "" : Hidden,
         };
+
+    private bool MayKnow(ConfigRights rights, string name) =>
+        rights.MayRead(new(View.Application, View.Environment, name, Labels.Empty))
+        || rights.MayRead(new(View.Application, ConfigNames.DefaultEnvironment, name, Labels.Empty));
 }

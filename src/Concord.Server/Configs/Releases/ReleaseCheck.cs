@@ -25,7 +25,8 @@ internal static class ReleaseCheck
         var views = new ViewCheck(before, after, steps, sight);
         var affected = AffectedScopes.Of(before, after, steps).ToList();
         affected.ForEach(views.Check);
-        foreach (var importer in AffectedScopes.ImportersOfDefaults(before, steps))
+        var importers = AffectedScopes.ImportersOfDefaults(before, steps).ToList();
+        foreach (var importer in importers)
         {
             if (!affected.Contains(new(importer, ConfigNames.DefaultEnvironment)))
             {
@@ -35,10 +36,13 @@ internal static class ReleaseCheck
             }
         }
 
-        foreach (var scope in AffectedScopes.OfOwnDefaults(before, steps).Except(affected))
-        {
-            views.CheckOwnDefaults(scope);
-        }
+        var ownDefaults = AffectedScopes.OfOwnDefaults(before, steps).Except(affected).ToList();
+        ownDefaults.ForEach(views.CheckOwnDefaults);
+        new HiddenTargetCheck(before, after, steps, sight).Check(
+            affected
+                .Union(ownDefaults)
+                .Union(importers.Select(static importer => new Scope(importer, ConfigNames.DefaultEnvironment)))
+        );
 
         return affected;
     }

@@ -5,7 +5,11 @@ using Concord.Server.Configs.Model;
 namespace Concord.Server.Configs.Views;
 
 /// <summary>A value that could not be resolved in a view. It keeps its text as written.</summary>
-internal sealed record ViewProblem(string Key, int Layer, int Line, ConfigErrorCode Code, string Message);
+internal sealed record ViewProblem(string Key, int Layer, int Line, ConfigErrorCode Code, string Message)
+{
+    /// <summary>The hidden key that the reference leads to. Null for other problems. No error may show it.</summary>
+    public string? HiddenTarget { get; init; }
+}
 
 /// <summary>
 /// Fills in references: <c>${other:key}</c> becomes the value of that key in the same view, with its own references
@@ -248,13 +252,15 @@ internal sealed class Interpolation
     {
         var (name, start) = frame.Parts.Peek();
         var written = ConfigNames.Shorten(frame.Text[start..frame.At]);
-        if (!TryFind(name.ToString(), out var target) || !MayReferTo(frame.Setting, target))
+        var exists = TryFind(name.ToString(), out var target);
+        if (!exists || !MayReferTo(frame.Setting, target))
         {
             Fail(
                 ConfigErrorCode.UnresolvedReference,
                 _hiddenLayers.Contains(true)
                     ? $"there is no key '{written}' to refer to among the keys that the user may read."
-                    : $"there is no key '{written}' to refer to."
+                    : $"there is no key '{written}' to refer to.",
+                exists ? _settings[target].Key : null
             );
             return false;
         }
@@ -354,12 +360,12 @@ internal sealed class Interpolation
     }
 
     /// <summary>Ends the top frame with a problem. Its key keeps the text as written.</summary>
-    private void Fail(ConfigErrorCode code, string reason)
+    private void Fail(ConfigErrorCode code, string reason, string? hiddenTarget = null)
     {
         var setting = _frames[^1].Setting;
         var (key, value) = _settings[setting];
         (_states[setting], _values[setting]) = (State.Failed, value.Text);
-        _problems.Add(new(key, value.Layer, value.Line, code, $"{key}: {reason}"));
+        _problems.Add(new(key, value.Layer, value.Line, code, $"{key}: {reason}") { HiddenTarget = hiddenTarget });
         _frames.RemoveAt(_frames.Count - 1);
     }
 
