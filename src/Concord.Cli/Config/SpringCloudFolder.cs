@@ -156,15 +156,21 @@ internal static class SpringCloudFolder
     /// </summary>
     private static void RefuseOtherOrder(List<ImportPart> own, List<ImportPart> shared, Scope scope)
     {
-        var defaults = Values(own.Where(static part => part.Target.IsForAllEnvironments));
+        var defaults = SpringDocument.Values(own.Where(static part => part.Target.IsForAllEnvironments));
         var unclear = new List<string>();
         foreach (var part in shared.Where(static part => !part.Target.IsForAllEnvironments))
         {
             var environment = part.Target.Path.Environment;
-            var decided = Values(own.Where(one => one.Target.Path.Environment == environment));
-            var keys = Values([part])
-                .Where(key => defaults.Contains(key.Key) && !decided.Contains(key.Key))
-                .Where(key => !key.Select(Comparable).SequenceEqual(defaults[key.Key].Select(Comparable)))
+
+            // application-prod.yml can win over all of orders.yml, also over its document for prod.
+            var losesAlways = ImportTarget.ProfileOf(part.Source, ConfigurationPath.DefaultName) is "";
+            var winsInBoth = own.Where(one => one.Target.Path.Environment == environment)
+                .ToLookup(one => losesAlways || ImportTarget.ProfileOf(one.Source, scope.Application!) is not "");
+            var (decided, open) = (SpringDocument.Values(winsInBoth[true]), SpringDocument.Values(winsInBoth[false]));
+            var keys = SpringDocument
+                .Values([part])
+                .Where(key => !decided.Contains(key.Key))
+                .Where(key => SpringDocument.Differs(key, open.Contains(key.Key) ? open : defaults))
                 .Select(static key => $"'{key.First().ListOrKey}'")
                 .ToList();
             if (keys.Count > 0)
@@ -177,20 +183,13 @@ internal static class SpringCloudFolder
         {
             throw new CommandException(
                 ExitCode.Usage,
-                $"The defaults of {scope.Application} and a shared profile have different values: "
+                $"The main file of {scope.Application} and a shared profile have different values: "
                     + $"{string.Join("; ", unclear)}. Spring may take the shared value, and Concord would not.",
                 $"Write the values that {scope.Application} needs into {scope.Application}-PROFILE.yml, "
-                    + "which wins in both systems, and import again."
+                    + "which wins in both systems. If the main file has a document for that profile, "
+                    + "move it there too. Then import again."
             );
         }
-
-        // A list is replaced as a whole, so it counts as one key.
-        static ILookup<string, FileSetting> Values(IEnumerable<ImportPart> parts) =>
-            parts
-                .SelectMany(static part => FileSettings.Of(part.Document))
-                .ToLookup(static one => new FileSetting(one.ListOrKey, "").SpringKey.TrimEnd('.'));
-
-        static (string, string) Comparable(FileSetting setting) => (setting.SpringKey, setting.Value);
     }
 
     /// <summary>The server compares spellings only among the layers of one application.</summary>

@@ -122,6 +122,45 @@ internal static partial class SpringDocument
                 .Equals(b.Split('[')[0].Replace('.', ':'), StringComparison.OrdinalIgnoreCase);
     }
 
+    /// <summary>
+    /// Spring takes the later document of a file, even if the earlier one is for a profile. Here an environment always
+    /// wins over the defaults.
+    /// </summary>
+    /// <param name="later">The parts that follow <paramref name="part"/> in its file.</param>
+    public static IEnumerable<string> LaterDefaults(ImportPart part, IEnumerable<ImportPart> later)
+    {
+        // The entries of a ConfigMap are separate files, so their order means nothing.
+        if (part.IsOfConfigMap || part.Target.IsForAllEnvironments)
+        {
+            return [];
+        }
+
+        var defaults = Values(
+            later.Where(static one => one is { IsOfConfigMap: false, Target.IsForAllEnvironments: true })
+        );
+        return Values([part])
+            .Where(key => Differs(key, defaults))
+            .Select(static key =>
+                $"Services will get '{key.First().ListOrKey}' of this document. Spring Boot 2.4 and later take the "
+                + "other value, because the document without a profile comes later in the file. "
+                + "To keep that value, remove the key here."
+            );
+    }
+
+    /// <summary>The settings by Spring's keys. A list is replaced as a whole, so it counts as one key.</summary>
+    public static ILookup<string, FileSetting> Values(IEnumerable<ImportPart> parts) =>
+        parts
+            .SelectMany(static part => FileSettings.Of(part.Document))
+            .ToLookup(static one => new FileSetting(one.ListOrKey, "").SpringKey.TrimEnd('.'));
+
+    /// <summary>True if the other settings have the key too, with another value.</summary>
+    public static bool Differs(IGrouping<string, FileSetting> key, ILookup<string, FileSetting> others)
+    {
+        return others.Contains(key.Key) && !key.Select(Comparable).SequenceEqual(others[key.Key].Select(Comparable));
+
+        static (string, string) Comparable(FileSetting setting) => (setting.SpringKey, setting.Value);
+    }
+
     public static string OtherSpelling(string key, string lowerKey, ImportPart lower) =>
         $"'{key}' does not replace '{lowerKey}' of {lower.File}, as it does in Spring. "
         + "Services will get both keys. Write the key in the same way in both files.";

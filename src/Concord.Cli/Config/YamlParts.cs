@@ -66,7 +66,7 @@ internal static partial class YamlParts
 
         var twice = parts.GroupBy(part => part.Target.Identity).FirstOrDefault(group => group.Count() > 1);
         return twice is null
-            ? parts
+            ? [.. parts.Select((part, at) => part.WithNotes(SpringDocument.LaterDefaults(part, parts.Skip(at + 1))))]
             : throw new CommandException(
                 ExitCode.Usage,
                 $"{string.Join(" and ", twice.Select(part => part.File).Distinct())} "

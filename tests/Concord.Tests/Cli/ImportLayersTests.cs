@@ -173,6 +173,48 @@ public sealed class ImportLayersTests : CliTests
         Assert.Empty(Puts);
     }
 
+    [Theory]
+    [InlineData("application-prod.yml", "a: own", "a: 0", true)]
+    [InlineData("application-prod.yml", "a: own", "b: 0", true)]
+    [InlineData("application-prod.yml", "a: shared", "a: 0", false)]
+    [InlineData("application.yml", "a: own", "a: 0", false)]
+    public async Task A_document_for_a_profile_decides_only_against_the_shared_main_file(
+        string sharedFile,
+        string inProd,
+        string inDefaults,
+        bool isRefused
+    )
+    {
+        using var directory = Folder(
+            (sharedFile, "spring.config.activate.on-profile: prod\na: shared\n"),
+            ("orders.yml", $"{inDefaults}\n---\nspring.config.activate.on-profile: prod\n{inProd}\n")
+        );
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+
+        Assert.Equal(isRefused ? 2 : 0, run.ExitCode);
+        Assert.Equal(isRefused, run.Error.Contains("in prod, 'a' of ", StringComparison.Ordinal));
+        Assert.Equal(isRefused, !Puts.Any());
+    }
+
+    [Fact]
+    public async Task A_key_of_a_profile_that_later_defaults_replace_in_spring_is_named()
+    {
+        using var directory = Folder(
+            (
+                "application.yml",
+                "spring.config.activate.on-profile: prod\na: 1\nsame: 1\nown: 1\n---\na: 2\nsame: 1\n---\n"
+                    + "spring.config.activate.on-profile: dev\na: 3\n"
+            )
+        );
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default");
+
+        Assert.Equal(0, run.ExitCode);
+        var note = Assert.Single(run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Contains("(document 1): Services will get 'a' of this document", note, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task What_an_environment_loses_of_a_list_in_appsettings_is_named()
     {
