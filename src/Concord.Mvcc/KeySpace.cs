@@ -23,6 +23,9 @@ public sealed class KeySpace
     /// <summary>The memory that a lease takes, including its timer at the leader. Measured and rounded.</summary>
     public const int LeaseBytes = 256;
 
+    /// <summary>A lease has a copy of each of its keys. This is the memory of a copy beyond its bytes.</summary>
+    internal const int LeasedKeyOverheadBytes = 80;
+
     private readonly KeySpaceEditor _editor;
     private readonly Trimmer _trimmer;
 
@@ -45,11 +48,11 @@ public sealed class KeySpace
     public long CompactedRevision => _editor.CompactedRevision;
 
     /// <summary>
-    /// The size of the key space: keys, values, <see cref="VersionOverheadBytes"/> per version and
-    /// <see cref="LeaseBytes"/> per lease. It decreases when <see cref="Trim"/> drops versions, so it can differ
-    /// between replicas at the same revision.
+    /// The size of the key space: keys, values, <see cref="VersionOverheadBytes"/> per version,
+    /// <see cref="LeaseBytes"/> per lease, and the copies that leases have of their keys. It decreases when
+    /// <see cref="Trim"/> drops versions, so it can differ between replicas at the same revision.
     /// </summary>
-    public long SizeBytes => _editor.SizeBytes + ((long)_editor.Leases.Count * LeaseBytes);
+    public long SizeBytes => _editor.SizeBytes + _editor.Leases.SizeBytes;
 
     /// <summary>True while compacted versions remain in memory.</summary>
     public bool HasTrimming => _trimmer.HasWork;

@@ -14,7 +14,8 @@ internal sealed class LeaseTable
     private readonly ImmutableSortedDictionary<LeaseId, Lease>.Builder _leases =
         ImmutableSortedDictionary.CreateBuilder<LeaseId, Lease>();
 
-    public int Count => _leases.Count;
+    /// <summary>The memory of the leases, and of the copies that they have of their keys.</summary>
+    public long SizeBytes { get; private set; }
 
     public IReadOnlyDictionary<LeaseId, Lease> Entries => _leases;
 
@@ -24,12 +25,16 @@ internal sealed class LeaseTable
 
     public Lease? Find(LeaseId id) => _leases.GetValueOrDefault(id);
 
-    public void Add(LeaseId id, long ttlSeconds) => _leases.Add(id, new(ttlSeconds, Lease.NoKeys));
+    public void Add(LeaseId id, long ttlSeconds) => Add(id, new Lease(ttlSeconds, Lease.NoKeys));
 
     public void Add(LeaseId id, long ttlSeconds, IEnumerable<byte[]> keys) =>
-        _leases.Add(id, new(ttlSeconds, Lease.NoKeys.Union(keys)));
+        Add(id, new Lease(ttlSeconds, Lease.NoKeys.Union(keys)));
 
-    public void Remove(LeaseId id) => _leases.Remove(id);
+    public void Remove(LeaseId id)
+    {
+        SizeBytes -= SizeOf(_leases[id]);
+        _leases.Remove(id);
+    }
 
     /// <summary>Detaches a key from one lease and attaches it to another. Either may be none.</summary>
     public void Move(ReadOnlySpan<byte> key, LeaseId from, LeaseId to)
@@ -43,12 +48,24 @@ internal sealed class LeaseTable
         if (!from.IsNone && _leases.TryGetValue(from, out var former))
         {
             _leases[from] = former with { Keys = former.Keys.Remove(copy) };
+            SizeBytes -= SizeOf(copy);
         }
 
         if (!to.IsNone)
         {
             var lease = _leases[to];
             _leases[to] = lease with { Keys = lease.Keys.Add(copy) };
+            SizeBytes += SizeOf(copy);
         }
+    }
+
+    private static long SizeOf(byte[] key) => KeySpace.LeasedKeyOverheadBytes + key.Length;
+
+    private static long SizeOf(Lease lease) => KeySpace.LeaseBytes + (lease.Keys.IsEmpty ? 0 : lease.Keys.Sum(SizeOf));
+
+    private void Add(LeaseId id, Lease lease)
+    {
+        _leases.Add(id, lease);
+        SizeBytes += SizeOf(lease);
     }
 }

@@ -16,6 +16,35 @@ internal static class CommandGrowth
         };
 
     /// <summary>
+    /// The bytes that a command stores without containing them. A put that keeps the value makes a new version with a
+    /// copy of it, so a command of a few bytes can store megabytes.
+    /// </summary>
+    public static long CopiedBytes(Command command, KeySpaceView view) =>
+        command is WriteCommand write ? CopiedBytes(write.Operation, view) : 0;
+
+    private static long CopiedBytes(Operation operation, KeySpaceView view) =>
+        operation switch
+        {
+            PutOperation { IgnoreValue: true } put => view.Get(put.Key.Span)?.ValueSpan.Length ?? 0,
+            TransactionOperation transaction => Math.Max(
+                CopiedBytes(transaction.Success, view),
+                CopiedBytes(transaction.Failure, view)
+            ),
+            _ => 0,
+        };
+
+    private static long CopiedBytes(IReadOnlyList<Operation> branch, KeySpaceView view)
+    {
+        var bytes = 0L;
+        for (var i = 0; i < branch.Count; i++)
+        {
+            bytes += CopiedBytes(branch[i], view);
+        }
+
+        return bytes;
+    }
+
+    /// <summary>
     /// Both branches of a transaction count, because it is unknown which one will run. Deletes are always allowed,
     /// although they leave a tombstone, because they are the way to make room.
     /// </summary>

@@ -345,7 +345,15 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             return ValueTask.FromException<CommandResult>(StoreFailures.TooLarge(encoded.Length, _requestBytesMax));
         }
 
+        // One command may go beyond the quota only by as much as a request may contain.
+        var copied = CommandGrowth.CopiedBytes(command, View);
+        if (copied > _requestBytesMax && _shared.Facts.SizeBytes + copied > _options.QuotaBytes)
+        {
+            return ValueTask.FromException<CommandResult>(StoreFailures.NoSpace(_options.QuotaBytes));
+        }
+
         var request = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, encoded, default);
+        request.CopiedBytes = copied;
         request.IsBrief = isBrief;
         return Submit(request, cancellation);
     }
@@ -627,7 +635,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             return ValueTask.FromCanceled<T>(cancellation);
         }
 
-        if (!_shared.TryReserve(request.Command.Length, _options))
+        if (!_shared.TryReserve(request.Bytes, _options))
         {
             return ValueTask.FromException<T>(StoreFailures.TooManyRequests());
         }

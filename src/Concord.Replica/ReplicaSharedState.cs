@@ -46,7 +46,7 @@ internal sealed class ReplicaSharedState(
     public int Pending => Volatile.Read(ref _pending);
 
     /// <summary>Counts a new call. False if the limit is reached.</summary>
-    public bool TryReserve(int bytes, ReplicaOptions options)
+    public bool TryReserve(long bytes, ReplicaOptions options)
     {
         var count = Interlocked.Increment(ref _pending);
         var total = Interlocked.Add(ref _pendingBytes, bytes);
@@ -59,7 +59,7 @@ internal sealed class ReplicaSharedState(
         return false;
     }
 
-    public void Release(ReplicaRequest request) => Release(request.Command.Length);
+    public void Release(ReplicaRequest request) => Release(request.Bytes);
 
     public void Publish(KeySpaceView view)
     {
@@ -111,7 +111,7 @@ internal sealed class ReplicaSharedState(
         Inbox.Stop();
     }
 
-    private void Release(int bytes)
+    private void Release(long bytes)
     {
         Interlocked.Decrement(ref _pending);
         Interlocked.Add(ref _pendingBytes, -bytes);

@@ -38,9 +38,8 @@ internal static class SnapshotStream
 
         try
         {
-            await output
-                .WriteAsync(new() { Header = HeaderOf(store.Status, export) }, limited.Token)
-                .ConfigureAwait(false);
+            var writer = new BackupWriter<SaveSnapshotResponse>(output, maintenance, store.Time, limited);
+            await writer.WriteAsync(new() { Header = HeaderOf(store.Status, export) }).ConfigureAwait(false);
             var source = new KeySpaceSnapshotWriter(export.View);
             var piece = new ArrayBufferWriter<byte>(PieceBytes);
             var (bytes, checksum) = (0L, 0U);
@@ -52,24 +51,20 @@ internal static class SnapshotStream
                 if (piece.WrittenCount > 0)
                 {
                     // The message was sent when the call returns, so the buffer can be used again.
-                    await output
-                        .WriteAsync(
-                            new() { Data = UnsafeByteOperations.UnsafeWrap(piece.WrittenMemory) },
-                            limited.Token
-                        )
+                    await writer
+                        .WriteAsync(new() { Data = UnsafeByteOperations.UnsafeWrap(piece.WrittenMemory) })
                         .ConfigureAwait(false);
                 }
 
                 piece.ResetWrittenCount();
             }
 
-            await output
+            await writer
                 .WriteAsync(
                     new()
                     {
                         End = new() { Bytes = bytes, Crc32C = checksum },
-                    },
-                    limited.Token
+                    }
                 )
                 .ConfigureAwait(false);
         }

@@ -208,6 +208,16 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         }
     }
 
+    /// <summary>Counts what a call keeps besides its messages, until it ends.</summary>
+    /// <exception cref="Grpc.Core.RpcException">There is no room for it.</exception>
+    public static void CountKept(HttpContext http, long bytes)
+    {
+        if (bytes > LeanCall.SmallBytes && http.Features.Get<CallReservation>()?.TryHoldList(bytes) == false)
+        {
+            throw EtcdErrors.TooManyRequests();
+        }
+    }
+
     private static CallReservation ShareOf(HttpContext http, CallMemory room) =>
         new(room, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http));
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Concord.EtcdBackend;
 using Concord.Protocol.Etcd;
+using Concord.Server.Administration;
 using Concord.Server.Errors;
 using Concord.Server.Http;
 using Concord.Store;
@@ -27,6 +28,7 @@ internal static class BackendStream
     public static async Task SendAsync(
         IStoreMaintenance store,
         ICluster cluster,
+        TimeProvider time,
         IServerStreamWriter<SnapshotResponse> output,
         CancellationToken cancellation
     )
@@ -42,7 +44,7 @@ internal static class BackendStream
             }
 
             var database = new BackendWriter(StateOf(cluster, export), limited.Token);
-            await SendAsync(database, output, limited.Token).ConfigureAwait(false);
+            await SendAsync(database, new(output, store, time, limited)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -54,11 +56,7 @@ internal static class BackendStream
         }
     }
 
-    private static async Task SendAsync(
-        BackendWriter database,
-        IServerStreamWriter<SnapshotResponse> output,
-        CancellationToken cancellation
-    )
+    private static async Task SendAsync(BackendWriter database, BackupWriter<SnapshotResponse> output)
     {
         using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var left = database.FileBytes;
@@ -72,15 +70,11 @@ internal static class BackendStream
                 sha.AppendData(piece.Span);
 
                 // The message was sent when the call returns, so the buffer can be used again.
-                await output
-                    .WriteAsync(Answer(left, UnsafeByteOperations.UnsafeWrap(piece)), cancellation)
-                    .ConfigureAwait(false);
+                await output.WriteAsync(Answer(left, UnsafeByteOperations.UnsafeWrap(piece))).ConfigureAwait(false);
             }
         }
 
-        await output
-            .WriteAsync(Answer(0, ByteString.CopyFrom(sha.GetHashAndReset())), cancellation)
-            .ConfigureAwait(false);
+        await output.WriteAsync(Answer(0, ByteString.CopyFrom(sha.GetHashAndReset()))).ConfigureAwait(false);
     }
 
     private static SnapshotResponse Answer(long left, ByteString blob) =>

@@ -22,7 +22,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
     {
         var caller = store.Enter(context);
         var cancellation = context.CancellationToken;
-        var queue = new LeaseQueue(store, request.Name.Memory);
+        var queue = LeaseQueue.ForWaiting(store, request.Name.Memory, context);
         await store
             .RequireAsync(view => view.CheckAccess(caller, new RangeOperation(queue.Range)), cancellation)
             .ConfigureAwait(false);
@@ -103,10 +103,9 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
     )
     {
         var caller = store.Enter(context);
+        var queue = LeaseQueue.ForWaiting(store, request.Name.Memory, context);
         await streams
-            .RunAsync(context, ending =>
-                ObserveAsync(caller, new LeaseQueue(store, request.Name.Memory), responseStream, ending.Token)
-            )
+            .RunAsync(context, ending => ObserveAsync(caller, queue, responseStream, ending.Token))
             .ConfigureAwait(false);
     }
 

@@ -2,8 +2,10 @@ using System.Globalization;
 using System.Text;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Concord.Store;
+using Grpc.Core;
 
 namespace Concord.Server.Etcd;
 
@@ -14,9 +16,20 @@ namespace Concord.Server.Etcd;
 /// </summary>
 internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
 {
+    /// <summary>How often a waiting call has the name in memory: in its key, its ranges and its watches.</summary>
+    private const long NameCopies = 8;
+
     private readonly byte[] _prefix = [.. name.Span, (byte)'/'];
 
     public KeyRange Range => KeyRange.Prefix(_prefix);
+
+    /// <summary>The queue for a call that may wait for a long time. The copies of the name count for it.</summary>
+    /// <exception cref="RpcException">There is no room for them.</exception>
+    public static LeaseQueue ForWaiting(EtcdStore store, ReadOnlyMemory<byte> name, ServerCallContext context)
+    {
+        CallGate.CountKept(context.GetHttpContext(), NameCopies * name.Length);
+        return new(store, name);
+    }
 
     public byte[] KeyOf(LeaseId lease) =>
         [.. _prefix, .. Encoding.ASCII.GetBytes(lease.Value.ToString("x", CultureInfo.InvariantCulture))];
@@ -25,7 +38,7 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
     /// Refuses a queue that is too long. Each member sorts it to find its head, and does nothing else meanwhile. A
     /// short name can stand for all keys of the store.
     /// </summary>
-    /// <exception cref="Grpc.Core.RpcException">It is too long, or the caller may not read it.</exception>
+    /// <exception cref="RpcException">It is too long, or the caller may not read it.</exception>
     public async ValueTask RequireShortAsync(Caller? caller, CancellationToken cancellation)
     {
         var head = Head(Range) with { CountOnly = true };
@@ -48,7 +61,7 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
     /// </summary>
     /// <param name="own">The key of the waiting caller. If its lease ends, the key is deleted, and the wait ends
     /// too.</param>
-    /// <exception cref="Grpc.Core.RpcException">The caller's own key is gone.</exception>
+    /// <exception cref="RpcException">The caller's own key is gone.</exception>
     public async Task<long> WaitForTurnAsync(
         ReadOnlyMemory<byte> own,
         long createRevision,

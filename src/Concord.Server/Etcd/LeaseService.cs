@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
+using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Concord.Store;
 using Google.Protobuf;
@@ -15,6 +16,9 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
 {
     /// <summary>The answer of TimeToLive for a lease that does not exist.</summary>
     private const long NoSuchLease = -1;
+
+    /// <summary>The memory of a lease or a key in a list. It is several times what they take in a message.</summary>
+    private const long ListedBytes = 56;
 
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
     {
@@ -150,6 +154,7 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
         if (request.Keys)
         {
             answer.Keys.AddRange(KeysOf(view, lease, store.Limits.AnswerBytesMax));
+            CallGate.CountKept(context.GetHttpContext(), ListedBytes * answer.Keys.Count);
         }
 
         return answer;
@@ -171,7 +176,9 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
         store.CheckLeader(context);
         var view = store.View;
         var answer = new LeaseLeasesResponse { Header = store.Header(view.Revision) };
-        answer.Leases.AddRange(view.Leases().Select(lease => new LeaseStatus { ID = lease.Value }));
+        var leases = view.Leases();
+        CallGate.CountKept(context.GetHttpContext(), ListedBytes * leases.Count);
+        answer.Leases.AddRange(leases.Select(lease => new LeaseStatus { ID = lease.Value }));
         return Task.FromResult(answer);
     }
 

@@ -16,7 +16,7 @@ internal sealed class LockService(EtcdStore store, IHostApplicationLifetime life
     {
         var caller = store.Enter(context);
         var cancellation = context.CancellationToken;
-        var queue = new LeaseQueue(store, request.Name.Memory);
+        var queue = LeaseQueue.ForWaiting(store, request.Name.Memory, context);
         await queue.RequireShortAsync(caller, cancellation).ConfigureAwait(false);
         var lease = await CoordinationCall.LeaseAsync(store, caller, request.Lease, cancellation).ConfigureAwait(false);
         var key = queue.KeyOf(lease);

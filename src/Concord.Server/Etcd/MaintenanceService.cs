@@ -203,7 +203,7 @@ internal sealed class MaintenanceService(
         SnapshotRequest request,
         IServerStreamWriter<SnapshotResponse> responseStream,
         ServerCallContext context
-    ) => BackendStream.SendAsync(maintenance, cluster, responseStream, context.CancellationToken);
+    ) => BackendStream.SendAsync(maintenance, cluster, store.Raw.Time, responseStream, context.CancellationToken);
 
     public override Task<DowngradeResponse> Downgrade(DowngradeRequest request, ServerCallContext context)
     {

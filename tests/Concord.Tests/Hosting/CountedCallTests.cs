@@ -59,6 +59,62 @@ public sealed class CountedCallTests
         );
     }
 
+    [Theory]
+    [InlineData("/v3lockpb.Lock/Lock")]
+    [InlineData("/v3electionpb.Election/Campaign")]
+    [InlineData("/v3electionpb.Election/Observe")]
+    public async Task A_call_that_waits_counts_with_the_copies_of_its_name(string path)
+    {
+        await using var server = await StartAsync(isAccessChecked: false);
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        var name = ByteString.CopyFrom(new byte[10_000]);
+        await server
+            .Kv(server.Anonymous)
+            .PutAsync(new() { Key = ByteString.CopyFrom([.. name.Span, .. "/1"u8]) }, cancellationToken: _cancellation);
+        using var client = await RawHttp2Client.ConnectAsync(server.Server.ClientUrls[0], window: 0);
+
+        // The name is the first field of all three requests.
+        var request = new LeaderRequest { Name = name }.ToByteArray();
+        await client.CallAsync(path, request, request.Length);
+
+        await Wait.UntilAsync(() => memory.Taken >= 8 * name.Length, "the copies are counted");
+    }
+
+    [Fact]
+    public async Task Lists_of_leases_and_of_their_keys_count_with_their_objects()
+    {
+        const int Count = 1_000;
+        await using var server = await StartAsync(isAccessChecked: false);
+        var (leases, kv) = (new Lease.LeaseClient(server.Anonymous), server.Kv(server.Anonymous));
+        await leases.LeaseGrantAsync(new() { ID = -1, TTL = 6000 }, cancellationToken: _cancellation);
+        await Task.WhenAll(
+            Enumerable
+                .Range(1, Count)
+                .Select(async i =>
+                {
+                    await leases.LeaseGrantAsync(new() { ID = i, TTL = 6000 }, cancellationToken: _cancellation);
+                    var put = new PutRequest { Key = ByteString.CopyFromUtf8($"{i}"), Lease = -1 };
+                    await kv.PutAsync(put, cancellationToken: _cancellation);
+                })
+        );
+
+        // There is room for a call and its message.
+        await FillAsync(server, left: 50_000);
+
+        await leases.LeaseTimeToLiveAsync(new() { ID = -1 }, cancellationToken: _cancellation);
+        await RefusedAsync(() => leases.LeaseLeasesAsync(new(), cancellationToken: _cancellation).ResponseAsync);
+        await RefusedAsync(() =>
+            leases.LeaseTimeToLiveAsync(new() { ID = -1, Keys = true }, cancellationToken: _cancellation).ResponseAsync
+        );
+
+        async Task RefusedAsync(Func<Task> call)
+        {
+            var memory = server.Server.Services.GetRequiredService<CallMemory>();
+            await Wait.UntilAsync(() => memory.Most - memory.Taken > 25_000, "the call before has ended");
+            Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(call)).StatusCode);
+        }
+    }
+
     [Fact]
     public async Task A_part_of_a_message_counts_also_where_nobody_is_asked()
     {

@@ -326,6 +326,49 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
+    public async Task A_put_that_keeps_the_value_is_pending_with_the_bytes_of_that_value()
+    {
+        var disk = NewDisk();
+        await using var replica = await StartAsync(disk, Options with { PendingBytesMax = 10_000 });
+        await replica.ProposeAsync(Put("a", new string('x', 4000)), Patience);
+        var keep = new WriteCommand(Keep("a"));
+        using var held = disk.HoldFlushes();
+        var first = replica.ProposeAsync(keep, Patience).AsTask();
+        var second = replica.ProposeAsync(keep, Patience).AsTask();
+
+        var error = await Assert.ThrowsAsync<StoreException>(async () => await replica.ProposeAsync(keep, Patience));
+
+        Assert.Equal(StoreFailure.TooManyRequests, error.Failure);
+        held.LetGo();
+        await Task.WhenAll(first, second);
+
+        // The bytes are given back.
+        await WriteSomeAsync(replica, 2, valueBytes: 4000);
+    }
+
+    [Fact]
+    public async Task A_transaction_is_refused_if_the_values_that_it_keeps_do_not_fit_into_the_quota()
+    {
+        await using var replica = await StartAsync(NewDisk(), Options with { QuotaBytes = 5_500_000 });
+        foreach (var key in (string[])["a", "b", "c"])
+        {
+            await replica.ProposeAsync(Put(key, new string('x', 1_000_000)), Patience);
+        }
+
+        var nested = new TransactionOperation([], [], [Keep("b"), Keep("c")]);
+        var error = await Assert.ThrowsAsync<StoreException>(async () =>
+            await replica.ProposeAsync(
+                new WriteCommand(new TransactionOperation([], [Keep("a"), nested], [])),
+                Patience
+            )
+        );
+
+        Assert.Equal(StoreFailure.NoSpace, error.Failure);
+        var fits = new TransactionOperation([], [Keep("a"), Keep("b")], [Keep("c")]);
+        Assert.True((await replica.ProposeAsync(new WriteCommand(fits), Patience)).IsOk);
+    }
+
+    [Fact]
     public async Task A_call_that_times_out_has_an_unknown_outcome_and_is_applied_later()
     {
         var disk = NewDisk();
@@ -572,6 +615,8 @@ public sealed class LocalReplicaTests
 
     private static Task<LocalReplica> StartAsync(IDisk disk, ReplicaOptions? options = null) =>
         LocalReplica.StartAsync(options ?? Options, disk, NullLogger<LocalReplica>.Instance, Patience);
+
+    private static PutOperation Keep(string key) => new(Encoding.UTF8.GetBytes(key), default) { IgnoreValue = true };
 
     private static WriteCommand Put(string key, string value) =>
         new(new PutOperation(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value)));
