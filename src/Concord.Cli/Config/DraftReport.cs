@@ -1,4 +1,6 @@
+using Concord.Cli.Errors;
 using Concord.Cli.Output;
+using Concord.Client;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.Config;
@@ -17,7 +19,18 @@ internal static class DraftReport
             return ExitCode.Ok;
         }
 
-        var diff = await call.Client.Configs.DiffDraftsAsync([ReleaseTarget.Of(draft.Path)], stop);
+        ConfigurationDiff diff;
+        try
+        {
+            diff = await call.Client.Configs.DiffDraftsAsync([ReleaseTarget.Of(draft.Path)], stop);
+        }
+        catch (ConcordServerException exception) when (ServerErrors.ExitCodeOf(exception) is ExitCode.NotPermitted)
+        {
+            // The draft is written. After an error, the user would believe that it is not.
+            call.Screen.Line("Draft saved. You have no permission to see what publishing it will change.");
+            return ExitCode.Ok;
+        }
+
         if (diff.IsEmpty)
         {
             call.Screen.Line("The draft of ", Ink.Strong(draft.Path.ToString()), " equals what is published.");

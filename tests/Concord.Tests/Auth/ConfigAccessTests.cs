@@ -144,6 +144,20 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("secret=3")]
+    [InlineData("secret=4")]
+    public async Task The_authors_of_a_draft_do_not_tell_whether_it_equals_a_hidden_release(string drafted)
+    {
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "billing/prod/");
+        await PutAsync(Alice, "billing/prod", drafted);
+
+        var edit = new DraftEdit { Set = new Dictionary<string, string> { ["other"] = "1" } };
+        var draft = await Alice.Configs.EditDraftAsync(Path("billing/prod"), edit, "second");
+
+        Assert.Equal(["test (as alice)"], draft.Others);
+    }
+
     [Fact]
     public async Task An_unchanged_draft_stays_if_the_publisher_has_no_right_to_it()
     {

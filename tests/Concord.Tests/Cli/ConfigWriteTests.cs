@@ -41,6 +41,18 @@ public sealed class ConfigWriteTests : CliTests
     }
 
     [Fact]
+    public async Task Put_succeeds_for_a_user_who_may_edit_but_not_see_the_changes()
+    {
+        Server.Configs.On<EditDraftRequest>(request => DraftOf(request.Id, Json("{}")));
+        Server.Configs.On<DiffRequest>(_ => throw new RpcException(new(StatusCode.PermissionDenied, "No.")));
+
+        var run = await RunAsync("config", "put", "orders/prod", "a=1");
+
+        Assert.Equal(0, run.ExitCode);
+        Printed("Draft saved. You have no permission to see what publishing it will change.", run);
+    }
+
+    [Fact]
     public async Task Put_takes_overlays_names_the_author_and_prints_the_draft_as_json()
     {
         Server.Configs.On<EditDraftRequest>(request => DraftOf(request.Id, Json("{\"a\": \"ü\"}"), request.Author));

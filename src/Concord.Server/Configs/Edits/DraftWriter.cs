@@ -638,6 +638,13 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             return [];
         }
 
+        var others = People.Others(state.Rights, [_draft.Record.Author, .. _draft.Record.Others ?? []], author);
+        if (!state.Rights.MayRead(path))
+        {
+            // A missing name would tell the writer that the drafted values equal the published ones.
+            return others;
+        }
+
         var settings = new ComparedSettings(path, Published, drafted, written);
         var (old, there, here) = (settings.Of(Published), settings.Of(drafted), settings.Of(written));
         var listed = here.Where(static pair => DocumentMerge.UnitOf(pair.Key) != pair.Key)
@@ -652,7 +659,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
                 .Intersect(DocumentMerge.NewComments(Published, written))
                 .Any()
             || (Published is { } published && drafted.Format != published.Format && written.Format == drafted.Format);
-        return stays ? People.Others(state.Rights, [_draft.Record.Author, .. _draft.Record.Others ?? []], author) : [];
+        return stays ? others : [];
 
         // Elements of a list get other numbers when one before them is added or removed.
         bool HasMoved(string key) =>
