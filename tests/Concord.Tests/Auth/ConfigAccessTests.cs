@@ -288,6 +288,25 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         }
     }
 
+    /// <summary>Services that do not read web2 would get the hidden value in the new setting.</summary>
+    [Fact]
+    public async Task A_new_reference_cannot_reach_a_hidden_value_through_an_old_one()
+    {
+        await PublishAsync(Root, "shop/prod/db", "password=hunter2");
+        await PublishAsync(Root, "shop/prod/web2", "password=x");
+        await PublishAsync(Root, "shop/prod/web", "old=${password}");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/prod/web");
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/web");
+        await PutAsync(Alice, "shop/prod/web", "old=${password}\nurl=${old}");
+
+        var error = await Assert.ThrowsAsync<ConcordServerException>(TryWebAsync);
+
+        Assert.Contains("would lead to a key that the user may not read", error.Message, StringComparison.Ordinal);
+
+        await PublishAsync(Root, "shop/prod/web", "old=${password}\nurl=${old}");
+        await PublishAsync(Alice, "shop/prod/web", "old=${password}\nurl=${old}\nn=1");
+    }
+
     [Fact]
     public async Task A_withdrawal_cannot_turn_a_reference_to_a_hidden_value()
     {

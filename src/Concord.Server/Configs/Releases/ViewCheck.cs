@@ -142,7 +142,7 @@ internal sealed class ViewCheck(
             return;
         }
 
-        // Only a view with references can lose a setting. Imports are in every view, like the default configuration.
+        // Only a view with references can lose a setting, and only if the release touches it.
         var referring = ViewLayers
             .Of(after, all)
             .Scopes.SelectMany(scope => after.Heads(scope.Application, scope.Environment))
@@ -150,9 +150,10 @@ internal sealed class ViewCheck(
                 after.Document(head) is { KeepsReferences: not true } document
                 && document.Content.Contains("${", StringComparison.Ordinal)
             )
-            .Select(head => head.Path.Application == all.Application ? head.Path.Name : ConfigNames.DefaultName)
+            .Select(head => NameOf(head.Path))
             .ToHashSet();
-        foreach (var name in staying)
+        var touched = steps.Select(step => NameOf(step.Path)).ToHashSet();
+        foreach (var name in touched.Contains(ConfigNames.DefaultName) ? staying : staying.Where(touched.Contains))
         {
             var names = all.Names.Where(one => one == ConfigNames.DefaultName || one == name).ToList();
             if (
@@ -165,6 +166,10 @@ internal sealed class ViewCheck(
                 );
             }
         }
+
+        // Imports are in every view, like the default configuration.
+        string NameOf(ConfigPath path) =>
+            path.Application == all.Application && !path.IsImports ? path.Name : ConfigNames.DefaultName;
     }
 
     /// <summary>

@@ -7,7 +7,10 @@ namespace Concord.Server.Configs.Views;
 /// <summary>A value that could not be resolved in a view. It keeps its text as written.</summary>
 internal sealed record ViewProblem(string Key, int Layer, int Line, ConfigErrorCode Code, string Message)
 {
-    /// <summary>The hidden key that the reference leads to. Null for other problems. No error may show it.</summary>
+    /// <summary>
+    /// The hidden key that the reference leads to, directly or through other keys. Null for other problems. No error
+    /// may show it.
+    /// </summary>
     public string? HiddenTarget { get; init; }
 }
 
@@ -38,6 +41,7 @@ internal sealed class Interpolation
     private readonly string[] _values;
     private readonly List<ViewProblem> _problems = [];
     private readonly List<Frame> _frames = [];
+    private readonly Dictionary<int, string?> _hiddenTargets = [];
     private long _copied;
 
     private Interpolation(
@@ -274,7 +278,11 @@ internal sealed class Interpolation
                 FailCycle(target);
                 return false;
             case State.Failed:
-                Fail(ConfigErrorCode.UnresolvedReference, $"it refers to '{written}', which cannot be resolved.");
+                Fail(
+                    ConfigErrorCode.UnresolvedReference,
+                    $"it refers to '{written}', which cannot be resolved.",
+                    _hiddenTargets.GetValueOrDefault(target)
+                );
                 return false;
             default:
                 return Take(frame, target);
@@ -366,6 +374,7 @@ internal sealed class Interpolation
         var (key, value) = _settings[setting];
         (_states[setting], _values[setting]) = (State.Failed, value.Text);
         _problems.Add(new(key, value.Layer, value.Line, code, $"{key}: {reason}") { HiddenTarget = hiddenTarget });
+        _hiddenTargets[setting] = hiddenTarget;
         _frames.RemoveAt(_frames.Count - 1);
     }
 
