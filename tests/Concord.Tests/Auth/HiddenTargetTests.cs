@@ -90,6 +90,51 @@ public sealed class HiddenTargetTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("shop", "url: ${missing}", "unresolved_reference")]
+    [InlineData("gateway", "routes: {web: {timeout: 5s}}", "malformed_document")]
+    public async Task A_refusal_of_defaults_names_only_an_environment_that_the_publisher_may_read(
+        string application,
+        string content,
+        string code
+    )
+    {
+        await PublishAsync(_root, $"{application}/merger/other", "a=1");
+        await GrantAsync($"{application}/default/");
+
+        var hidden = await TryAsync();
+        await GrantAsync($"{application}/merger/");
+        var shown = await TryAsync();
+
+        Assert.Equal((code, code), (hidden.Code, shown.Code));
+        Assert.Contains("an environment that the user may not read", hidden.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("merger", hidden.Message, StringComparison.Ordinal);
+        Assert.Contains($"as {application}/merger", shown.Message, StringComparison.Ordinal);
+
+        Task<ConcordServerException> TryAsync() =>
+            Assert.ThrowsAsync<ConcordServerException>(() =>
+                PublishAsync(_alice, $"{application}/default/application", content, DocumentFormat.Yaml)
+            );
+    }
+
+    [Fact]
+    public async Task A_missing_import_does_not_name_a_hidden_environment()
+    {
+        await PublishAsync(_root, "shared/default/application", "a=1");
+        await PublishAsync(_root, "web/default/application", "b=1");
+        await PublishAsync(_root, "web/merger/imports", "- shared", DocumentFormat.Yaml);
+        await GrantAsync("shared/default/", "web/default/");
+        Assert.True(ConfigurationPath.TryParse("shared/default/application", out var path, out _));
+        await _alice.Configs.PutDraftAsync(path, document: null, "test");
+
+        var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
+            _alice.Configs.PublishAsync([new ReleaseTarget("shared", "default")], new() { Author = "x", Message = "m" })
+        );
+
+        Assert.Equal("unknown_import", error.Code);
+        Assert.DoesNotContain("merger", error.Message, StringComparison.Ordinal);
+    }
+
     private async Task RefusedAsync(string path, string content)
     {
         var error = await Assert.ThrowsAsync<ConcordServerException>(() => PublishAsync(_alice, path, content));

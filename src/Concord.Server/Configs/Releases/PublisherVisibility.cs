@@ -23,4 +23,16 @@ internal sealed class PublisherVisibility(ConfigRights rights, IReadOnlyList<Rel
     public bool IsForeign(ConfigPath path) => !MaySee(path) && !rights.MayPublish(path);
 
     public bool MaySeeAll(ResolvedView view) => view.Layers.Layers.All(layer => MaySee(layer.Head.Path));
+
+    /// <summary>
+    /// Defaults are checked in every environment, also in hidden ones. The publisher knows the name of one only if the
+    /// release or something that it may read has that name.
+    /// </summary>
+    public bool KnowsEnvironment(ResolvedView view)
+    {
+        var environment = view.Key.Environment;
+        return environment == ConfigNames.DefaultEnvironment
+            || steps.Any(step => step.Path.Environment == environment)
+            || view.Layers.Scopes.Any(scope => rights.MayReadSome(scope.Application, environment));
+    }
 }

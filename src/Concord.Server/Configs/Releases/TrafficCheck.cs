@@ -115,7 +115,6 @@ internal static class TrafficCheck
         Func<IEnumerable<string>> removed
     )
     {
-        var path = new ConfigPath(view.Key.Application, view.Key.Environment, view.Key.Names[^1], view.Key.Labels);
         var faults = FaultsOf(view, static _ => true);
         if (faults.Count == 0)
         {
@@ -126,6 +125,17 @@ internal static class TrafficCheck
             .Select(static fault => fault.Message)
             .ToHashSet();
         var fresh = faults.Where(fault => !known.Contains(fault.Message)).ToList();
+        var isKnown = sight.KnowsEnvironment(view);
+        var path = new ConfigPath(
+            view.Key.Application,
+            isKnown ? view.Key.Environment : ConfigNames.DefaultEnvironment,
+            view.Key.Names[^1],
+            view.Layers.Layers.Any(layer =>
+                layer.Head.Path.Selector.Equals(view.Key.Labels) && sight.MaySee(layer.Head.Path)
+            )
+                ? view.Key.Labels
+                : Labels.Empty
+        );
         if (fresh.Count > 0 && !ReferenceEquals(seen, view))
         {
             var shown = FaultsOf(seen, setting => sight.MaySee(seen.Layers.Layers[setting.Raw.Layer].Head.Path))
@@ -141,12 +151,10 @@ internal static class TrafficCheck
             }
         }
 
-        Refuse(
-            path,
-            $" as {view.Key.Application}/{view.Key.Environment}/{string.Join('+', view.Key.Names)} has it",
-            fresh,
-            "targets"
-        );
+        var seenBy = isKnown
+            ? $"{view.Key.Application}/{view.Key.Environment}/{string.Join('+', view.Key.Names)}"
+            : ViewCheck.HiddenEnvironment;
+        Refuse(path, $" as {seenBy} has it", fresh, "targets");
     }
 
     private static IReadOnlyList<DocumentFault> FaultsOf(ResolvedView view, Func<ResolvedSetting, bool> isShown) =>

@@ -18,6 +18,9 @@ internal sealed class ViewCheck(
     PublisherVisibility sight
 )
 {
+    /// <summary>Stands for the name in errors.</summary>
+    public const string HiddenEnvironment = "an environment that the user may not read";
+
     private readonly Dictionary<ConfigPath, Dictionary<string, Written>> _writtenBefore = [];
 
     /// <exception cref="ConfigException">The first new problem, as far as the publisher may see it.</exception>
@@ -272,11 +275,13 @@ internal sealed class ViewCheck(
     {
         if (fresh.Count > 0)
         {
-            var shown = ReferenceEquals(seen, view)
-                ? fresh
-                : fresh.FindAll(problem =>
-                    MaySee(seen, problem) && seen.Problems.Any(other => other.Message == problem.Message)
-                );
+            // The problem of an import belongs to no layer, and its text names the environment.
+            var shown =
+                ReferenceEquals(seen, view) && sight.KnowsEnvironment(view)
+                    ? fresh
+                    : fresh.FindAll(problem =>
+                        MaySee(seen, problem) && seen.Problems.Any(other => other.Message == problem.Message)
+                    );
             throw shown.Count > 0 ? Refuse(view, shown) : Unseen(fresh[0].Code, Removed());
         }
     }
@@ -354,6 +359,7 @@ internal sealed class ViewCheck(
         var (application, environment) = (view.Key.Application, view.Key.Environment);
         var isOwn = steps.Any(step => step.Path.Application == application);
         return !isOwn && !sight.Rights.MayReadSome(application, environment) ? "an application that uses it"
+            : !sight.KnowsEnvironment(view) ? HiddenEnvironment
             : view.Key.Labels.IsEmpty || !sight.MaySeeAll(view) ? $"{application}/{environment}"
             : $"{application}/{environment} with {view.Key.Labels}";
     }
