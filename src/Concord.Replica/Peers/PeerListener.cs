@@ -20,13 +20,15 @@ internal sealed class PeerListener : IDisposable
     private readonly Action<MemberId, PeerConnection> _snapshot;
     private readonly PeerLog _events;
     private readonly List<(Socket Socket, Thread Thread)> _listeners = [];
-    private readonly Dictionary<Thread, Socket> _connections = [];
+    private readonly Dictionary<Thread, Accepted> _connections = [];
     private readonly Dictionary<Thread, MemberId> _members = [];
     private readonly Lock _lock = new();
     private readonly ManualResetEventSlim _stopped = new();
 
     /// <summary>Set before the first connection is accepted.</summary>
     private PeerNetwork _network = null!;
+
+    private long _lastNumber;
 
     /// <param name="snapshot">Receives a snapshot from a connection, on its thread.</param>
     /// <exception cref="SocketException">An address cannot be bound.</exception>
@@ -53,6 +55,9 @@ internal sealed class PeerListener : IDisposable
 
         Endpoints = [.. _listeners.Select(listener => (IPEndPoint)listener.Socket.LocalEndPoint!)];
     }
+
+    /// <param name="Number">A later connection has a higher number.</param>
+    private sealed record Accepted(Socket Socket, IPEndPoint From, long Number);
 
     /// <summary>The bound addresses with their actual ports.</summary>
     public IReadOnlyList<IPEndPoint> Endpoints { get; }
@@ -81,7 +86,7 @@ internal sealed class PeerListener : IDisposable
 
             foreach (var connection in _connections.Values)
             {
-                connection.Dispose();
+                connection.Socket.Dispose();
             }
 
             threads = [.. _connections.Keys, .. _listeners.Select(listener => listener.Thread)];
@@ -102,9 +107,9 @@ internal sealed class PeerListener : IDisposable
         {
             foreach (var (thread, member) in _members)
             {
-                if (members.Contains(member) && _connections.TryGetValue(thread, out var socket))
+                if (members.Contains(member) && _connections.TryGetValue(thread, out var connection))
                 {
-                    socket.Dispose();
+                    connection.Socket.Dispose();
                 }
             }
         }
@@ -144,16 +149,29 @@ internal sealed class PeerListener : IDisposable
 
     private void Begin(Socket socket)
     {
+        var from = (IPEndPoint)socket.RemoteEndPoint!;
+        MakeRoom();
         lock (_lock)
         {
-            if (_stopped.IsSet || _connections.Count >= ConnectionsMax)
+            if (_stopped.IsSet)
             {
                 socket.Dispose();
                 return;
             }
 
-            var thread = new Thread(() => Serve(socket)) { IsBackground = true, Name = "concord peer" };
-            _connections.Add(thread, socket);
+            if (_connections.Count >= ConnectionsMax)
+            {
+                socket.Dispose();
+                _events.Refused(from.ToString(), $"the peer port already has {ConnectionsMax} connections");
+                return;
+            }
+
+            var thread = new Thread(() => Serve(socket, from.ToString()))
+            {
+                IsBackground = true,
+                Name = "concord peer",
+            };
+            _connections.Add(thread, new(socket, from, ++_lastNumber));
             try
             {
                 thread.Start();
@@ -168,9 +186,42 @@ internal sealed class PeerListener : IDisposable
         }
     }
 
-    private void Serve(Socket socket)
+    /// <summary>
+    /// If all places are taken, this closes a connection that has not sent its hello. It is the oldest one of the host
+    /// that has the most. Otherwise a host without a certificate could keep members out with unfinished handshakes.
+    /// </summary>
+    private void MakeRoom()
     {
-        var address = socket.RemoteEndPoint?.ToString() ?? "?";
+        KeyValuePair<Thread, Accepted> displaced;
+        lock (_lock)
+        {
+            if (_connections.Count < ConnectionsMax)
+            {
+                return;
+            }
+
+            var crowd = _connections
+                .Where(one => !_members.ContainsKey(one.Key))
+                .OrderBy(static one => one.Value.Number)
+                .GroupBy(static one => one.Value.From.Address)
+                .MaxBy(static host => host.Count());
+            if (crowd is null)
+            {
+                return;
+            }
+
+            displaced = crowd.First();
+            displaced.Value.Socket.Dispose();
+        }
+
+        _events.Displaced(displaced.Value.From.ToString(), ConnectionsMax);
+
+        // Its thread ends at once. Waiting for it keeps the number of threads within the limit.
+        displaced.Key.Join();
+    }
+
+    private void Serve(Socket socket, string address)
+    {
         try
         {
             using var connection = PeerConnection.Accept(socket, address, _options);

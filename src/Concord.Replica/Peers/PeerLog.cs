@@ -26,6 +26,14 @@ internal sealed partial class PeerLog(ILogger logger)
     [LoggerMessage(1206, LogLevel.Error, "The peer port cannot accept connections: {Reason}. Trying again")]
     public partial void CannotAccept(string reason);
 
+    [LoggerMessage(
+        1207,
+        LogLevel.Warning,
+        "Closed a connection from {Address} that had not finished its handshake, because the peer port has {Most} "
+            + "connections. Check which program opens so many"
+    )]
+    public partial void Displaced(string address, int most);
+
     [LoggerMessage(1210, LogLevel.Information, "Sending the snapshot at entry {Index} to member {Member}")]
     public partial void SnapshotSending(long index, string member);
 

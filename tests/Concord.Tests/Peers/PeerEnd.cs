@@ -24,7 +24,8 @@ internal sealed class PeerEnd : IDisposable
         PeerTls? tls = null,
         long queueBytesMax = 32 << 20,
         Action<MemberId, PeerConnection>? snapshot = null,
-        PeerVersions? versions = null
+        PeerVersions? versions = null,
+        TimeSpan? handshakeTimeout = null
     )
     {
         Id = new(id);
@@ -39,6 +40,7 @@ internal sealed class PeerEnd : IDisposable
             Versions = versions ?? PeerVersions.Spoken,
             RetryMax = TimeSpan.FromMilliseconds(20),
         };
+        Options = Options with { HandshakeTimeout = handshakeTimeout ?? Options.HandshakeTimeout };
         var log = new PeerLog(NullLogger.Instance);
         var transport = new SocketTransport(Options, snapshot ?? ((_, _) => { }), log);
         Port = transport.Endpoints[0].Port;

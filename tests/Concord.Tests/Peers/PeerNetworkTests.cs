@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica.Peers;
@@ -63,6 +65,35 @@ public sealed class PeerNetworkTests
 
         Assert.True(known.Send(stranger, 9));
         Assert.Equal(9, ((PeerMessage.Propose)await stranger.ReceiveAsync()).Numbers[0]);
+    }
+
+    [Fact]
+    public async Task Unfinished_handshakes_neither_keep_a_member_out_nor_displace_one()
+    {
+        using PeerEnd a = new(1, handshakeTimeout: TimeSpan.FromHours(1)),
+            b = new(2),
+            c = new(3);
+        using var earlier = PeerConnection.Open(new(a.Url), Hello(b.Options, a.Id), b.Options, Patience);
+        List<Socket> silent = [];
+        try
+        {
+            while (silent.Count < PeerListener.ConnectionsMax)
+            {
+                silent.Add(new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
+                await silent[^1].ConnectAsync(IPAddress.Loopback, a.Port, Patience);
+            }
+
+            var patient = c.Options with { HandshakeTimeout = TimeSpan.FromMinutes(1) };
+            using var later = PeerConnection.Open(new(a.Url), Hello(patient, a.Id), patient, Patience);
+
+            Assert.False(earlier.IsClosed);
+            Assert.True(silent[0].Poll(TimeSpan.FromSeconds(30), SelectMode.SelectRead));
+            Assert.False(silent[^1].Poll(0, SelectMode.SelectRead));
+        }
+        finally
+        {
+            silent.ForEach(static socket => socket.Dispose());
+        }
     }
 
     [Fact]
