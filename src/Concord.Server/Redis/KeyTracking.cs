@@ -68,8 +68,8 @@ internal sealed class KeyTracking
         set => _hasLostListener = value;
     }
 
-    /// <summary>What the keys take in memory, at most.</summary>
-    public long Bytes => _keys.Count * (HashNames.BytesMax + 64L);
+    /// <summary>What the keys take in memory, at most. Their table keeps its size when they are forgotten.</summary>
+    public long Bytes => (_keys.Count * (HashNames.BytesMax + 32L)) + (_keys.Capacity * 20L);
 
     private TrackingRequest Request => _request ?? Nothing;
 

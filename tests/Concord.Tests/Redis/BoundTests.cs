@@ -198,6 +198,22 @@ public sealed class BoundTests
     }
 
     [Fact]
+    public void The_table_of_tracked_keys_still_counts_when_they_are_forgotten()
+    {
+        const int Keys = 10_000;
+        var tracking = new KeyTracking();
+        tracking.Begin(new(TrackingFlags.None, 0, []));
+        for (var i = 0; i < Keys; i++)
+        {
+            tracking.Read(BitConverter.GetBytes(i));
+        }
+
+        tracking.End();
+
+        Assert.InRange(tracking.Bytes, 20 * Keys, 64 * Keys);
+    }
+
+    [Fact]
     public async Task Commands_that_wait_for_exec_count_with_their_size_in_memory()
     {
         await using var server = await RedisPortServer.StartAsync();
