@@ -1,12 +1,20 @@
+using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Views;
+using Concord.Store;
 
 namespace Concord.Server.Registry;
 
 /// <summary>Reads the registry with the permissions of one caller.</summary>
 internal sealed class RegistryReader(RegistryStore store)
 {
+    /// <summary>The objects that an answer has for an instance. It shares the texts with the record.</summary>
+    private const long InstanceBytes = 512;
+
+    /// <summary>The same for each endpoint and each entry of the metadata.</summary>
+    private const long EntryBytes = 100;
+
     /// <summary>
     /// Lists the services whose names begin with a prefix. If a tag is given, a service must have an instance with that
     /// tag. Also returns where the page ends.
@@ -48,13 +56,23 @@ internal sealed class RegistryReader(RegistryStore store)
         return state.Instance(service, id) ?? throw Planning.RegistryPlanner.Unknown(state, service, id);
     }
 
-    private static (ResolvedInstances Found, string Next) Resolve(RegistryState state, InstanceQuery query, Page page)
+    private (ResolvedInstances Found, string Next) Resolve(RegistryState state, InstanceQuery query, Page page)
     {
         if (query.Service.Length > 0)
         {
             state.Rights.RequireSee(query.Service);
         }
 
-        return ResolvedInstances.Of(state, query, page);
+        // The answer counts before it is made, because a few long ones at the same time could use up the memory.
+        var (found, next) = ResolvedInstances.Of(state, query, page);
+        var bytes = found.Instances.Sum(static one =>
+            InstanceBytes + (EntryBytes * (one.Record.Endpoints.Count + one.Record.Metadata.Count))
+        );
+        return bytes <= CallMemory.BytesPerCall || store.Call?.TryHoldList(bytes) != false
+            ? (found, next)
+            : throw new StoreException(
+                StoreFailure.TooManyRequests,
+                $"{CallGate.Message} A list of fewer than {found.Instances.Count} instances needs less."
+            );
     }
 }

@@ -53,6 +53,45 @@ public sealed class ConfigMemoryTests
         await RequireRefusalAsync(server, http, "/v1/prometheus/targets", HttpStatusCode.TooManyRequests);
     }
 
+    [Fact]
+    public async Task A_short_message_of_instances_is_refused_if_there_is_no_room_for_its_objects()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        var metadata = string.Join(',', Enumerable.Range(0, 30).Select(static i => $"\"k{i}\":\"v\""));
+        var instance =
+            """{"endpoints":[{"scheme":"http","host":"127.0.0.1","port":80}],"persistent":true,"metadata":{"""
+            + metadata
+            + "}}";
+        for (var i = 0; i < 100; i++)
+        {
+            using var body = new StringContent(instance, Encoding.UTF8, "application/json");
+            using var saved = await http.PutAsync($"/v1/services/shop/instances/i{i}", body, Cancellation);
+            saved.EnsureSuccessStatusCode();
+        }
+
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
+        memory.Give("others", 300_000 - memory.Most);
+
+        var refused = await Assert.ThrowsAsync<RpcException>(() => ListAsync(limit: 0));
+        Assert.Contains(CallGate.Message, refused.Status.Detail, StringComparison.Ordinal);
+        Assert.Equal(10, await ListAsync(limit: 10));
+
+        async Task<int> ListAsync(int limit)
+        {
+            var answer = await new Protocol.V1.Registry.RegistryClient(server.Anonymous).ListServiceInstancesAsync(
+                new()
+                {
+                    Filter = new() { Service = "shop" },
+                    Limit = limit,
+                },
+                cancellationToken: Cancellation
+            );
+            return answer.Instances.Count;
+        }
+    }
+
     [Theory]
     [InlineData(128L << 20, 8L << 20)]
     [InlineData(512L << 20, 32L << 20)]
