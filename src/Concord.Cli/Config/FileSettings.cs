@@ -9,7 +9,7 @@ namespace Concord.Cli.Config;
 
 /// <param name="Key">The key with ':' between its names and <c>[0]</c> for an index. An empty list ends with
 /// <c>[]</c>.</param>
-internal readonly record struct FileSetting(string Key, string Value)
+internal readonly partial record struct FileSetting(string Key, string Value)
 {
     /// <summary>The same text for all spellings that Spring binds to one property.</summary>
     public string SpringKey =>
@@ -19,7 +19,11 @@ internal readonly record struct FileSetting(string Key, string Value)
             .ToLowerInvariant();
 
     /// <summary>The key of the outermost list that holds the setting, or else its own key.</summary>
-    public string ListOrKey => Key.Split('[')[0];
+    public string ListOrKey => Index().Match(Key) is { Success: true } index ? Key[..index.Index] : Key;
+
+    /// <summary>Other text in brackets is a key of a map, which Spring merges key by key.</summary>
+    [GeneratedRegex(@"\[[0-9]*\]", RegexOptions.CultureInvariant)]
+    private static partial Regex Index();
 }
 
 /// <summary>

@@ -197,6 +197,24 @@ public sealed class ImportLayersTests : CliTests
         Assert.Equal(isRefused, !Puts.Any());
     }
 
+    [Theory]
+    [InlineData("m[y]=2", "m[x]=3", 2)]
+    [InlineData("m[y]=2", "m[y]=3", 0)]
+    [InlineData("m[x]=2", "other=3", 0)]
+    public async Task Keys_of_a_map_in_brackets_are_compared_one_by_one(string inDefaults, string inProd, int exitCode)
+    {
+        using var directory = Folder(
+            ("application-prod.properties", "m[y]=1"),
+            ("orders.properties", inDefaults),
+            ("orders-prod.properties", inProd)
+        );
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Equal(exitCode == 2, run.Error.Contains("in prod, 'm[y]' of ", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_key_of_a_profile_that_later_defaults_replace_in_spring_is_named()
     {
