@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.RegularExpressions;
 using Concord.Cli.Mirrors;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
@@ -7,7 +8,7 @@ using Concord.Mirrors;
 namespace Concord.Cli.Config;
 
 /// <summary>Imports settings from another store that services have read until now.</summary>
-internal sealed class StoreImport
+internal sealed partial class StoreImport
 {
     /// <summary>The server takes this many keys in one edit.</summary>
     private const int KeysPerEdit = 1000;
@@ -176,22 +177,34 @@ internal sealed class StoreImport
         bool isKept
     )
     {
-        var found = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, value) in settings.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
+        var found = new List<KeyValuePair<string, string>>();
+        var names = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        foreach (var (name, value) in settings.OrderBy(static pair => PlaceOf(pair.Key), StringComparer.Ordinal))
         {
             var key = name.Replace(separator, ":", StringComparison.Ordinal);
-            if (!found.TryAdd(key, isKept ? value : value.Replace("${", "$${", StringComparison.Ordinal)))
+
+            // The server compares keys like this, but only within one edit. A later edit would replace the value.
+            var stored = (key.Contains(':', StringComparison.Ordinal) ? key : key.Replace('.', ':')).Trim();
+            if (!names.TryAdd(stored, name))
             {
                 throw new CommandException(
                     ExitCode.Failure,
-                    $"Two settings of the store would both be '{key}', and nothing was written.",
+                    $"'{names[stored]}' and '{name}' of the store would both be '{stored}', and nothing was written.",
                     "Remove one of them from the store, or use another --separator."
                 );
             }
+
+            found.Add(new(key, isKept ? value : value.Replace("${", "$${", StringComparison.Ordinal)));
         }
 
-        return [.. found];
+        return found;
     }
+
+    /// <summary>Sorts element 9 before element 10, because no edit may leave a gap in a list.</summary>
+    private static string PlaceOf(string name) => Number().Replace(name, static match => match.Value.PadLeft(9, '0'));
+
+    [GeneratedRegex("[0-9]+", RegexOptions.CultureInvariant)]
+    private static partial Regex Number();
 
     private static async Task<IReadOnlyDictionary<string, string>> ReadAsync(
         string url,

@@ -106,6 +106,33 @@ public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
         Assert.Contains("would both be 'a:b'", run.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("A", "a", "would both be 'a'")]
+    [InlineData("a.b", "a:b", "would both be 'a:b'")]
+    [InlineData("a", "b", null)]
+    public async Task An_import_in_several_edits_keeps_lists_whole_and_finds_collisions(
+        string first,
+        string second,
+        string? error
+    )
+    {
+        await using var redis = await RealStore.StartAsync("redis");
+        await using (var settings = MirrorStores.Open(redis.Url, "orders"))
+        {
+            var values = Enumerable.Range(0, 1100).ToDictionary(static i => $"Hosts:{i}", static _ => "h");
+            (values[first], values[second]) = ("1", "2");
+            Assert.True(await settings.ReplaceAsync(new(0, "", values)));
+        }
+
+        await using var concord = await RedisPortServer.StartAsync();
+        var cli = new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() };
+
+        var run = await cli.RunAsync("config", "import", redis.Url, "orders/dev");
+
+        Assert.True((run.ExitCode == 0) == (error is null), run.Error);
+        Assert.Contains(error ?? "", run.Error, StringComparison.Ordinal);
+    }
+
     /// <summary>The first member in the address is unreachable. The second one has everything.</summary>
     [Fact]
     public async Task Any_member_of_an_etcd_will_do()
