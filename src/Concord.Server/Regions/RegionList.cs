@@ -112,6 +112,9 @@ internal sealed record SharedRelease(
     IReadOnlyList<SharedDocument> Documents
 )
 {
+    /// <summary>The name of the environment in that region. If it is null, the name of the value gives it.</summary>
+    public string? Environment { get; init; }
+
     /// <summary>Null if the value is not a release. Users who may write keys can write anything there.</summary>
     public static SharedRelease? Decode(ReadOnlySpan<byte> value)
     {

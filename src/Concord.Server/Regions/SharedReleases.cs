@@ -55,7 +55,10 @@ internal sealed class SharedReleases(
             );
         }
 
-        var release = new SharedRelease(regions.Here?.Name ?? "", last?.Author ?? "", last?.Message ?? "", documents);
+        var release = new SharedRelease(regions.Here?.Name ?? "", last?.Author ?? "", last?.Message ?? "", documents)
+        {
+            Environment = environment,
+        };
         var content = JsonSerializer.SerializeToUtf8Bytes(release, RegionJson.Default.SharedRelease);
         if (content.Length > GlobalValues.BytesMax)
         {
@@ -70,12 +73,13 @@ internal sealed class SharedReleases(
             );
         }
 
+        var shared = SharedName(state, application, environment);
         var (value, _) = await values
-            .ChangeAsync($"{RegionKeys.Releases}{application}/{environment}", _ => content, cancellation)
+            .ChangeAsync(RegionKeys.Releases + shared, _ => content, cancellation)
             .ConfigureAwait(false);
         try
         {
-            await NoteAsync($"{application}/{environment}", value.Version, view, cancellation).ConfigureAwait(false);
+            await NoteAsync(shared, value.Version, view, cancellation).ConfigureAwait(false);
         }
         catch (StoreException)
         {
@@ -117,6 +121,23 @@ internal sealed class SharedReleases(
                     break;
             }
         }
+    }
+
+    /// <summary>
+    /// Regions may have different names for one environment. Two values have no order, so a region that catches up
+    /// could publish the older one last. Therefore all regions use the shorter name. The longer one has its own value
+    /// only if some region has both environments.
+    /// </summary>
+    private static string SharedName(Configs.Views.ConfigState state, string application, string environment)
+    {
+        var own = $"{application}/{environment}";
+        return
+            EnvironmentNames.Twin(environment) is { } twin
+            && twin.Length < environment.Length
+            && !state.Exists(application, twin)
+            && KnownValues.Get(state.Store, RegionKeys.Releases + own).Version == 0
+            ? $"{application}/{twin}"
+            : own;
     }
 
     /// <summary>Notes which version is published here.</summary>
@@ -189,7 +210,7 @@ internal sealed class SharedReleases(
         {
             await new ConfigReleases(configs, time, logging.CreateLogger<ConfigReleases>())
                 .AdoptAsync(
-                    ReleaseTarget.From(application, environment, "", [], null),
+                    ReleaseTarget.From(application, release.Environment ?? environment, "", [], null),
                     known =>
                     {
                         // This is the newest state, and the release is only written if it stays so.

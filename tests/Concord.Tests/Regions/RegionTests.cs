@@ -235,6 +235,27 @@ public sealed class RegionTests
     }
 
     [Fact]
+    public async Task A_new_region_gets_the_newest_release_of_an_environment_with_two_names()
+    {
+        await using var world = await RegionWorld.StartAsync(3, areLinked: false);
+        await world.AddAsync(0, 1);
+        await PublishAsync(world[0], "limit=0");
+        await PublishAsync(world[1], "limit=1", environment: "production");
+        await world[1].Regions.SpreadReleaseAsync("orders", "production");
+        await Wait.UntilAsync(() => HasAsync(world[0], "1"), "region 0 has published the first one");
+        await ReleaseAsync(world[0], "limit=2");
+
+        await world.AddAsync(0, 2);
+        await PublishAsync(world[0], "limit=3", "shop", "production");
+        await world[0].Regions.SpreadReleaseAsync("shop", "production");
+        await Wait.UntilAsync(() => HasAsync(world[2], "3", "shop"), "the new region has the last release");
+        await Wait.UntilAsync(() => HasAsync(world[2], "2"), "the new region has the newest release of orders");
+
+        Assert.Null(await world[2].Kv.GetAsync("/concord/global/release/orders/production"));
+        Assert.NotNull(await world[2].Kv.GetAsync("/concord/config/heads/shop/production/application"));
+    }
+
+    [Fact]
     public async Task An_invalid_shared_release_does_not_block_the_other_values()
     {
         await using var world = await RegionWorld.StartAsync(2);
@@ -246,12 +267,17 @@ public sealed class RegionTests
         await Wait.UntilAsync(() => HasAsync(world[0], "10", "shop"), "the release is published");
     }
 
-    private static async Task PublishAsync(ConcordClient region, string text, string application = "orders")
+    private static async Task PublishAsync(
+        ConcordClient region,
+        string text,
+        string application = "orders",
+        string environment = "prod"
+    )
     {
         var draft = new ConfigurationDocument(DocumentFormat.Properties, text);
-        await region.Configs.PutDraftAsync(new ConfigurationPath(application, "prod"), draft, "ann");
+        await region.Configs.PutDraftAsync(new ConfigurationPath(application, environment), draft, "ann");
         await region.Configs.PublishAsync(
-            [new ReleaseTarget(application, "prod")],
+            [new ReleaseTarget(application, environment)],
             new PublishOptions { Author = "ann" }
         );
     }
