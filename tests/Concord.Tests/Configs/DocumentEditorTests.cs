@@ -329,6 +329,15 @@ public sealed class DocumentEditorTests
     public void Setting_a_variable_changes_nothing_else(string key, string value, string after) =>
         Assert.Equal(after, Set(ConfigFormat.Env, "# top\nexport SHOP__CITY=Bern # where\nMOTD='a\nb'\n", key, value));
 
+    [Theory]
+    [InlineData("pa$word", "A='pa$word'\n")]
+    [InlineData("`id`", "A='`id`'\n")]
+    [InlineData("${b}", "A=\"${b}\"\n")]
+    [InlineData("it's $5", "A=\"it's \\$5\"\n")]
+    [InlineData("$a ${b} $${c} `", "A=\"\\$a ${b} $${c} \\`\"\n")]
+    public void A_shell_does_not_replace_parts_of_a_value_in_env(string value, string after) =>
+        Assert.Equal(after, Set(ConfigFormat.Env, "A=1\n", "A", value));
+
     [Fact]
     public void Removing_a_variable_removes_its_lines_only() =>
         Assert.Equal("# top\nB=1", Remove(ConfigFormat.Env, "# top\nexport A__C='a\nb' # x\nB=1", "a"));

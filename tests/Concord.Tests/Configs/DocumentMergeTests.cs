@@ -28,6 +28,29 @@ public sealed class DocumentMergeTests
         static string WithA(string text) => text.Insert(text.IndexOf('1', StringComparison.Ordinal), "7");
     }
 
+    [Theory]
+    [InlineData("Env", "b=1\n", "b='pa$word'\n", false)]
+    [InlineData("Env", "b=1\n", "b=\"$HOME/bin\"\nexport c=\"x\\$y\"\n", false)]
+    [InlineData("Env", "b=1\n", "b='${x}'\n", true)]
+    [InlineData("Ini", "[s]\nb=1\n", "[s]\nb=\"x;y\"\nc=\"off\"\n", false)]
+    public void Values_keep_their_quotes_in_a_merge(string format, string before, string theirs, bool keepsReferences)
+    {
+        var merged = DocumentMerge.Merge(
+            ConfigCentre.Path("orders/prod"),
+            Of("a=1\n" + before),
+            Of("a=1\n" + theirs),
+            Of("a=2\n" + before)
+        );
+
+        Assert.Equal("a=2\n" + theirs, merged.Document?.Text);
+
+        ConfigDocument Of(string text) =>
+            ConfigDocument.From(Enum.Parse<ConfigFormat>(format), text) with
+            {
+                KeepsReferences = keepsReferences,
+            };
+    }
+
     [Fact]
     public void A_list_stays_a_list_and_equal_texts_do_not_collide()
     {

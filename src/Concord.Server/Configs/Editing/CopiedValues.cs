@@ -22,7 +22,7 @@ internal static partial class CopiedValues
     {
         if (!HasKinds(document) || !HasKinds(source))
         {
-            return DocumentEditor.Edit(document, name, set, remove);
+            return SpelledAs(source, DocumentEditor.Edit(document, name, set, remove), set);
         }
 
         var texts = new Dictionary<string, string>(set, KeyText.Identity);
@@ -43,6 +43,43 @@ internal static partial class CopiedValues
 
     public static bool HasKinds(ConfigDocument document) =>
         document.Format is ConfigFormat.Json or ConfigFormat.Yaml or ConfigFormat.Toml;
+
+    /// <summary>
+    /// Writes the copied settings as their author did. Concord reads <c>'pa$word'</c> and <c>"pa$word"</c> alike, but a
+    /// shell does not. In INI, many programs take a <c>;</c> without quotes as the start of a comment.
+    /// </summary>
+    private static ConfigDocument SpelledAs(
+        ConfigDocument source,
+        ConfigDocument edited,
+        IEnumerable<KeyValuePair<string, string>> set
+    )
+    {
+        if (
+            source.Format != edited.Format
+            || source.Format is not (ConfigFormat.Env or ConfigFormat.Ini)
+            || (source.KeepsReferences is true) != (edited.KeepsReferences is true)
+        )
+        {
+            return edited;
+        }
+
+        var (from, into) = (source.Text, edited.Text);
+        var keys = set.Select(static pair => pair.Key).ToHashSet(KeyText.Identity);
+        var changes = Places(into)
+            .Where(place => keys.Contains(place.Key))
+            .Join(
+                Places(from),
+                static place => place.Key,
+                static place => place.Key,
+                (place, origin) => new TextChange(place.Start, place.End, from[origin.Start..origin.End]),
+                KeyText.Identity
+            );
+        var text = TextChange.Apply(into, changes);
+        return ConfigDocument.From(edited.Format, text) with { KeepsReferences = edited.KeepsReferences };
+
+        IEnumerable<(string Key, int Start, int End)> Places(string whole) =>
+            source.Format == ConfigFormat.Env ? EnvEditor.Places(whole) : IniEditor.Places(whole);
+    }
 
     /// <summary>Null for a text that no editor would write as something else.</summary>
     private static string? LiteralOf(ConfigValue value) =>

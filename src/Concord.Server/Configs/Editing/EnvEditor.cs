@@ -56,16 +56,41 @@ internal static partial class EnvEditor
         );
     }
 
-    /// <summary>Uses double quotes, because a reference in single quotes would be plain text.</summary>
-    private static string Quote(string value) =>
-        Plain().IsMatch(value)
-            ? value
-            : $"\"{value
-        .Replace("\\", "\\\\", StringComparison.Ordinal)
-        .Replace("\"", "\\\"", StringComparison.Ordinal)
-        .Replace("\n", "\\n", StringComparison.Ordinal)
-        .Replace("\r", "\\r", StringComparison.Ordinal)
-        .Replace("\t", "\\t", StringComparison.Ordinal)}\"";
+    /// <summary>The place of each setting, with its <c>export</c> and its quotes.</summary>
+    public static IEnumerable<(string Key, int Start, int End)> Places(string text) =>
+        EnvReader.LinesOf(text).Select(static line => (line.Key, line.Start, line.ValueEnd));
+
+    /// <summary>
+    /// A shell would replace <c>$word</c> in double quotes, so such a text gets single quotes. A reference needs double
+    /// quotes, because it would be plain text in single ones.
+    /// </summary>
+    private static string Quote(string value)
+    {
+        if (Plain().IsMatch(value))
+        {
+            return value;
+        }
+
+        if (
+            value.AsSpan().ContainsAny('$', '`')
+            && !value.AsSpan().ContainsAny('\'', '\r', '\n')
+            && !value.Contains("${", StringComparison.Ordinal)
+        )
+        {
+            return $"'{value}'";
+        }
+
+        var escaped = Special()
+            .Replace(value, @"\$&")
+            .Replace("\n", "\\n", StringComparison.Ordinal)
+            .Replace("\r", "\\r", StringComparison.Ordinal)
+            .Replace("\t", "\\t", StringComparison.Ordinal);
+        return $"\"{escaped}\"";
+    }
+
+    /// <summary>What needs a backslash in double quotes. The dollar signs before a brace are Concord's own.</summary>
+    [GeneratedRegex(@"[\\""`]|\$(?!\$?\{)", RegexOptions.CultureInvariant)]
+    private static partial Regex Special();
 
     [GeneratedRegex(@"\A[A-Za-z0-9_./:@%+,=-]*\z", RegexOptions.CultureInvariant)]
     private static partial Regex Plain();

@@ -91,6 +91,12 @@ internal static class IniEditor
         );
     }
 
+    /// <summary>The place of each value, with its quotes.</summary>
+    public static IEnumerable<(string Key, int Start, int End)> Places(string text) =>
+        Read(text)
+            .Lines.Where(static line => line.ValueStart > 0)
+            .Select(static line => (line.Key, line.ValueStart, line.ValueEnd));
+
     /// <param name="ValueStart">0 for the header of a section.</param>
     private readonly record struct Line(string Section, string Key, int Start, int ValueStart, int ValueEnd, int End);
 
