@@ -20,6 +20,11 @@ internal sealed class TomlReader
         DocumentSyntax document;
         try
         {
+            if (tree.IsNew)
+            {
+                RefuseManyConflicts(text);
+            }
+
             document = SyntaxParser.ParseStrict(text, sourceName: null, validate: tree.IsNew);
         }
         catch (TomlException e) when (e.Message.Contains("maximum depth", StringComparison.Ordinal))
@@ -43,6 +48,15 @@ internal sealed class TomlReader
 
         new TomlReader(tree).ReadDocument(document);
         return tree.Finish();
+    }
+
+    private static void RefuseManyConflicts(string text)
+    {
+        if (TomlConflicts.FirstOfMany(SyntaxParser.ParseStrict(text, sourceName: null, validate: false)) is { } key)
+        {
+            var (line, column) = Position(key);
+            throw Malformed("This key is already defined and cannot be redefined. Many others are too.", line, column);
+        }
     }
 
     private void ReadDocument(DocumentSyntax document)

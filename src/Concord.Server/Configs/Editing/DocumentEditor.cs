@@ -276,6 +276,22 @@ internal static class DocumentEditor
         }
     }
 
+    /// <summary>
+    /// Refuses an edit before its text is made. New lines repeat the indentation of the document, so a short request
+    /// could fill the memory.
+    /// </summary>
+    /// <param name="characters">The edit writes at least so many.</param>
+    internal static void CheckWritten(long characters)
+    {
+        if (characters > ConfigLimits.DocumentBytes)
+        {
+            throw DocumentTree.TooLarge(
+                $"The document would have more than {ConfigLimits.DocumentBytes} bytes after this edit.",
+                "Indent it less, or divide it into several configurations."
+            );
+        }
+    }
+
     internal static ConfigException CannotEdit(string message, string field) =>
         new(
             new ConfigError(

@@ -12,6 +12,7 @@ internal static class JsonEditor
     /// <summary>Sets keys. The document is parsed once, and once more for each level of new groups.</summary>
     public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set)
     {
+        var written = 0L;
         while (set.Count > 0)
         {
             var utf8 = Encoding.UTF8.GetBytes(string.IsNullOrWhiteSpace(text) ? "{\n}\n" : text);
@@ -35,6 +36,8 @@ internal static class JsonEditor
             foreach (var (node, members) in additions)
             {
                 var change = Insert(utf8, node, members);
+                written += change.Text.Length;
+                DocumentEditor.CheckWritten(written);
                 changes.Add(change.Start, change);
             }
 
@@ -211,11 +214,18 @@ internal static class JsonEditor
         var unit = Unit(utf8);
         var indent = node.Members.Count > 0 ? Indent(utf8, node.Members[^1].Start) : closing + unit;
         var newline = utf8.AsSpan().IndexOf("\r\n"u8) >= 0 ? "\r\n" : "\n";
+        var isOnOneLine = IsOnOneLine(utf8, node);
+        DocumentEditor.CheckWritten(
+            additions.Sum(one =>
+                ((long)indent.Length * (one.Rest.Length - (isOnOneLine ? 1 : 0)))
+                + ((long)unit.Length * one.Rest.Length * (one.Rest.Length - 1) / 2)
+            )
+        );
         var members = additions.Select(one =>
             $"{(isArray ? "" : QuotedText.Of(one.Rest[0]) + ": ")}"
             + $"{Nest(one.Rest[1..], one.Value, indent, unit, newline)}"
         );
-        return IsOnOneLine(utf8, node)
+        return isOnOneLine
             ? InsertInLine(node, string.Join(", ", members), isArray)
             : InsertLines(
                 utf8,

@@ -59,6 +59,7 @@ internal static partial class TomlEditor
             }
 
             text = TextChange.Apply(text, changes);
+            DocumentEditor.CheckWritten(text.Length);
             set = later;
         }
 
@@ -107,7 +108,10 @@ internal static partial class TomlEditor
         static TextChange Cut(SyntaxNodeBase node) => new(node.Span.Start.Offset, node.Span.End.Offset + 1, "");
     }
 
-    private static bool IsValid(string text) => !SyntaxParser.Parse(text, sourceName: null, validate: true).HasErrors;
+    private static bool IsValid(string text) =>
+        SyntaxParser.Parse(text, sourceName: null, validate: false) is { HasErrors: false } document
+        && TomlConflicts.FirstOfMany(document) is null
+        && !SyntaxParser.Parse(text, sourceName: null, validate: true).HasErrors;
 
     private static DocumentSyntax Parse(string text, string field)
     {

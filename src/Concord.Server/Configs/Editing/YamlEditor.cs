@@ -15,6 +15,7 @@ internal static class YamlEditor
     public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set)
     {
         var newline = TextChange.NewLineOf(text);
+        var written = 0L;
         while (set.Count > 0)
         {
             if (YamlSyntax.Read(text, "set") is not { } top)
@@ -55,6 +56,8 @@ internal static class YamlEditor
                         ? Fill(text, way, rest, value, newline)
                     : Append(text, way.Count, node, before.Count, rest, key, value, newline)
                 );
+                written += changes[^1].Text.Length;
+                DocumentEditor.CheckWritten(written);
                 before.Add(rest.Length == 0 ? "" : rest[0]);
             }
 
@@ -272,6 +275,8 @@ internal static class YamlEditor
 
     private static string Lines(string[] rest, string value, string indent, string newline)
     {
+        // At most two parts share a line: the dash of a list and the name after it.
+        DocumentEditor.CheckWritten((long)indent.Length * (rest.Length / 2));
         var name = YamlText.Name(rest[0]);
         return rest.Length == 1
             ? $"{indent}{name}: {YamlText.Quote(value)}"
