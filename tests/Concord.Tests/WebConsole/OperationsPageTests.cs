@@ -84,6 +84,15 @@ public sealed class OperationsPageTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
+    public async Task A_very_deep_prefix_has_links_to_its_first_levels_only()
+    {
+        var page = await _visitor.OpenAsync("keys?prefix=" + new string('/', 100));
+
+        Assert.Equal(32, page.QuerySelectorAll("nav.crumbs a").Length);
+        Assert.Equal(new string('/', 69), page.QuerySelector("h1")!.TextContent);
+    }
+
+    [Fact]
     public async Task A_long_level_has_pages()
     {
         for (var i = 0; i < 201; i++)

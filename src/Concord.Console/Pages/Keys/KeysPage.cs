@@ -21,6 +21,9 @@ public sealed record KeysModel(
 /// <summary>The keys of the store as a tree, a level at a time.</summary>
 internal static class KeysPage
 {
+    /// <summary>Each level has a link with its whole prefix, so thousands of them would fill the memory.</summary>
+    private const int LevelsMax = 32;
+
     public static void Map(PageRoutes pages) => pages.Get("keys", ShowAsync);
 
     private static async Task ShowAsync(Visit visit)
@@ -63,14 +66,14 @@ internal static class KeysPage
         }
     }
 
-    /// <summary>A prefix, split at its slashes.</summary>
+    /// <summary>A prefix, split at its slashes. The last level of a very deep one has all the rest.</summary>
     public static IReadOnlyList<(string Name, string Prefix)> Levels(ByteString prefix)
     {
         var levels = new List<(string, string)>();
         for (var begin = 0; begin < prefix.Length; )
         {
             var slash = prefix.Span[begin..].IndexOf((byte)'/');
-            var end = slash < 0 ? prefix.Length : begin + slash + 1;
+            var end = slash < 0 || levels.Count == LevelsMax - 1 ? prefix.Length : begin + slash + 1;
             levels.Add(
                 (
                     KeyText.Of(ByteString.CopyFrom(prefix.Span[begin..end])),
