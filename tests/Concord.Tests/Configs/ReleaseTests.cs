@@ -119,6 +119,22 @@ public sealed class ReleaseTests
     }
 
     [Fact]
+    public async Task An_empty_object_that_becomes_null_is_a_change_that_can_be_seen()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/prod", ConfigFormat.Json, """{"a":{},"b":null,"c":{},"d":null}""");
+        await centre.PublishAsync("orders/prod");
+        await centre.PutAsync("orders/prod", ConfigFormat.Json, """{"a":null,"b":{},"c":{},"d":null}""");
+
+        var outcome = await centre.PublishAsync("orders/prod");
+
+        Assert.Equal(
+            [("a", "{}", false, "", true), ("b", "", true, "{}", false)],
+            outcome.Plan.Changes.Select(static one => (one.Key, one.Old, one.OldIsNull, one.New, one.NewIsNull))
+        );
+    }
+
+    [Fact]
     public async Task An_unexpected_release_is_a_conflict_with_both_sides()
     {
         await using var centre = new ConfigCentre();

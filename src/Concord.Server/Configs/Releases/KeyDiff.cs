@@ -16,7 +16,10 @@ internal enum KeyChangeKind : byte
 /// </summary>
 internal sealed record KeyDifference(ConfigPath Path, string Key, KeyChangeKind Kind, string? Old, string? New)
 {
-    /// <summary>The document has null or an empty object there. The text is empty then.</summary>
+    /// <summary>
+    /// The document has null or an empty object there. The text is empty then. If one of them becomes the other, the
+    /// object has the text <c>{}</c> instead.
+    /// </summary>
     public bool OldIsNull { get; init; }
 
     public bool NewIsNull { get; init; }
@@ -43,11 +46,13 @@ internal readonly record struct Written(string? Text, bool IsNull, bool IsKept)
 
 internal static class KeyDiff
 {
+    private const string EmptyObject = "{}";
+
     /// <summary>The changed keys, in byte order. There are none if only comments, order or spacing differ.</summary>
     public static IEnumerable<KeyDifference> Of(ConfigPath path, ConfigDocument? before, ConfigDocument? after)
     {
-        var old = Settings(path, before);
-        var now = Settings(path, after);
+        var old = Settings(path, before, EmptyObject);
+        var now = Settings(path, after, EmptyObject);
         return old
             .Keys.Union(now.Keys, KeyText.Identity)
             .Order(KeyText.ByteOrder)
@@ -65,17 +70,32 @@ internal static class KeyDiff
         {
             (false, _) => new(path, key, KeyChangeKind.Added, null, after.Text) { NewIsNull = after.IsNull },
             (_, false) => new(path, key, KeyChangeKind.Removed, before.Text, null) { OldIsNull = before.IsNull },
-            _ => before == after
-                ? null
-                : new(path, key, KeyChangeKind.Changed, before.Text, after.Text)
-                {
-                    OldIsNull = before.IsNull,
-                    NewIsNull = after.IsNull,
-                },
+            _ when before == after => null,
+            // Null removes the keys of lower layers, and an empty object does not.
+            _ when before.IsNull && after.IsNull => new(
+                path,
+                key,
+                KeyChangeKind.Changed,
+                before.Shape ?? "",
+                after.Shape ?? ""
+            )
+            {
+                OldIsNull = before.Shape is null,
+                NewIsNull = after.Shape is null,
+            },
+            _ => new(path, key, KeyChangeKind.Changed, before.Text, after.Text)
+            {
+                OldIsNull = before.IsNull,
+                NewIsNull = after.IsNull,
+            },
         };
 
     /// <summary>The settings in a document, as written. There are none without a document.</summary>
-    public static Dictionary<string, Written> Settings(ConfigPath path, ConfigDocument? document)
+    public static Dictionary<string, Written> Settings(ConfigPath path, ConfigDocument? document) =>
+        Settings(path, document, null);
+
+    /// <param name="emptyObject">The shape of an empty object. Without one, it equals null.</param>
+    private static Dictionary<string, Written> Settings(ConfigPath path, ConfigDocument? document, string? emptyObject)
     {
         if (document is null)
         {
@@ -97,7 +117,11 @@ internal static class KeyDiff
                 .Of(document.Parse(path.Name))
                 .ToDictionary(
                     static setting => setting.Key,
-                    setting => Written.Of(setting.Value, document.KeepsReferences is true),
+                    setting =>
+                        Written.Of(setting.Value, document.KeepsReferences is true) with
+                        {
+                            Shape = setting.Value.Kind == ScalarKind.EmptyObject ? emptyObject : null,
+                        },
                     KeyText.Identity
                 );
     }
