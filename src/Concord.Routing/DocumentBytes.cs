@@ -65,10 +65,13 @@ public static partial class DocumentBytes
                 is { Success: true } declaration
         )
         {
-            return Decode(
-                IsUtf8(bytes, end, declaration.Groups[1].Value) ? Utf8 : Named(declaration.Groups[1].Value),
-                bytes
-            );
+            var name = declaration.Groups[1].Value;
+            if (!IsUtf8(bytes, end, name))
+            {
+                return Decode(Named(name), bytes);
+            }
+
+            RefuseAmbiguous(bytes, name);
         }
 
         if (end < 0)
@@ -96,6 +99,23 @@ public static partial class DocumentBytes
             declared.StartsWith("utf", StringComparison.OrdinalIgnoreCase)
             || bytes.IndexOfAnyInRange((byte)0x80, (byte)0xFF) >= 0
         );
+
+    /// <summary>
+    /// Many Chinese, Japanese and Korean words in their own code pages are valid UTF-8 by chance, with two bytes for a
+    /// letter. In real UTF-8 these languages need three bytes, which seldom happens by chance.
+    /// </summary>
+    private static void RefuseAmbiguous(ReadOnlySpan<byte> utf8, string declared)
+    {
+        var at = utf8.IndexOfAnyInRange((byte)0x80, (byte)0xFF);
+        if (
+            at >= 0
+            && !utf8.ContainsAnyInRange((byte)0xE0, (byte)0xFF)
+            && CodePagesEncodingProvider.Instance.GetEncoding(declared) is { IsSingleByte: false }
+        )
+        {
+            throw Fault(utf8, at, $"declares {declared}, but may be UTF-8, which gives other letters.", declared);
+        }
+    }
 
     /// <summary>
     /// The encoding of a byte order mark, or of UTF-16 and UTF-32 without one: the zero bytes of the first letter
@@ -162,7 +182,7 @@ public static partial class DocumentBytes
                 DecoderFallback.ExceptionFallback
             ) ?? Encoding.GetEncoding(name, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
         }
-        catch (ArgumentException)
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
             throw new DocumentEncodingException($"is in the encoding '{name}', which is not known.", 0, 0);
         }
@@ -185,11 +205,21 @@ public static partial class DocumentBytes
         return -1;
     }
 
-    private static DocumentEncodingException Fault(ReadOnlySpan<byte> bytes, int at, string message)
+    private static DocumentEncodingException Fault(
+        ReadOnlySpan<byte> bytes,
+        int at,
+        string message,
+        string? likely = null
+    )
     {
         var before = bytes[..at];
         var line = before.Count((byte)'\n') + 1;
-        return new(message, line, Encoding.UTF8.GetCharCount(before[(before.LastIndexOf((byte)'\n') + 1)..]) + 1);
+        return new(
+            message,
+            line,
+            Encoding.UTF8.GetCharCount(before[(before.LastIndexOf((byte)'\n') + 1)..]) + 1,
+            likely
+        );
     }
 
     [GeneratedRegex(
@@ -201,9 +231,17 @@ public static partial class DocumentBytes
 
 /// <param name="message">The rest of a sentence whose subject is the document.</param>
 /// <param name="line">The line of the first invalid byte, from 1. 0 if there is none.</param>
-public sealed class DocumentEncodingException(string message, int line, int column) : Exception(message)
+/// <param name="likely">The encoding that the document declares, if it may also be UTF-8.</param>
+public sealed class DocumentEncodingException(string message, int line, int column, string? likely = null)
+    : Exception(message)
 {
-    public const string Remedy = "Save it as UTF-8, or name its encoding, such as windows-1252";
+    /// <summary>The encoding for an example of how to name one.</summary>
+    public string Example => likely ?? "windows-1252";
+
+    public string Remedy =>
+        likely is null
+            ? $"Save it as UTF-8, or name its encoding, such as {Example}"
+            : $"Name its encoding, utf-8 or {likely}";
 
     public int Line => line;
 

@@ -116,7 +116,7 @@ internal static class DocumentFiles
             throw new CommandException(
                 ExitCode.Usage,
                 $"'{file}' {e.Message}",
-                $"{place}{DocumentEncodingException.Remedy}: --encoding windows-1252"
+                $"{place}{e.Remedy}: --encoding {e.Example}"
             );
         }
     }

@@ -42,6 +42,25 @@ public sealed class DocumentBytesTests
         Assert.Equal(expected, DocumentBytes.Decode(Encoding.UTF8.GetBytes(declared), "xml"));
     }
 
+    [Theory]
+    [InlineData("GB2312", "系统")]
+    [InlineData("GBK", "目录")]
+    [InlineData("EUC-KR", "치")]
+    public void Xml_that_is_valid_utf8_by_chance_is_not_guessed(string name, string value)
+    {
+        var encoding = CodePagesEncodingProvider.Instance.GetEncoding(name)!;
+        var bytes = encoding.GetBytes($"<?xml version='1.0' encoding='{name}'?>\n<a>{value}</a>");
+
+        var fault = Assert.Throws<DocumentEncodingException>(() => DocumentBytes.Decode(bytes, "xml"));
+
+        Assert.Equal((2, 4), (fault.Line, fault.Column));
+        Assert.EndsWith($"<a>{value}</a>", DocumentBytes.Decode(bytes, "xml", fault.Example), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_encoding_that_the_runtime_has_disabled_is_refused() =>
+        Assert.Throws<DocumentEncodingException>(() => DocumentBytes.Decode("a"u8, "ini", "utf-7"));
+
     [Fact]
     public void Properties_are_latin_1_by_javas_custom_and_others_are_not_guessed()
     {

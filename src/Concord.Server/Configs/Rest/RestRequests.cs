@@ -108,7 +108,7 @@ internal static class RestRequests
                     ConfigErrorCode.MalformedDocument,
                     $"The document {e.Message}",
                     DocumentTree.DocumentField,
-                    $"{Concord.Routing.DocumentEncodingException.Remedy}: Content-Type: …; charset=windows-1252."
+                    $"{e.Remedy}: Content-Type: …; charset={e.Example}."
                 )
                 {
                     Line = e.Line,
