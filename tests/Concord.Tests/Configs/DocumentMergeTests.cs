@@ -51,6 +51,23 @@ public sealed class DocumentMergeTests
             };
     }
 
+    [Theory]
+    [InlineData("Yaml", "a: 1\nb: yes\n", "a: 1\nb: no\nc: 0644\nd: 2020-01-01 10:00:00\ne: \"off\"\nf: -.inf\n")]
+    [InlineData("Yaml", "a: 1\nb: [x, y]\nc: {d: x}\n", "a: 1\nb: [12:30, off]\nc: {d: 12:30}\n")]
+    [InlineData("Toml", "a = 1\nb = 3 # x\n", "a = 1\nb = 2_000 # x\nc = 0o644\nd = 2020-01-01\ne = inf\n")]
+    [InlineData("Env", "a=1\nURL=x\n", "a=1\nHOST=h\nAPI=$HOST/api\nURL=$API/x\n")]
+    [InlineData("Env", "# top\na=1\nb=2\n", "# top\nz=0\na=1\ns.x=3\n")]
+    public void Other_programs_read_merged_values_as_their_author_meant(string format, string before, string theirs)
+    {
+        var merged = DocumentMerge.Merge(ConfigCentre.Path("orders/prod"), Of(before), Of(theirs), Of(WithA(before)));
+
+        Assert.Equal(WithA(theirs), merged.Document?.Text);
+
+        ConfigDocument Of(string text) => ConfigDocument.From(Enum.Parse<ConfigFormat>(format), text);
+
+        static string WithA(string text) => text.Insert(text.IndexOf('1', StringComparison.Ordinal), "7");
+    }
+
     [Fact]
     public void A_list_stays_a_list_and_equal_texts_do_not_collide()
     {

@@ -22,14 +22,15 @@ internal static partial class CopiedValues
     {
         if (!HasKinds(document) || !HasKinds(source))
         {
-            return SpelledAs(source, DocumentEditor.Edit(document, name, set, remove), set);
+            return EditLines(document, source, name, set, remove);
         }
 
+        var bare = BareValues(source, document.Format);
         var texts = new Dictionary<string, string>(set, KeyText.Identity);
         var literals = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (key, value) in FlatSettings.Of(source.Parse(name)))
         {
-            if (texts.ContainsKey(key) && LiteralOf(value) is { } literal)
+            if (texts.ContainsKey(key) && (bare.GetValueOrDefault(key) ?? LiteralOf(value)) is { } literal)
             {
                 texts[key] = $"concord literal {literals.Count}";
                 literals.Add(QuotedText.Of(texts[key]), literal);
@@ -45,24 +46,46 @@ internal static partial class CopiedValues
         document.Format is ConfigFormat.Json or ConfigFormat.Yaml or ConfigFormat.Toml;
 
     /// <summary>
+    /// The values that must stay without quotes. Concord reads <c>no</c>, <c>0644</c> and dates as texts, but a program
+    /// that reads the exported file may not.
+    /// </summary>
+    private static Dictionary<string, string> BareValues(ConfigDocument source, ConfigFormat into) =>
+        (source.Format, into) switch
+        {
+            (ConfigFormat.Yaml, ConfigFormat.Yaml) => YamlEditor.BareValues(source.Text),
+            (ConfigFormat.Toml, ConfigFormat.Toml) => TomlEditor.BareValues(source.Text),
+            _ => [],
+        };
+
+    /// <summary>
     /// Writes the copied settings as their author did. Concord reads <c>'pa$word'</c> and <c>"pa$word"</c> alike, but a
     /// shell does not. In INI, many programs take a <c>;</c> without quotes as the start of a comment.
     /// </summary>
-    private static ConfigDocument SpelledAs(
+    private static ConfigDocument EditLines(
+        ConfigDocument document,
         ConfigDocument source,
-        ConfigDocument edited,
-        IEnumerable<KeyValuePair<string, string>> set
+        string name,
+        IReadOnlyCollection<KeyValuePair<string, string>> set,
+        IReadOnlyCollection<string> remove
     )
     {
         if (
-            source.Format != edited.Format
+            source.Format != document.Format
             || source.Format is not (ConfigFormat.Env or ConfigFormat.Ini)
-            || (source.KeepsReferences is true) != (edited.KeepsReferences is true)
+            || (source.KeepsReferences is true) != (document.KeepsReferences is true)
         )
         {
-            return edited;
+            return DocumentEditor.Edit(document, name, set, remove);
         }
 
+        var isEnv = source.Format == ConfigFormat.Env;
+        var present = Places(document.Text).Select(static place => place.Key).ToHashSet(KeyText.Identity);
+        var edited = DocumentEditor.Edit(
+            document,
+            name,
+            [.. set.Where(pair => !isEnv || present.Contains(pair.Key))],
+            remove
+        );
         var (from, into) = (source.Text, edited.Text);
         var keys = set.Select(static pair => pair.Key).ToHashSet(KeyText.Identity);
         var changes = Places(into)
@@ -75,10 +98,11 @@ internal static partial class CopiedValues
                 KeyText.Identity
             );
         var text = TextChange.Apply(into, changes);
+        text = isEnv ? EnvEditor.CopyMissing(text, from, keys) : text;
         return ConfigDocument.From(edited.Format, text) with { KeepsReferences = edited.KeepsReferences };
 
         IEnumerable<(string Key, int Start, int End)> Places(string whole) =>
-            source.Format == ConfigFormat.Env ? EnvEditor.Places(whole) : IniEditor.Places(whole);
+            isEnv ? EnvEditor.Places(whole) : IniEditor.Places(whole);
     }
 
     /// <summary>Null for a text that no editor would write as something else.</summary>

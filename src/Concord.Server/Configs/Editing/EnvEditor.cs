@@ -56,6 +56,32 @@ internal static partial class EnvEditor
         );
     }
 
+    /// <summary>
+    /// Copies those of <paramref name="keys"/> that the text lacks. Each one follows the settings that it follows in
+    /// <paramref name="source"/>, because a shell knows only the variables above a line.
+    /// </summary>
+    public static string CopyMissing(string text, string source, HashSet<string> keys)
+    {
+        var lines = EnvReader.LinesOf(text);
+        var present = lines.ToLookup(static line => line.Key, KeyText.Identity);
+        var newline = TextChange.NewLineOf(text);
+        var at = lines is [var first, ..] ? text.AsSpan(0, first.Start).LastIndexOf('\n') + 1 : text.Length;
+        var changes = new List<TextChange>();
+        foreach (var line in EnvReader.LinesOf(source))
+        {
+            if (present.Contains(line.Key))
+            {
+                at = Math.Max(at, TextChange.LineEnd(text, present[line.Key].Last().End));
+            }
+            else if (keys.Contains(line.Key))
+            {
+                changes.Add(new(at, at, source[line.Start..line.ValueEnd] + newline, 0));
+            }
+        }
+
+        return TextChange.Apply(text, changes);
+    }
+
     /// <summary>The place of each setting, with its <c>export</c> and its quotes.</summary>
     public static IEnumerable<(string Key, int Start, int End)> Places(string text) =>
         EnvReader.LinesOf(text).Select(static line => (line.Key, line.Start, line.ValueEnd));

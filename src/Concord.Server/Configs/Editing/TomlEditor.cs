@@ -108,6 +108,16 @@ internal static partial class TomlEditor
         static TextChange Cut(SyntaxNodeBase node) => new(node.Span.Start.Offset, node.Span.End.Offset + 1, "");
     }
 
+    /// <summary>The numbers and dates as they are written, by their keys.</summary>
+    public static Dictionary<string, string> BareValues(string text) =>
+        new Places(Parse(text, "set"))
+            .Values.Where(static pair => pair.Value is IntegerValueSyntax or FloatValueSyntax or DateTimeValueSyntax)
+            .ToDictionary(
+                static pair => pair.Key,
+                pair => text[pair.Value.Span.Start.Offset..(pair.Value.Span.End.Offset + 1)],
+                KeyText.Identity
+            );
+
     private static bool IsValid(string text) =>
         SyntaxParser.Parse(text, sourceName: null, validate: false) is { HasErrors: false } document
         && TomlConflicts.FirstOfMany(document) is null

@@ -142,6 +142,31 @@ internal static class YamlEditor
         return text;
     }
 
+    /// <summary>The values without quotes that some readers do not take as texts, by their keys.</summary>
+    public static Dictionary<string, string> BareValues(string text)
+    {
+        var values = new Dictionary<string, string>(KeyText.Identity);
+        Add(YamlSyntax.Read(text, "set"), null);
+        return values;
+
+        void Add(YamlSyntax? node, string? parent)
+        {
+            foreach (var member in node?.Members ?? [])
+            {
+                var key = KeyText.Join(parent, member.Name);
+                if (
+                    member.Value.Scalar is { Style: ScalarStyle.Plain, Tag.IsEmpty: true } scalar
+                    && YamlText.MayHaveKind(scalar.Value)
+                )
+                {
+                    values.TryAdd(key, scalar.Value);
+                }
+
+                Add(member.Value, key);
+            }
+        }
+    }
+
     /// <summary>The place of a member's key or dash, and the place after its last character.</summary>
     private static (int Start, int Last) PlaceOf(string text, YamlSyntax parent, YamlSyntax.Member member, string key)
     {

@@ -14,6 +14,12 @@ internal static partial class YamlText
 
     public static bool IsPlain(string text) => Plain().IsMatch(text) && !Keyword().IsMatch(text);
 
+    /// <summary>True if the text, without quotes, may be a boolean, a number or a time in YAML 1.1 or 1.2.</summary>
+    public static bool MayHaveKind(string text) => Keyword().IsMatch(text) || NumberOrTime().IsMatch(text);
+
+    [GeneratedRegex(@"\A[+-]?[0-9.][A-Za-z0-9_.+-]*(?:[: ][A-Za-z0-9_.+-]+)*\z")]
+    private static partial Regex NumberOrTime();
+
     [GeneratedRegex(@"\A[A-Za-z_][A-Za-z0-9_./-]*\z")]
     private static partial Regex Plain();
 
