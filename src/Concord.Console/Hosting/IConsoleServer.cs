@@ -43,6 +43,10 @@ public interface IConsoleServer
     /// <summary>The <see cref="Api"/> for one page. Its answers count for the memory of that request.</summary>
     CallInvoker ApiFor(HttpContext http);
 
+    /// <summary>Counts memory that a page is about to use. A negative number gives it back.</summary>
+    /// <exception cref="RpcException">There is no room for it.</exception>
+    void Count(HttpContext http, long bytes);
+
     /// <summary>What a call must carry so that the API applies the visitor's rights to it.</summary>
     Metadata CallsFor(HttpContext http, string? session);
 

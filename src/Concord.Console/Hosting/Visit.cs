@@ -21,6 +21,7 @@ public sealed class Visit
     private readonly ConsoleHost _host;
     private readonly string? _session;
     private string? _token;
+    private long _renderingBytes;
 
     internal Visit(ConsoleHost host, HttpContext http, Visitor visitor, string? session)
     {
@@ -108,11 +109,35 @@ public sealed class Visit
         }
     }
 
+    /// <summary>Counts memory that a part of the page needs until the page is made.</summary>
+    /// <exception cref="RpcException">There is no room for it.</exception>
+    internal void CountWhileRendering(long bytes)
+    {
+        _renderingBytes += bytes;
+        Server.Count(Http, bytes);
+    }
+
+    private async Task<string> RenderAsync(Dictionary<string, object?> parameters)
+    {
+        try
+        {
+            return await _host.RenderAsync<Shared.Root>(parameters);
+        }
+        finally
+        {
+            // The text of the page needs the room now.
+            if (Interlocked.Exchange(ref _renderingBytes, 0) is > 0 and var bytes)
+            {
+                Server.Count(Http, -bytes);
+            }
+        }
+    }
+
     /// <summary>Answers with a page.</summary>
     public async Task ShowAsync<TPage>(object model, int status = StatusCodes.Status200OK)
         where TPage : IComponent
     {
-        var html = await _host.RenderAsync<Shared.Root>(
+        var html = await RenderAsync(
             new Dictionary<string, object?>
             {
                 [nameof(Shared.Root.Visit)] = this,

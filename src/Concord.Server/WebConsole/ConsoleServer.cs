@@ -64,7 +64,9 @@ internal sealed class ConsoleServer(
         return (own, others);
     }
 
-    public CallInvoker ApiFor(HttpContext http) => Api.Intercept(new PageMemory(http));
+    public CallInvoker ApiFor(HttpContext http) => Api.Intercept(PageMemory.Of(http));
+
+    public void Count(HttpContext http, long bytes) => PageMemory.Of(http).Count(bytes);
 
     public Metadata CallsFor(HttpContext http, string? session)
     {

@@ -24,6 +24,22 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
 
     private long _held;
 
+    public static PageMemory Of(HttpContext http)
+    {
+        var memory = http.Features.Get<PageMemory>() ?? new(http);
+        http.Features.Set(memory);
+        return memory;
+    }
+
+    /// <exception cref="RpcException">There is no room for so many more bytes.</exception>
+    public void Count(long bytes)
+    {
+        if (_share?.TryHoldList(Interlocked.Add(ref _held, bytes)) == false)
+        {
+            throw new RpcException(new(_refusal, CallGate.Message + " Try again after a pause."));
+        }
+    }
+
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         TRequest request,
         ClientInterceptorContext<TRequest, TResponse> context,
@@ -43,10 +59,11 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
     private async Task<TResponse> CountAsync<TResponse>(Task<TResponse> answering)
     {
         var answer = await answering;
-        return
-            (answer as IMessage)?.CalculateSize() is > LeanCall.SmallBytes and int bytes
-            && _share?.TryHoldList(Interlocked.Add(ref _held, (long)Copies * bytes)) == false
-            ? throw new RpcException(new(_refusal, CallGate.Message + " Try again after a pause."))
-            : answer;
+        if ((answer as IMessage)?.CalculateSize() is > LeanCall.SmallBytes and int bytes)
+        {
+            Count((long)Copies * bytes);
+        }
+
+        return answer;
     }
 }

@@ -99,6 +99,16 @@ public sealed class ConfigMemoryTests
     public void The_hashes_for_Redis_clients_follow_the_memory(long memoryBytes, long hashBytes) =>
         Assert.Equal(hashBytes, MemoryShare.HashBytes(memoryBytes));
 
+    [Fact]
+    public async Task A_page_counts_its_rows_of_changes_before_it_makes_them()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        await PublishAsync(http, keys: 300);
+
+        await RequireRefusalAsync(server, http, "/console/releases/1", HttpStatusCode.UnprocessableEntity);
+    }
+
     private static async Task RequireRefusalAsync(
         AuthServer server,
         HttpClient http,
