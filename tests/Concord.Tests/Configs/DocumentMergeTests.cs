@@ -69,6 +69,22 @@ public sealed class DocumentMergeTests
     }
 
     [Fact]
+    public void Overridden_parts_of_YAML_take_little_memory_in_a_merge()
+    {
+        var groups = string.Concat(Enumerable.Repeat($"{{{new string('k', 500)}: ", 25));
+        var overridden = $"{groups}[{string.Join(',', Enumerable.Repeat(0, 5000))}]{new string('}', 25)}";
+        var theirs = Yaml($"a: 1\nb: no\n<<: {{b: {overridden}}}\n");
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var merged = DocumentMerge.Merge(ConfigCentre.Path("orders/prod"), Yaml("a: 1\n"), theirs, Yaml("a: 2\n"));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 48 << 20);
+        Assert.Equal("a: 2\nb: no\n", merged.Document?.Text);
+
+        static ConfigDocument Yaml(string text) => ConfigDocument.From(ConfigFormat.Yaml, text);
+    }
+
+    [Fact]
     public void A_list_stays_a_list_and_equal_texts_do_not_collide()
     {
         var merged = DocumentMerge.Merge(

@@ -151,7 +151,8 @@ internal static class YamlEditor
 
         void Add(YamlSyntax? node, string? parent)
         {
-            foreach (var member in node?.Members ?? [])
+            // The reader does not count what '<<' brings in and the mapping overrides. Its keys could fill the memory.
+            foreach (var member in node?.Members.Where(static member => member.Name != "<<") ?? [])
             {
                 var key = KeyText.Join(parent, member.Name);
                 if (
