@@ -2,6 +2,7 @@ using Concord.Server.Configs;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Releases;
+using Concord.Server.Configs.Views;
 
 namespace Concord.Tests.Configs;
 
@@ -132,6 +133,36 @@ public sealed class ReleaseTests
             [("a", "{}", false, "", true), ("b", "", true, "{}", false)],
             outcome.Plan.Changes.Select(static one => (one.Key, one.Old, one.OldIsNull, one.New, one.NewIsNull))
         );
+    }
+
+    [Theory]
+    [InlineData("orders", "default")]
+    [InlineData("orders", "production")]
+    [InlineData("shared", "default")]
+    [InlineData("shared", "prod")]
+    public async Task An_importer_is_checked_under_both_names_that_an_earlier_version_left(string both, string listedIn)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/prod", "db=one");
+        await centre.ReleaseAsync("orders/prod", "a=1");
+        await centre.WriteAsync(
+            ConfigKeys.Draft(ConfigCentre.Path($"{both}/production")),
+            Records.Encode(new DraftRecord(ConfigFormat.Properties, "db=one", false, "ann", 0, 0))
+        );
+        await centre.PublishAsync($"{both}/production");
+        await centre.PutAsync($"orders/{listedIn}/imports", ConfigFormat.Json, """["shared"]""");
+        await centre.PublishAsync($"orders/{listedIn}");
+        await centre.ReleaseAsync("orders/production", "url=${db}");
+
+        await ConfigErrors.Of(
+            () => centre.ReleaseAsync("shared/production", "other=1"),
+            ConfigErrorCode.UnresolvedReference,
+            "targets"
+        );
+
+        Assert.Equal("db=one url=one", centre.Settings("orders", "production"));
+        var other = await centre.ReleaseAsync($"{both}/prod", "db=two");
+        Assert.DoesNotContain(new Scope("orders", "production"), other.Plan.Reaches);
     }
 
     [Fact]

@@ -18,10 +18,10 @@ internal static class AffectedScopes
                 .Distinct()
         )
         {
-            Add(after, changed.Application, ConfigNames.DefaultEnvironment, changed.Environment, affected);
+            Add(after, changed.Application, ConfigNames.DefaultEnvironment, changed, affected);
             foreach (var imports in before.Importing(changed.Application))
             {
-                Add(after, imports.Path.Application, imports.Path.Environment, changed.Environment, affected);
+                Add(after, imports.Path.Application, imports.Path.Environment, changed, affected);
             }
         }
 
@@ -59,31 +59,52 @@ internal static class AffectedScopes
 
     /// <param name="seenIn">The environment whose views contain the changed configuration. The default one stands for
     /// all.</param>
-    /// <param name="changed">The environment in which it was changed. The default one stands for all.</param>
+    /// <param name="changed">Where it was changed. The default environment stands for all.</param>
     private static void Add(
         ConfigState after,
         string application,
         string seenIn,
-        string changed,
+        Scope changed,
         HashSet<Scope> affected
     )
     {
-        changed = after.Spelled(application, changed);
-        if (seenIn != ConfigNames.DefaultEnvironment && changed != ConfigNames.DefaultEnvironment && seenIn != changed)
-        {
-            return;
-        }
-
-        var environment = changed == ConfigNames.DefaultEnvironment ? seenIn : changed;
-        if (environment == ConfigNames.DefaultEnvironment)
-        {
-            affected.UnionWith(Environments(after, application).Select(one => new Scope(application, one)));
-        }
-        else
-        {
-            affected.Add(new(application, environment));
-        }
+        var environment =
+            changed.Environment == ConfigNames.DefaultEnvironment
+                ? seenIn
+                : after.Spelled(application, changed.Environment);
+        IEnumerable<string> environments =
+            environment == ConfigNames.DefaultEnvironment ? Environments(after, application) : [environment];
+        affected.UnionWith(
+            environments
+                .SelectMany(one => NamesOf(after, application, one))
+                .Where(name => Serves(after, changed, name) && Serves(after, new(application, seenIn), name))
+                .Select(name => new Scope(application, name))
+        );
     }
+
+    /// <summary>True if services that ask for the environment by this name get what is in the scope.</summary>
+    private static bool Serves(ConfigState state, Scope scope, string name) =>
+        scope.Environment == ConfigNames.DefaultEnvironment
+        || scope.Environment == state.Spelled(scope.Application, name);
+
+    /// <summary>
+    /// The names of an environment that lead to different views. There are two if the application or one of its imports
+    /// has both from an earlier version (<see cref="EnvironmentNames"/>). The other name does not count if everything
+    /// in it is withdrawn.
+    /// </summary>
+    private static string[] NamesOf(ConfigState state, string application, string environment) =>
+        EnvironmentNames.Twin(environment) is { } twin
+        && ((string[])[ConfigNames.DefaultEnvironment, environment, twin])
+            .SelectMany(one => Imported(state, application, one))
+            .Prepend(application)
+            .Any(one => state.Exists(one, environment) && state.PublishedEnvironments(one).Contains(twin))
+            ? [environment, twin]
+            : [environment];
+
+    private static IEnumerable<string> Imported(ConfigState state, string application, string environment) =>
+        state.Head(new(application, environment, ConfigNames.ImportsName, Labels.Empty)) is { Removed: false } head
+            ? state.Imports(head).Select(static import => import.Application).Distinct()
+            : [];
 
     /// <summary>
     /// The environments of the application and of what it imports. If there are none, the defaults serve everybody.
@@ -92,14 +113,7 @@ internal static class AffectedScopes
     private static SortedSet<string> Environments(ConfigState state, string application)
     {
         var environments = state.PublishedEnvironments(application);
-        var imports = state.Head(
-            new(application, ConfigNames.DefaultEnvironment, ConfigNames.ImportsName, Labels.Empty)
-        );
-        foreach (
-            var imported in (imports is { Removed: false } ? state.Imports(imports) : [])
-                .Select(static import => import.Application)
-                .Distinct()
-        )
+        foreach (var imported in Imported(state, application, ConfigNames.DefaultEnvironment))
         {
             environments.UnionWith(state.PublishedEnvironments(imported));
         }
