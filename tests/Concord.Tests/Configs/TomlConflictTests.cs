@@ -3,7 +3,7 @@ using Concord.Server.Configs.Model;
 
 namespace Concord.Tests.Configs;
 
-/// <summary>The library quotes the earlier definition for each key that contradicts it.</summary>
+/// <summary>Keys that contradict an earlier definition, and keys that only seem to.</summary>
 public sealed class TomlConflictTests
 {
     [Theory]
@@ -30,8 +30,25 @@ public sealed class TomlConflictTests
     [InlineData("[kN.a.b]\nc = 1\n[kN]\nd.e = 2\n[kN.d.f]\ng = 3\n")]
     [InlineData("a.kN = [{ b.c = 1, b.d = 2 }, { b.c = 3 }]\n")]
     [InlineData("[kN.b.c]\nx = 1\n[kN]\nb.d = 1\n")]
+    [InlineData("[[s]]\n[[s.r]]\np = 1\n[[s]]\nr = []\n")]
+    [InlineData("[[s]]\n[s.t]\nx = 1\n[[s]]\nt = 1\n")]
+    [InlineData("[[s]]\n[s.t]\nx = 1\n[[s]]\nt.y = 1\n")]
     public void Names_that_may_be_repeated_are_no_conflicts(string lines) =>
         Assert.True(Document("", lines).Parse("application", isNew: true).Nodes > 1000);
+
+    [Theory]
+    [InlineData("x = 1\nb = 1\nb = 2\n", 2, 3)]
+    [InlineData("[[a]]\nb = { c = 1 }\n[a.b]\nd = 1\n", 2, 3)]
+    [InlineData("[a.b.c]\n[a]\nb.d = 1\n[a.b]\n", 3, 4)]
+    public void A_conflict_names_the_key_and_both_lines(string text, int earlier, int line)
+    {
+        var document = new ConfigDocument(ConfigFormat.Toml, text);
+
+        var refusal = Assert.Throws<ConfigException>(() => document.Parse("application", isNew: true));
+
+        Assert.Contains($"'b' is already defined in line {earlier} ", refusal.Error.Message, StringComparison.Ordinal);
+        Assert.Equal(line, refusal.Error.Line);
+    }
 
     private static ConfigDocument Document(string first, string line) =>
         new(

@@ -3,16 +3,13 @@ using Tomlyn.Syntax;
 namespace Concord.Server.Configs.Documents;
 
 /// <summary>
-/// Counts the keys that contradict an earlier definition. The validation of the library reports each of them with the
-/// whole text of that definition. So it must not see a document that has many: its messages would fill the memory.
+/// Finds a key that contradicts an earlier definition. The validation of the library is not used for this. It confuses
+/// the elements of an array of tables, so it refuses valid documents. It also quotes the whole earlier definition for
+/// each conflict, which can fill the memory.
 /// </summary>
 internal sealed class TomlConflicts
 {
-    /// <summary>The library explains up to so many, because its message is more exact.</summary>
-    private const int Most = 8;
-
-    private KeySyntax? _first;
-    private int _count;
+    private Conflict? _first;
 
     private enum Origin
     {
@@ -24,21 +21,21 @@ internal sealed class TomlConflicts
         Value,
     }
 
-    /// <summary>The first conflict of a document that has too many to be validated; otherwise null.</summary>
-    public static KeySyntax? FirstOfMany(DocumentSyntax document)
+    /// <summary>Null if the document has no conflict.</summary>
+    public static Conflict? First(DocumentSyntax document)
     {
-        var (conflicts, root) = (new TomlConflicts(), new Place(Origin.Header));
+        var (conflicts, root) = (new TomlConflicts(), new Dictionary<string, Place>(StringComparer.Ordinal));
         conflicts.Define(root, document.KeyValues);
         foreach (var table in document.Tables)
         {
             var origin = table is TableArraySyntax ? Origin.ArrayHeader : Origin.Header;
-            conflicts.Define(conflicts.Define(root, table.Name!, origin), table.Items);
+            conflicts.Define(conflicts.Define(root, table.Name!, origin).Children, table.Items);
         }
 
-        return conflicts._count > Most ? conflicts._first : null;
+        return conflicts._first;
     }
 
-    private void Define(Place table, IEnumerable<KeyValueSyntax> members)
+    private void Define(Dictionary<string, Place> table, IEnumerable<KeyValueSyntax> members)
     {
         foreach (var member in members)
         {
@@ -51,7 +48,7 @@ internal sealed class TomlConflicts
     {
         if (value is InlineTableSyntax table)
         {
-            Define(new(Origin.Value), table.Items.Select(static item => item.KeyValue!));
+            Define(new(StringComparer.Ordinal), table.Items.Select(static item => item.KeyValue!));
         }
         else if (value is ArraySyntax array)
         {
@@ -62,55 +59,57 @@ internal sealed class TomlConflicts
         }
     }
 
-    private Place Define(Place place, KeySyntax key, Origin origin)
+    private Place Define(Dictionary<string, Place> table, KeySyntax key, Origin origin)
     {
         var name = TomlReader.Name(key.Key!);
         foreach (var part in key.DotKeys)
         {
-            if (!place.Children.TryGetValue(name, out var next))
+            if (!table.TryGetValue(name, out var next))
             {
-                next = place.Children[name] = new(origin == Origin.Value ? Origin.DottedKey : Origin.Implied);
+                next = table[name] = new(origin == Origin.Value ? Origin.DottedKey : Origin.Implied, key);
             }
-            else if (
-                next.Origin == Origin.Value
-                || (origin == Origin.Value && next.Origin is Origin.Header or Origin.ArrayHeader)
-            )
+            else if ((next.Origin, origin) is (Origin.Implied, Origin.Value))
             {
-                Count(key);
+                (next.Origin, next.Key) = (Origin.DottedKey, key);
+            }
+            else if ((next.Origin, origin) is (Origin.Value, _) or (Origin.Header or Origin.ArrayHeader, Origin.Value))
+            {
+                _first ??= new(name, key, next.Key);
             }
 
-            (place, name) = (next, TomlReader.Name(part.Key!));
+            (table, name) = (next.Children, TomlReader.Name(part.Key!));
         }
 
         if (
-            !place.Children.TryGetValue(name, out var known)
+            !table.TryGetValue(name, out var known)
             || (known.Origin, origin) is (Origin.ArrayHeader, Origin.ArrayHeader)
         )
         {
-            return place.Children[name] = new(origin);
+            return table[name] = new(origin, key);
         }
 
         if ((known.Origin, origin) is (Origin.Implied, Origin.Header))
         {
-            known.Origin = origin;
+            (known.Origin, known.Key) = (origin, key);
         }
         else
         {
-            Count(key);
+            _first ??= new(name, key, known.Key);
         }
 
         return known;
     }
 
-    private void Count(KeySyntax key)
-    {
-        _first ??= key;
-        _count++;
-    }
+    /// <param name="Name">The part of the key that is defined already.</param>
+    /// <param name="Key">The key that contradicts.</param>
+    /// <param name="Earlier">The key of the earlier definition.</param>
+    internal sealed record Conflict(string Name, KeySyntax Key, KeySyntax Earlier);
 
-    private sealed class Place(Origin origin)
+    private sealed class Place(Origin origin, KeySyntax key)
     {
         public Origin Origin { get; set; } = origin;
+
+        public KeySyntax Key { get; set; } = key;
 
         public Dictionary<string, Place> Children => field ??= new(StringComparer.Ordinal);
     }

@@ -20,12 +20,7 @@ internal sealed class TomlReader
         DocumentSyntax document;
         try
         {
-            if (tree.IsNew)
-            {
-                RefuseManyConflicts(text);
-            }
-
-            document = SyntaxParser.ParseStrict(text, sourceName: null, validate: tree.IsNew);
+            document = SyntaxParser.ParseStrict(text, sourceName: null, validate: false);
         }
         catch (TomlException e) when (e.Message.Contains("maximum depth", StringComparison.Ordinal))
         {
@@ -46,17 +41,19 @@ internal sealed class TomlReader
             throw Malformed(fault.Message, fault.Span.Start.Line + 1, fault.Span.Start.Column + 1);
         }
 
+        if (tree.IsNew && TomlConflicts.First(document) is { } conflict)
+        {
+            var (line, column) = Position(conflict.Key);
+            throw Malformed(
+                $"The key '{Model.ConfigNames.Shorten(conflict.Name)}' is already defined in line "
+                    + $"{Position(conflict.Earlier).Line} and cannot be redefined.",
+                line,
+                column
+            );
+        }
+
         new TomlReader(tree).ReadDocument(document);
         return tree.Finish();
-    }
-
-    private static void RefuseManyConflicts(string text)
-    {
-        if (TomlConflicts.FirstOfMany(SyntaxParser.ParseStrict(text, sourceName: null, validate: false)) is { } key)
-        {
-            var (line, column) = Position(key);
-            throw Malformed("This key is already defined and cannot be redefined. Many others are too.", line, column);
-        }
     }
 
     private void ReadDocument(DocumentSyntax document)

@@ -120,8 +120,7 @@ internal static partial class TomlEditor
 
     private static bool IsValid(string text) =>
         SyntaxParser.Parse(text, sourceName: null, validate: false) is { HasErrors: false } document
-        && TomlConflicts.FirstOfMany(document) is null
-        && !SyntaxParser.Parse(text, sourceName: null, validate: true).HasErrors;
+        && TomlConflicts.First(document) is null;
 
     private static DocumentSyntax Parse(string text, string field)
     {
