@@ -68,6 +68,27 @@ public sealed class DocumentMergeTests
         static string WithA(string text) => text.Insert(text.IndexOf('1', StringComparison.Ordinal), "7");
     }
 
+    [Theory]
+    [InlineData("  debug: no\n  pool: 5\n")]
+    [InlineData("  debug: yes\n  pool: 5\n  mode: 0644\n")]
+    [InlineData("  pool: 9\n")]
+    public void Keys_of_YAML_still_follow_their_anchor_after_a_merge(string changed)
+    {
+        const string Unchanged = "  debug: yes\n  pool: 5\n";
+
+        var merged = DocumentMerge.Merge(
+            ConfigCentre.Path("orders/prod"),
+            Yaml(1, Unchanged),
+            Yaml(1, changed),
+            Yaml(2, Unchanged)
+        );
+
+        Assert.Equal(Yaml(2, changed).Text, merged.Document?.Text);
+
+        static ConfigDocument Yaml(int a, string shared) =>
+            ConfigDocument.From(ConfigFormat.Yaml, $"a: {a}\nshared: &all\n{shared}prod:\n  <<: *all\n  host: db\n");
+    }
+
     [Fact]
     public void Overridden_parts_of_YAML_take_little_memory_in_a_merge()
     {

@@ -37,7 +37,7 @@ internal static partial class CopiedValues
             }
         }
 
-        var marked = DocumentEditor.Edit(document, name, texts, remove).Text;
+        var marked = DocumentEditor.EditUnchecked(document, name, texts, remove).Text;
         var text = Placeholder().Replace(marked, match => literals.GetValueOrDefault(match.Value, match.Value));
         return ConfigDocument.From(document.Format, text) with { KeepsReferences = document.KeepsReferences };
     }

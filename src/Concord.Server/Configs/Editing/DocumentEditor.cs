@@ -20,6 +20,19 @@ internal static class DocumentEditor
         IReadOnlyCollection<string> remove
     )
     {
+        var edited = EditUnchecked(document, name, set, remove);
+        Verify(document, edited, name, set, remove);
+        return edited;
+    }
+
+    /// <summary>As <see cref="Edit"/>, but other keys may change too. The caller must check the result.</summary>
+    public static ConfigDocument EditUnchecked(
+        ConfigDocument document,
+        string name,
+        IReadOnlyCollection<KeyValuePair<string, string>> set,
+        IReadOnlyCollection<string> remove
+    )
+    {
         if (set.Count + remove.Count > ConfigLimits.KeysPerEdit)
         {
             throw new ConfigException(
@@ -50,9 +63,10 @@ internal static class DocumentEditor
             );
         }
 
-        var edited = ConfigDocument.From(document.Format, text) with { KeepsReferences = document.KeepsReferences };
-        Verify(document, edited, name, set, remove);
-        return edited;
+        return ConfigDocument.From(document.Format, text) with
+        {
+            KeepsReferences = document.KeepsReferences,
+        };
     }
 
     /// <summary>

@@ -146,24 +146,36 @@ internal static class YamlEditor
     public static Dictionary<string, string> BareValues(string text)
     {
         var values = new Dictionary<string, string>(KeyText.Identity);
-        Add(YamlSyntax.Read(text, "set"), null);
-        return values;
-
-        void Add(YamlSyntax? node, string? parent)
+        foreach (var (key, node) in Nodes(YamlSyntax.Read(text, "set"), null))
         {
-            // The reader does not count what '<<' brings in and the mapping overrides. Its keys could fill the memory.
-            foreach (var member in node?.Members.Where(static member => member.Name != "<<") ?? [])
+            if (
+                node.Scalar is { Style: ScalarStyle.Plain, Tag.IsEmpty: true } scalar
+                && YamlText.MayHaveKind(scalar.Value)
+            )
             {
-                var key = KeyText.Join(parent, member.Name);
-                if (
-                    member.Value.Scalar is { Style: ScalarStyle.Plain, Tag.IsEmpty: true } scalar
-                    && YamlText.MayHaveKind(scalar.Value)
-                )
-                {
-                    values.TryAdd(key, scalar.Value);
-                }
+                values.TryAdd(key, scalar.Value);
+            }
+        }
 
-                Add(member.Value, key);
+        return values;
+    }
+
+    /// <summary>The keys that do not get their values from another place, by an alias or <c>&lt;&lt;</c>.</summary>
+    public static HashSet<string> OwnKeys(string text) =>
+        Nodes(YamlSyntax.Read(text, "set"), null)
+            .Where(static one => !one.Node.IsAlias)
+            .Select(static one => one.Key)
+            .ToHashSet(KeyText.Identity);
+
+    private static IEnumerable<(string Key, YamlSyntax Node)> Nodes(YamlSyntax? node, string? parent)
+    {
+        // The reader does not count what '<<' brings in and the mapping overrides. Its keys could fill the memory.
+        foreach (var member in node?.Members.Where(static member => member.Name != "<<") ?? [])
+        {
+            var key = KeyText.Join(parent, member.Name);
+            foreach (var one in Nodes(member.Value, key).Prepend((key, member.Value)))
+            {
+                yield return one;
             }
         }
     }

@@ -17,6 +17,7 @@ internal sealed class YamlSyntax
         Scalar = start as ScalarEvent;
         IsBlockMapping = start is MappingStart { Style: MappingStyle.Block };
         IsBlockSequence = start is SequenceStart { Style: SequenceStyle.Block };
+        IsAlias = start is AnchorAlias;
         Start = start.Start;
         End = (int)start.End.Index;
     }
@@ -24,6 +25,8 @@ internal sealed class YamlSyntax
     public bool IsBlockMapping { get; }
 
     public bool IsBlockSequence { get; }
+
+    public bool IsAlias { get; }
 
     public ScalarEvent? Scalar { get; }
 

@@ -217,17 +217,38 @@ internal static partial class DocumentMerge
         var set = changes.FindAll(values.ContainsKey).ConvertAll(key => KeyValuePair.Create(key, values[key].Text!));
         removed.ForEach(key => expected.Remove(key));
         set.ForEach(pair => expected[pair.Key] = values[pair.Key]);
-        try
+        return Checked(AtAnchors) ?? Checked(KeyByKey);
+
+        // A key that inherits its value follows the anchor. With a line of its own it would miss later changes there.
+        ConfigDocument? AtAnchors()
         {
-            var edited =
-                changes.Count == 0 ? document
-                : path.IsImports ? DocumentEditor.Edit(document, path.Name, set, removed)
-                : CopiedValues.Edit(document, source, path.Name, set, removed);
-            return Changes(expected, settings.Of(edited)).Count == 0 ? edited : null;
+            if (path.IsImports || (document.Format, source.Format) is not (ConfigFormat.Yaml, ConfigFormat.Yaml))
+            {
+                return null;
+            }
+
+            var (from, into) = (YamlEditor.OwnKeys(source.Text), YamlEditor.OwnKeys(document.Text));
+            var (ownSet, ownRemoved) = (set.FindAll(pair => from.Contains(pair.Key)), removed.FindAll(into.Contains));
+            return ownSet.Count + ownRemoved.Count < changes.Count
+                ? CopiedValues.Edit(document, source, path.Name, ownSet, ownRemoved)
+                : null;
         }
-        catch (ConfigException)
+
+        ConfigDocument KeyByKey() =>
+            changes.Count == 0 ? document
+            : path.IsImports ? DocumentEditor.Edit(document, path.Name, set, removed)
+            : CopiedValues.Edit(document, source, path.Name, set, removed);
+
+        ConfigDocument? Checked(Func<ConfigDocument?> edit)
         {
-            return null;
+            try
+            {
+                return edit() is { } edited && Changes(expected, settings.Of(edited)).Count == 0 ? edited : null;
+            }
+            catch (ConfigException)
+            {
+                return null;
+            }
         }
     }
 }
