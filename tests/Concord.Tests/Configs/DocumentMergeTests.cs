@@ -89,6 +89,27 @@ public sealed class DocumentMergeTests
             ConfigDocument.From(ConfigFormat.Yaml, $"a: {a}\nshared: &all\n{shared}prod:\n  <<: *all\n  host: db\n");
     }
 
+    [Theory]
+    [InlineData("  debug: yes\n")]
+    [InlineData("  debug: yes\n  pool: 9\n  host: db\n")]
+    public void A_removed_override_of_YAML_stays_removed_in_a_merge(string overrides)
+    {
+        var merged = DocumentMerge.Merge(
+            ConfigCentre.Path("orders/prod"),
+            Yaml(1, overrides),
+            Yaml(1, ""),
+            Yaml(2, overrides)
+        );
+
+        Assert.Equal(Yaml(2, "").Text, merged.Document?.Text);
+
+        static ConfigDocument Yaml(int a, string own) =>
+            ConfigDocument.From(
+                ConfigFormat.Yaml,
+                $"a: {a}\nshared: &all\n  debug: no\n  pool: 5\nprod: &prod\n  <<: *all\n{own}test:\n  <<: *prod\n"
+            );
+    }
+
     [Fact]
     public void Overridden_parts_of_YAML_take_little_memory_in_a_merge()
     {

@@ -228,10 +228,15 @@ internal static partial class DocumentMerge
             }
 
             var (from, into) = (YamlEditor.OwnKeys(source.Text), YamlEditor.OwnKeys(document.Text));
-            var (ownSet, ownRemoved) = (set.FindAll(pair => from.Contains(pair.Key)), removed.FindAll(into.Contains));
-            return ownSet.Count + ownRemoved.Count < changes.Count
-                ? CopiedValues.Edit(document, source, path.Name, ownSet, ownRemoved)
-                : null;
+            var ownSet = set.FindAll(pair => from.Contains(pair.Key));
+            if (ownSet.Count == set.Count && removed.TrueForAll(into.Contains))
+            {
+                return null;
+            }
+
+            // A line that overrode an inherited value goes too.
+            var lines = changes.FindAll(key => into.Contains(key) && !(values.ContainsKey(key) && from.Contains(key)));
+            return CopiedValues.Edit(document, source, path.Name, ownSet, lines);
         }
 
         ConfigDocument KeyByKey() =>
