@@ -83,7 +83,7 @@ internal sealed partial class StoreImport
     private async Task<ExitCode> EditAsync(
         Invocation call,
         ConfigurationPath path,
-        IReadOnlyList<KeyValuePair<string, string>> settings,
+        List<KeyValuePair<string, string>> settings,
         CancellationToken stop
     )
     {
@@ -171,7 +171,7 @@ internal sealed partial class StoreImport
     /// store it is text.
     /// </summary>
     /// <param name="isKept">True if the configuration keeps its references. Services would get the escape too.</param>
-    private static IReadOnlyList<KeyValuePair<string, string>> InOrder(
+    private static List<KeyValuePair<string, string>> InOrder(
         IReadOnlyDictionary<string, string> settings,
         string separator,
         bool isKept
