@@ -744,6 +744,31 @@ public sealed class DraftWritingTests
         Assert.Equal(["bob"], draft.Record.Others);
     }
 
+    [Theory]
+    [InlineData("text", "w 1;\np 80;\n", "w 99;\np 80;\n", "w 99;\np 81;\n", true)]
+    [InlineData("yaml", "t: |\n  w 1\n  p 80\n", "t: |\n  w 99\n  p 80\n", "t: |\n  w 99\n  p 81\n", true)]
+    [InlineData("yaml", "l: [a, b, c]\n", "l: [a, b]\n", "l: [x, a, b]\n", true)]
+    [InlineData("yaml", "l: [a, b, c]\n", "l: [a, b]\n", "l: [a, b, c]\nm: 1\n", false)]
+    [InlineData("yaml", "a: 1\n", "a: 2\n", "a: 3\n", false)]
+    public async Task Who_began_to_change_a_list_or_a_long_text_stays_an_author(
+        string formatName,
+        string published,
+        string first,
+        string second,
+        bool stays
+    )
+    {
+        var format = Enum.Parse<ConfigFormat>(formatName, ignoreCase: true);
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/prod", format, published);
+        await centre.PublishAsync("orders/prod");
+        await centre.Drafts.PutAsync(Orders, new(format, first), "bob", default, await MarkAsync(centre));
+
+        var draft = await centre.Drafts.PutAsync(Orders, new(format, second), "ann", default, await MarkAsync(centre));
+
+        Assert.Equal(stays ? ["bob"] : null, draft.Record.Others);
+    }
+
     /// <summary>A writer who says what was read removes a key that a rollback has restored.</summary>
     [Fact]
     public async Task A_key_that_is_removed_again_after_a_rollback_stays_away()

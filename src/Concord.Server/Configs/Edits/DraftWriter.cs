@@ -647,13 +647,11 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
         var settings = new ComparedSettings(path, Published, drafted, written);
         var (old, there, here) = (settings.Of(Published), settings.Of(drafted), settings.Of(written));
-        var listed = here.Where(static pair => DocumentMerge.UnitOf(pair.Key) != pair.Key)
-            .Select(static pair => (DocumentMerge.UnitOf(pair.Key), pair.Value.Text))
-            .ToHashSet();
+        var changed = DocumentMerge.Changes(old, here).Select(DocumentMerge.UnitOf).ToHashSet(KeyText.Identity);
         var stays =
             DocumentMerge
                 .Changes(old, there)
-                .Exists(key => ComparedSettings.Agree(key, old, there, here) || HasMoved(key))
+                .Exists(key => ComparedSettings.Agree(key, old, there, here) || MayStayInPart(key))
             || DocumentMerge
                 .NewComments(Published, drafted)
                 .Intersect(DocumentMerge.NewComments(Published, written))
@@ -661,9 +659,14 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             || (Published is { } published && drafted.Format != published.Format && written.Format == drafted.Format);
         return stays ? others : [];
 
-        // Elements of a list get other numbers when one before them is added or removed.
-        bool HasMoved(string key) =>
-            there.TryGetValue(key, out var value) && listed.Contains((DocumentMerge.UnitOf(key), value.Text));
+        // A list or a long text can hold the changes of several people, and no comparison of keys separates them.
+        bool MayStayInPart(string key) =>
+            changed.Contains(DocumentMerge.UnitOf(key))
+            && (
+                DocumentMerge.UnitOf(key) != key
+                || drafted.Format == ConfigFormat.Text
+                || there.GetValueOrDefault(key).Text?.Contains('\n', StringComparison.Ordinal) == true
+            );
     }
 
     private DraftRecord Record(ConfigDocument? document, IReadOnlyList<string> others) =>
