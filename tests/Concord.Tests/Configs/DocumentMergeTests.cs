@@ -110,6 +110,64 @@ public sealed class DocumentMergeTests
             );
     }
 
+    [Theory]
+    [InlineData("", "  db: \"old\"\n")]
+    [InlineData("", "  db: new\n")]
+    [InlineData("  db: own\n", "")]
+    [InlineData("", "stage:\n  <<: *all\n")]
+    public void A_changed_anchor_collides_with_a_change_of_what_inherits_it(string before, string changed)
+    {
+        var (start, one, other) = (Yaml("old", before), Yaml("old", changed), Yaml("new", before));
+
+        foreach (var (theirs, yours) in new[] { (one, other), (other, one) })
+        {
+            var merged = DocumentMerge.Merge(ConfigCentre.Path("orders/prod"), start, theirs, yours);
+
+            Assert.Null(merged.Document);
+            Assert.Contains(merged.Collisions, static found => found.Key is "prod:db" or "stage:db");
+            Assert.All(merged.Collisions, static found => Assert.NotEqual(found.Theirs, found.Yours));
+        }
+
+        static ConfigDocument Yaml(string db, string own) =>
+            ConfigDocument.From(ConfigFormat.Yaml, $"shared: &all\n  db: {db}\nprod:\n  <<: *all\n{own}");
+    }
+
+    [Theory]
+    [InlineData("", "  db: \"old\"\n")]
+    [InlineData("  db: old\n", "")]
+    [InlineData("  l:\n  - x\n  - z\n", "")]
+    [InlineData("  g:\n    u: 2\n", "")]
+    [InlineData("", "stage:\n  <<: *all\n  port: 1\n")]
+    [InlineData("stage:\n  <<: *all\n  host: h\n", "")]
+    [InlineData("", "stage: *all\n")]
+    [InlineData("stage: *all\n", "")]
+    public void A_merge_of_YAML_copies_only_what_was_written(string before, string changed)
+    {
+        // The second writer's text has a comment and brackets, so the merge cannot use the other text instead.
+        var merged = DocumentMerge.Merge(
+            ConfigCentre.Path("orders/prod"),
+            Yaml("[1]", before),
+            Yaml("[1]", changed),
+            Yaml("[1, 2] # mine", before)
+        );
+
+        Assert.Equal(Yaml("[1, 2] # mine", changed).Text, merged.Document?.Text);
+
+        static ConfigDocument Yaml(string a, string own) =>
+            ConfigDocument.From(
+                ConfigFormat.Yaml,
+                $"a: {a}\nshared: &all\n  db: old\n  l: [p]\n  g: {{u: 1, v: 1}}\nprod:\n  <<: *all\n{own}"
+            );
+    }
+
+    [Fact]
+    public void YAML_with_an_alias_as_a_key_can_be_compared()
+    {
+        var document = ConfigDocument.From(ConfigFormat.Yaml, "a: &name b\n*name : 1\n");
+
+        Assert.Equal("1", new ComparedSettings(ConfigCentre.Path("orders/prod"), document).Of(document)["b"].Text);
+    }
+
     [Fact]
     public void Overridden_parts_of_YAML_take_little_memory_in_a_merge()
     {

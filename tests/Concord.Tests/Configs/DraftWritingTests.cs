@@ -146,6 +146,30 @@ public sealed class DraftWritingTests
         Assert.Contains(draft.Notes, static note => note.Contains("release 1", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task An_edited_older_copy_does_not_drop_a_new_override_of_YAML()
+    {
+        const string Pin = "  db: \"old\"\n";
+        await using var centre = new ConfigCentre();
+        foreach (var own in (string[])["", Pin])
+        {
+            await PutYamlAsync("bob", Text(1, "old", own));
+            await centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod")], new("bob", ""), default);
+        }
+
+        var refused = await Assert.ThrowsAsync<ConfigException>(() => PutYamlAsync("ann", Text(1, "new", "")));
+        var draft = await PutYamlAsync("ann", Text(2, "old", ""));
+
+        Assert.Equal("prod:db", Assert.Single(refused.Error.Collisions).Key);
+        Assert.Equal(Text(2, "old", Pin), draft.Record.Content);
+
+        Task<StoredDraft> PutYamlAsync(string author, string text) =>
+            centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, text), author, default);
+
+        static string Text(int a, string db, string own) =>
+            $"a: {a}\nb: 1\nshared: &all\n  db: {db}\nprod:\n  <<: *all\n{own}";
+    }
+
     [Theory]
     [InlineData(2)]
     [InlineData(15)]

@@ -12,12 +12,16 @@ namespace Concord.Server.Configs.Editing;
 internal static partial class CopiedValues
 {
     /// <summary>As <see cref="DocumentEditor.Edit"/>, but the caller must check the values of the result.</summary>
+    /// <param name="inherited">
+    /// Changed keys that one of two YAML documents inherits. The aliases and overrides on their way are copied.
+    /// </param>
     public static ConfigDocument Edit(
         ConfigDocument document,
         ConfigDocument source,
         string name,
         IReadOnlyCollection<KeyValuePair<string, string>> set,
-        IReadOnlyCollection<string> remove
+        IReadOnlyCollection<string> remove,
+        IReadOnlyCollection<string> inherited
     )
     {
         if (!HasKinds(document) || !HasKinds(source))
@@ -32,18 +36,63 @@ internal static partial class CopiedValues
         {
             if (texts.ContainsKey(key) && (bare.GetValueOrDefault(key) ?? LiteralOf(value)) is { } literal)
             {
-                texts[key] = $"concord literal {literals.Count}";
-                literals.Add(QuotedText.Of(texts[key]), literal);
+                SetLiteral(key, literal);
             }
         }
 
-        var marked = DocumentEditor.EditUnchecked(document, name, texts, remove).Text;
+        var removed = remove.ToList();
+        foreach (var (place, isPresent, alias) in DifferentPlaces(document, source, inherited))
+        {
+            if (isPresent)
+            {
+                removed.Add(place);
+            }
+
+            if (alias is not null)
+            {
+                SetLiteral(place, alias);
+            }
+        }
+
+        var marked = DocumentEditor.EditUnchecked(document, name, texts, removed).Text;
+        // The editor puts '<<' in quotes, which makes it an ordinary key.
+        marked = inherited.Count == 0 ? marked : QuotedMergeKey().Replace(marked, YamlEditor.MergeKey);
         var text = Placeholder().Replace(marked, match => literals.GetValueOrDefault(match.Value, match.Value));
         return ConfigDocument.From(document.Format, text) with { KeepsReferences = document.KeepsReferences };
+
+        void SetLiteral(string key, string literal)
+        {
+            texts[key] = $"concord literal {literals.Count}";
+            literals.Add(QuotedText.Of(texts[key]), literal);
+        }
     }
 
     public static bool HasKinds(ConfigDocument document) =>
         document.Format is ConfigFormat.Json or ConfigFormat.Yaml or ConfigFormat.Toml;
+
+    /// <summary>
+    /// The places on the way to the keys where two YAML documents differ. Each one tells whether the document has it,
+    /// and which alias the source has there.
+    /// </summary>
+    private static IEnumerable<(string Place, bool IsPresent, string? Alias)> DifferentPlaces(
+        ConfigDocument document,
+        ConfigDocument source,
+        IReadOnlyCollection<string> keys
+    )
+    {
+        if (keys.Count == 0)
+        {
+            return [];
+        }
+
+        var (into, from) = (YamlEditor.Places(document.Text), YamlEditor.Places(source.Text));
+        return keys.SelectMany(KeyText.Upwards)
+            .SelectMany(static key => new[] { key, KeyText.Join(key, YamlEditor.MergeKey) })
+            .Append(YamlEditor.MergeKey)
+            .Where(place => into.TryGetValue(place, out var one) != from.TryGetValue(place, out var two) || one != two)
+            .Distinct(KeyText.Identity)
+            .Select(place => (place, into.ContainsKey(place), from.GetValueOrDefault(place)));
+    }
 
     /// <summary>
     /// The values that must stay without quotes. Concord reads <c>no</c>, <c>0644</c> and dates as texts, but a program
@@ -119,4 +168,7 @@ internal static partial class CopiedValues
 
     [GeneratedRegex("\"concord literal [0-9]+\"")]
     private static partial Regex Placeholder();
+
+    [GeneratedRegex("\"<<\"(?=: \"concord literal )")]
+    private static partial Regex QuotedMergeKey();
 }

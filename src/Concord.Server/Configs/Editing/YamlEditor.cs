@@ -11,6 +11,8 @@ namespace Concord.Server.Configs.Editing;
 /// </summary>
 internal static class YamlEditor
 {
+    public const string MergeKey = "<<";
+
     /// <inheritdoc cref="JsonEditor.Set"/>
     public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set)
     {
@@ -160,20 +162,28 @@ internal static class YamlEditor
         return values;
     }
 
-    /// <summary>The keys that do not get their values from another place, by an alias or <c>&lt;&lt;</c>.</summary>
-    public static HashSet<string> OwnKeys(string text) =>
-        Nodes(YamlSyntax.Read(text, "set"), null)
-            .Where(static one => !one.Node.IsAlias)
-            .Select(static one => one.Key)
-            .ToHashSet(KeyText.Identity);
+    /// <summary>
+    /// The keys and groups that the text names, and each <c>&lt;&lt;</c>. The value is the alias that stands there, or
+    /// null for anything else.
+    /// </summary>
+    public static Dictionary<string, string?> Places(string text)
+    {
+        var places = new Dictionary<string, string?>(KeyText.Identity);
+        foreach (var (key, node) in Nodes(YamlSyntax.Read(text, "set"), null))
+        {
+            places.TryAdd(key, node.IsAlias ? text[(int)node.Start.Index..node.End] : null);
+        }
+
+        return places;
+    }
 
     private static IEnumerable<(string Key, YamlSyntax Node)> Nodes(YamlSyntax? node, string? parent)
     {
-        // The reader does not count what '<<' brings in and the mapping overrides. Its keys could fill the memory.
-        foreach (var member in node?.Members.Where(static member => member.Name != "<<") ?? [])
+        foreach (var member in node?.Members ?? [])
         {
             var key = KeyText.Join(parent, member.Name);
-            foreach (var one in Nodes(member.Value, key).Prepend((key, member.Value)))
+            // The reader does not count what '<<' brings in and the mapping overrides. Its keys could fill the memory.
+            foreach (var one in Nodes(member.Name == MergeKey ? null : member.Value, key).Prepend((key, member.Value)))
             {
                 yield return one;
             }

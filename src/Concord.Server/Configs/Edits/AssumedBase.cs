@@ -48,8 +48,9 @@ internal static class AssumedBase
             .Newest(ConfigKeys.ContentsUpTo(head.Path, head.Release), ReleasesMax + 1)
             .Select(ConfigKeys.NumberOf)
             .ToList();
-        var now = KeyDiff.Settings(head.Path, state.Document(head));
-        var your = KeyDiff.Settings(head.Path, yours);
+        var isYaml = !head.Path.IsImports && head.Format == ConfigFormat.Yaml && yours.Format == ConfigFormat.Yaml;
+        var now = Settings(head.Path, state.Document(head), isYaml);
+        var your = Settings(head.Path, yours, isYaml);
         var differing = DocumentMerge.Changes(now, your);
         var lastChanges = new Dictionary<string, (long Release, bool IsOfOthers)>(KeyText.Identity);
         var undone = new Dictionary<string, long>(KeyText.Identity);
@@ -61,7 +62,7 @@ internal static class AssumedBase
                 People.Others(state.Rights, WritersOf(state, head.Path, releases[i - 1]), author).Count > 0;
             byOthers |= isOfOthers;
             var document = state.Document(head.Path, releases[i]);
-            if (Readable(head.Path, document) is not { } old)
+            if (Readable(head.Path, document, isYaml) is not { } old)
             {
                 break;
             }
@@ -98,12 +99,18 @@ internal static class AssumedBase
         return new(best, undone);
     }
 
+    private static Dictionary<string, Written> Settings(ConfigPath path, ConfigDocument? document, bool isYaml)
+    {
+        var settings = KeyDiff.Settings(path, document);
+        return isYaml ? ComparedSettings.MarkInherited(settings, document) : settings;
+    }
+
     /// <summary>Null if another version of the server stored a text that this one cannot read.</summary>
-    private static Dictionary<string, Written>? Readable(ConfigPath path, ConfigDocument? document)
+    private static Dictionary<string, Written>? Readable(ConfigPath path, ConfigDocument? document, bool isYaml)
     {
         try
         {
-            return KeyDiff.Settings(path, document);
+            return Settings(path, document, isYaml);
         }
         catch (ConfigException)
         {
@@ -120,7 +127,7 @@ internal static class AssumedBase
 
     /// <summary>
     /// True if the document has none of the newly published values, and at least one of the old ones. A key that the
-    /// writer has changed as well does not tell which release was read.
+    /// writer has changed as well does not tell which release was read. The lack of a new override does.
     /// </summary>
     private static bool HasNoneOf(
         List<string> since,
@@ -129,7 +136,14 @@ internal static class AssumedBase
         Dictionary<string, Written> your
     ) =>
         since.TrueForAll(key => your.GetValueOrDefault(key) != now.GetValueOrDefault(key))
-        && since.Exists(key => your.GetValueOrDefault(key) == old.GetValueOrDefault(key));
+        && since.Exists(key =>
+            your.GetValueOrDefault(key) == old.GetValueOrDefault(key)
+            || (
+                your.GetValueOrDefault(key).IsInherited
+                && old.GetValueOrDefault(key).IsInherited
+                && now.GetValueOrDefault(key) is { Text: not null, IsInherited: false }
+            )
+        );
 
     /// <summary>
     /// True if at least half of the keys are unchanged. Otherwise it is a new document, not an edited one.

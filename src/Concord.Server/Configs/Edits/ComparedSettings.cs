@@ -8,11 +8,45 @@ namespace Concord.Server.Configs.Edits;
 /// <summary>
 /// Reads the documents of a merge. Equal texts can mean different things: <c>null</c> hides the lower layer and
 /// <c>{}</c> does not, and a list replaces what an object is merged with. So the kinds of values are compared too, if
-/// all the formats have kinds.
+/// all the formats have kinds. In YAML, a written value also differs from an equal one that is inherited, because only
+/// the second follows its anchor.
 /// </summary>
 internal sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[] documents)
 {
     private readonly bool _hasKinds = !path.IsImports && documents.OfType<ConfigDocument>().All(CopiedValues.HasKinds);
+    private readonly bool _isYaml = documents.All(static one => one is null or { Format: ConfigFormat.Yaml });
+
+    /// <summary>Marks those settings of a YAML document that have no value of their own in its text.</summary>
+    public static Dictionary<string, Written> MarkInherited(
+        Dictionary<string, Written> settings,
+        ConfigDocument? document
+    )
+    {
+        if (document?.Format != ConfigFormat.Yaml || !document.Text.AsSpan().ContainsAny('*', '<'))
+        {
+            return settings;
+        }
+
+        Dictionary<string, string?> places;
+        try
+        {
+            places = YamlEditor.Places(document.Text);
+        }
+        catch (ConfigException)
+        {
+            // The reader takes an alias as a key, but the editor does not. Such a text can still be compared by values.
+            return settings;
+        }
+
+        foreach (
+            var key in settings.Keys.Where(key => !places.TryGetValue(key, out var alias) || alias is not null).ToList()
+        )
+        {
+            settings[key] = settings[key] with { IsInherited = true };
+        }
+
+        return settings;
+    }
 
     /// <summary>True if two values are equal, or if both writers changed the old one to the same text.</summary>
     public static bool Agree(
@@ -39,7 +73,7 @@ internal sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[]
 
         var settings = new Dictionary<string, Written>(KeyText.Identity);
         Add(document.Parse(path.Name), null, "");
-        return settings;
+        return _isYaml ? MarkInherited(settings, document) : settings;
 
         void Add(ConfigNode node, string? key, string groups)
         {

@@ -111,13 +111,11 @@ internal static partial class DocumentMerge
         ConfigDocument? InTheirs() =>
             Apply(path, settings, theirs, yours, different.Except(kept, KeyText.Identity).ToList());
 
-        KeyCollision Collision(string key) =>
-            new(
-                key,
-                old.GetValueOrDefault(key).Text,
-                their.GetValueOrDefault(key).Text,
-                your.GetValueOrDefault(key).Text
-            );
+        KeyCollision Collision(string key) => new(key, Shown(old, key), Shown(their, key), Shown(your, key));
+
+        // Without the remark, a new override would look like no change.
+        static string? Shown(Dictionary<string, Written> side, string key) =>
+            IsInherited(side, key) ? $"{side[key].Text} (inherited)" : side.GetValueOrDefault(key).Text;
     }
 
     /// <summary>The keys whose values differ, in byte order.</summary>
@@ -213,47 +211,31 @@ internal static partial class DocumentMerge
     {
         var values = settings.Of(source);
         var expected = settings.Of(document);
-        var removed = changes.FindAll(key => !values.ContainsKey(key));
-        var set = changes.FindAll(values.ContainsKey).ConvertAll(key => KeyValuePair.Create(key, values[key].Text!));
-        removed.ForEach(key => expected.Remove(key));
-        set.ForEach(pair => expected[pair.Key] = values[pair.Key]);
-        return Checked(AtAnchors) ?? Checked(KeyByKey);
-
-        // A key that inherits its value follows the anchor. With a line of its own it would miss later changes there.
-        ConfigDocument? AtAnchors()
+        // Only what somebody wrote is copied. An inherited value has to follow from that.
+        var inherited = changes.FindAll(key => IsInherited(values, key) || IsInherited(expected, key));
+        var removed = changes.FindAll(key => !values.ContainsKey(key) && !IsInherited(expected, key));
+        var set = changes
+            .FindAll(key => values.ContainsKey(key) && !IsInherited(values, key))
+            .ConvertAll(key => KeyValuePair.Create(key, values[key].Text!));
+        foreach (var key in changes)
         {
-            if (path.IsImports || (document.Format, source.Format) is not (ConfigFormat.Yaml, ConfigFormat.Yaml))
-            {
-                return null;
-            }
-
-            var (from, into) = (YamlEditor.OwnKeys(source.Text), YamlEditor.OwnKeys(document.Text));
-            var ownSet = set.FindAll(pair => from.Contains(pair.Key));
-            if (ownSet.Count == set.Count && removed.TrueForAll(into.Contains))
-            {
-                return null;
-            }
-
-            // A line that overrode an inherited value goes too.
-            var lines = changes.FindAll(key => into.Contains(key) && !(values.ContainsKey(key) && from.Contains(key)));
-            return CopiedValues.Edit(document, source, path.Name, ownSet, lines);
+            expected[key] = values.GetValueOrDefault(key);
         }
 
-        ConfigDocument KeyByKey() =>
-            changes.Count == 0 ? document
-            : path.IsImports ? DocumentEditor.Edit(document, path.Name, set, removed)
-            : CopiedValues.Edit(document, source, path.Name, set, removed);
-
-        ConfigDocument? Checked(Func<ConfigDocument?> edit)
+        try
         {
-            try
-            {
-                return edit() is { } edited && Changes(expected, settings.Of(edited)).Count == 0 ? edited : null;
-            }
-            catch (ConfigException)
-            {
-                return null;
-            }
+            var edited =
+                changes.Count == 0 ? document
+                : path.IsImports ? DocumentEditor.Edit(document, path.Name, set, removed)
+                : CopiedValues.Edit(document, source, path.Name, set, removed, inherited);
+            return Changes(expected, settings.Of(edited)).Count == 0 ? edited : null;
+        }
+        catch (ConfigException)
+        {
+            return null;
         }
     }
+
+    private static bool IsInherited(Dictionary<string, Written> settings, string key) =>
+        settings.GetValueOrDefault(key).IsInherited;
 }

@@ -37,6 +37,9 @@ internal readonly record struct Written(string? Text, bool IsNull, bool IsKept)
     /// <summary>The kind of the value and of the groups above it. Null if only the texts are compared.</summary>
     public string? Shape { get; init; }
 
+    /// <summary>YAML brings the value from another place, by an alias or <c>&lt;&lt;</c>.</summary>
+    public bool IsInherited { get; init; }
+
     public static Written Of(ConfigValue value, bool keepsReferences)
     {
         var text = keepsReferences ? ReferenceText.Unescape(value.Text) : value.Text;
