@@ -46,6 +46,9 @@ internal sealed record CliStart
     /// <summary>Is called after each output, with everything that was printed so far.</summary>
     public Action<string>? Printed { get; init; }
 
+    /// <summary>It stands still by default. A command that must run into a time limit needs the real clock.</summary>
+    public TimeProvider Time { get; init; } = new FakeTimeProvider(CliRun.Now);
+
     public async Task<CliRun> RunAsync(params string[] args)
     {
         using var output = new ObservedStream(Printed);
@@ -68,9 +71,11 @@ internal sealed record CliStart
                     _ => Variables.GetValueOrDefault(name),
                 },
             DefaultAuthor = "ada@desk",
-            Time = new FakeTimeProvider(CliRun.Now),
+            Time = Time,
         };
-        var exitCode = await CommandLine.RunAsync(args, host, Stop);
+
+        // A command that waits for the standing clock must fail its test, and not hang the whole run.
+        var exitCode = await CommandLine.RunAsync(args, host, Stop).WaitAsync(TimeSpan.FromMinutes(5));
         await host.Out.FlushAsync();
         return new(exitCode, Encoding.UTF8.GetString(output.ToArray()), error.ToString());
     }

@@ -195,6 +195,9 @@ public sealed class ServiceCommandTests(RestServer server) : IClassFixture<RestS
         {
             Endpoint = gone.ClientUrls[0].ToString(),
             Stop = stop.Token,
+
+            // If the command has not noticed the server's end yet, it tries to drain until its time limit.
+            Time = TimeProvider.System,
             Printed = text =>
             {
                 if (
