@@ -48,7 +48,9 @@ public sealed class ConcordServerTests : IDisposable
         await socket.ConnectAsync(IPAddress.Loopback, server.ClientUrls[0].Port, Patience);
         socket.NoDelay = true;
         var stream = socket.GetStream();
-        foreach (var one in "PRI * HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray())
+
+        // The server refuses this line and closes the connection, so a write after it could fail.
+        foreach (var one in "PRI * HTTP/1.1\r\n"u8.ToArray())
         {
             await stream.WriteAsync(new[] { one }, Patience);
         }
