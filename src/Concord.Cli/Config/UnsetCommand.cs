@@ -13,7 +13,7 @@ internal sealed class UnsetCommand : CliCommand
         Arity = ArgumentArity.OneOrMore,
     };
 
-    private readonly Option<bool> _force = new("--force") { Description = "Also if that undoes a change by others" };
+    private readonly Option<bool> _force = new("--force") { Description = "Also remove keys that others changed" };
 
     public UnsetCommand()
         : base("unset", "Remove keys from a draft.")
