@@ -13,12 +13,6 @@ public sealed class EtcdKeys : IMirrorStore
     /// <summary>The timeout of one step. A slower store counts as unavailable.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// The most bytes of all keys under the prefix. This is more than a view can hold. A short prefix may cover all
-    /// data in etcd, which does not fit into this process.
-    /// </summary>
-    private const int AnswerBytesMax = 64 * 1024 * 1024;
-
     private readonly EtcdAddress _address;
     private readonly EtcdMembers _members;
     private readonly ByteString _prefix;
@@ -40,7 +34,7 @@ public sealed class EtcdKeys : IMirrorStore
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         var whole = prefix.EndsWith('/') ? prefix : prefix + "/";
         _address = address;
-        _members = new(address, TimeLimit, AnswerBytesMax);
+        _members = new(address, TimeLimit, MirrorStores.ReadBytesMax);
         _prefix = ByteString.CopyFromUtf8(whole);
 
         // The first key after all keys with this prefix: '0' follows '/'.

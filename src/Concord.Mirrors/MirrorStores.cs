@@ -3,6 +3,12 @@ namespace Concord.Mirrors;
 /// <summary>The kinds of stores that can hold a mirror.</summary>
 public static class MirrorStores
 {
+    /// <summary>
+    /// The most that is read from one place. It is more than twice what a view can hold. A wrong key may name far more
+    /// data, which takes ten times its size in this process. Each new leader would read it again.
+    /// </summary>
+    internal const int ReadBytesMax = 8 * 1024 * 1024;
+
     /// <summary>Why settings cannot be kept at an address under a key; null if they can.</summary>
     public static string? Problem(string url, string key)
     {
@@ -66,6 +72,12 @@ public static class MirrorStores
 
     /// <summary>Whether one mirror would replace or delete what the other one writes.</summary>
     public static bool Overlap(MirrorRecord one, MirrorRecord other) => Contains(one, other) || Contains(other, one);
+
+    internal static MirrorException TooLarge(string key) =>
+        new(
+            $"'{key}' holds more than {ReadBytesMax} bytes.",
+            "There is far more under this key than one configuration. Choose another --key."
+        );
 
     /// <summary>In etcd and ZooKeeper, a mirror owns everything below its key.</summary>
     private static bool Contains(MirrorRecord outer, MirrorRecord inner) =>

@@ -119,10 +119,13 @@ public sealed class RedisHash : IMirrorStore
 
     public ValueTask DisposeAsync() => _connection.DisposeAsync();
 
-    private Task<RespClient> ConnectAsync(CancellationToken cancellation)
+    private async Task<RespClient> ConnectAsync(CancellationToken cancellation)
     {
         _isWatching = false;
-        return RedisLogin.ConnectAsync(_address, cancellation);
+        var client = await RedisLogin.ConnectAsync(_address, cancellation).ConfigureAwait(false);
+        client.AnswerBytesMax = MirrorStores.ReadBytesMax;
+        client.TooLarge = () => MirrorStores.TooLarge(_key);
+        return client;
     }
 
     private static Dictionary<string, string> Values(RespValue fields)

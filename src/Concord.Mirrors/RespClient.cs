@@ -6,14 +6,17 @@ namespace Concord.Mirrors;
 /// <summary>One connection to a Redis. It runs one command at a time.</summary>
 internal sealed class RespClient : IAsyncDisposable
 {
-    /// <summary>The limit for one answer. It is larger than any view.</summary>
-    private const int AnswerBytesMax = 64 * 1024 * 1024;
-
     private readonly Stream _stream;
     private byte[] _buffer = new byte[16 * 1024];
     private int _length;
 
     public RespClient(Stream stream) => _stream = stream;
+
+    /// <summary>The limit for one answer.</summary>
+    public int AnswerBytesMax { get; set; } = 64 * 1024 * 1024;
+
+    /// <summary>Makes the error for a larger answer. Null if it is a fault of the protocol.</summary>
+    public Func<Exception>? TooLarge { get; set; }
 
     public Task<RespValue> AskAsync(IReadOnlyList<string> command, CancellationToken cancellation) =>
         AskAllAsync([command], cancellation);
@@ -76,7 +79,8 @@ internal sealed class RespClient : IAsyncDisposable
             {
                 if (_length >= AnswerBytesMax)
                 {
-                    throw new RespProtocolException($"the answer has more than {AnswerBytesMax} bytes");
+                    throw TooLarge?.Invoke()
+                        ?? new RespProtocolException($"the answer has more than {AnswerBytesMax} bytes");
                 }
 
                 Array.Resize(ref _buffer, 2 * _length);

@@ -190,8 +190,9 @@ public sealed class ZooKeeperNodes : IMirrorStore
     )
     {
         var nodes = new SortedDictionary<string, ZooKeeperNode>(StringComparer.Ordinal);
+        var bytes = 0L;
         IEnumerable<string> level = [_root];
-        while (await ReadLevelAsync(client, level, cancellation).ConfigureAwait(false) is { Count: > 0 } found)
+        while (await ReadLevelAsync(level, GetAsync).ConfigureAwait(false) is { Count: > 0 } found)
         {
             foreach (var (path, node) in found)
             {
@@ -218,19 +219,23 @@ public sealed class ZooKeeperNodes : IMirrorStore
             level = children.SelectMany(static one => one);
         }
 
-        return nodes;
+        return bytes <= MirrorStores.ReadBytesMax ? nodes : throw MirrorStores.TooLarge(_root);
+
+        // A whole level is asked for at once. Answers beyond the limit are dropped as they arrive.
+        async Task<ZooKeeperNode?> GetAsync(string path) =>
+            await client.GetAsync(path, cancellation).ConfigureAwait(false) is { } node
+            && Interlocked.Add(ref bytes, node.Data?.Length ?? 0) <= MirrorStores.ReadBytesMax
+                ? node
+                : null;
     }
 
     private static async Task<IReadOnlyList<(string Path, ZooKeeperNode Node)>> ReadLevelAsync(
-        ZooKeeperClient client,
         IEnumerable<string> paths,
-        CancellationToken cancellation
+        Func<string, Task<ZooKeeperNode?>> get
     )
     {
         var nodes = await Task.WhenAll(
-                paths.Select(async path =>
-                    (Path: path, Node: await client.GetAsync(path, cancellation).ConfigureAwait(false))
-                )
+                paths.Select(async path => (Path: path, Node: await get(path).ConfigureAwait(false)))
             )
             .ConfigureAwait(false);
         return [.. nodes.Where(static one => one.Node is not null).Select(static one => (one.Path, one.Node!))];

@@ -34,6 +34,35 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         Assert.Contains("port", refused.Remedy, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("redis")]
+    [InlineData("etcd")]
+    [InlineData("zookeeper")]
+    public async Task A_place_with_far_more_than_a_view_is_not_read(string kind)
+    {
+        await using var own = kind == "zookeeper" ? null : await RealStore.StartAsync(kind);
+        var other = own ?? await zooKeeper.Store;
+        var key = $"large-{Guid.NewGuid():N}";
+        var values = new Dictionary<string, string> { ["a"] = new('x', 900_000) };
+        await using var whole = MirrorStores.Open(other.Url, key);
+        for (var i = 0; i < 10; i++)
+        {
+            values[$"k{i}"] = values["a"];
+            if (kind != "redis")
+            {
+                await using var part = MirrorStores.Open(other.Url, $"{key}/{i}");
+                Assert.True(
+                    await part.ReplaceAsync(new(1, "c", new Dictionary<string, string> { ["a"] = values["a"] }))
+                );
+            }
+        }
+
+        Assert.True(kind != "redis" || await whole.ReplaceAsync(new(1, "c", values)));
+
+        var refused = await Assert.ThrowsAsync<MirrorException>(() => whole.ReadAsync(default));
+        Assert.Contains("Choose another --key", refused.Remedy, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Redis_asks_for_a_password()
     {
