@@ -31,13 +31,17 @@ internal sealed class ConsoleHost(IConsoleServer server, ILoggerFactory logging)
     /// <summary>
     /// Makes the whole page before anything is sent. So a fault gives an error page, not half a page.
     /// </summary>
-    public async Task<string> RenderAsync<TComponent>(IDictionary<string, object?> parameters)
+    public async Task RenderAsync<TComponent>(IDictionary<string, object?> parameters, TextWriter output)
         where TComponent : IComponent
     {
         await using var renderer = new HtmlRenderer(_services, logging);
-        return await renderer.Dispatcher.InvokeAsync(async () =>
-            (await renderer.RenderComponentAsync<TComponent>(ParameterView.FromDictionary(parameters))).ToHtmlString()
-        );
+        await renderer.Dispatcher.InvokeAsync(async () =>
+        {
+            (await renderer.RenderComponentAsync<TComponent>(ParameterView.FromDictionary(parameters))).WriteHtmlTo(
+                output
+            );
+            await output.FlushAsync();
+        });
     }
 
     private static ServiceProvider Services(IConsoleServer server, ILoggerFactory logging)

@@ -65,6 +65,20 @@ public sealed class PageRoutes
         var visit = new Visit(host, http, visitor, visitor.Renewed ?? session);
         try
         {
+            await AnswerAsync(visit, answer);
+        }
+        catch (RpcException e) when (!http.Response.HasStarted)
+        {
+            // There is no room for the page that gives the form back.
+            await ShowAsync(visit, PageProblem.Of(e));
+        }
+    }
+
+    private static async Task AnswerAsync(Visit visit, Func<Visit, Task> answer)
+    {
+        var http = visit.Http;
+        try
+        {
             if (await Sessions.IsWelcomeAsync(visit))
             {
                 UnsavedTexts.TellWhenTaken(visit);
@@ -93,7 +107,7 @@ public sealed class PageRoutes
         }
         catch (Exception e) when (!http.Response.HasStarted && !http.RequestAborted.IsCancellationRequested)
         {
-            host.Log.PageFailed(e, http.Request.Path);
+            visit.Log.PageFailed(e, http.Request.Path);
             await RefuseAsync(
                 visit,
                 new(ProblemKind.Failed, "The server failed to render this page.", "The reason is in the server's log.")

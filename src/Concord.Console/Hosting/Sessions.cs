@@ -13,6 +13,7 @@ namespace Concord.WebConsole.Hosting;
 internal static class Sessions
 {
     private const string SignInPlace = "signin";
+    private const string FormType = "application/x-www-form-urlencoded";
 
     /// <summary>Fields of a form that is kept while its writer signs in.</summary>
     private const string Kept = "kept.";
@@ -71,6 +72,17 @@ internal static class Sessions
         var isPost = HttpMethods.IsPost(visit.Http.Request.Method);
         if (isPost)
         {
+            // No form has files. The framework would take a buffer of 64 KB for each small file, and a file descriptor
+            // for each large one.
+            if (
+                visit
+                    .Http.Request.GetTypedHeaders()
+                    .ContentType?.MediaType.Equals(FormType, StringComparison.OrdinalIgnoreCase) != true
+            )
+            {
+                throw new InvalidDataException($"Send it as {FormType}.");
+            }
+
             await visit.Http.Request.ReadFormAsync(FormLimits, visit.Aborted);
         }
 

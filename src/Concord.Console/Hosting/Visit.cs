@@ -18,6 +18,9 @@ public sealed class Visit
     /// <summary>The hidden field of every form.</summary>
     public const string TokenField = "_form";
 
+    /// <summary>Each word is searched in every row. The search of the API has the same limit.</summary>
+    private const int FilterWordsMax = 16;
+
     private readonly ConsoleHost _host;
     private readonly string? _session;
     private string? _token;
@@ -42,6 +45,9 @@ public sealed class Visit
     /// <summary>This page relative to the console's root, with its query: <c>apps/orders/prod?q=price</c>.</summary>
     public string Here => Place.Text + Http.Request.QueryString;
 
+    /// <summary>This page with all changes in full. It is made once for thousands of rows.</summary>
+    internal string HereInFull => field ??= Shared.Link.With(Here, ("show", "all"));
+
     internal Places Place { get; }
 
     internal IConsoleServer Server => _host.Server;
@@ -61,6 +67,13 @@ public sealed class Visit
     public string Route(string name) => Http.Request.RouteValues[name] as string ?? "";
 
     public string Query(string name) => Http.Request.Query[name].ToString();
+
+    /// <summary>The words of the page's filter.</summary>
+    /// <exception cref="RpcException">There are too many.</exception>
+    internal string[] FilterWords() =>
+        Query("q").Split(' ', StringSplitOptions.RemoveEmptyEntries) is { Length: <= FilterWordsMax } words
+            ? words
+            : throw new RpcException(new(StatusCode.InvalidArgument, $"Filter by at most {FilterWordsMax} words."));
 
     public long Number(string name) => long.TryParse(Query(name), out var number) && number > 0 ? number : 0;
 
@@ -113,19 +126,28 @@ public sealed class Visit
     /// <exception cref="RpcException">There is no room for it.</exception>
     internal void CountWhileRendering(long bytes)
     {
-        _renderingBytes += bytes;
         Server.Count(Http, bytes);
+        _renderingBytes += bytes;
     }
 
-    private async Task<string> RenderAsync(Dictionary<string, object?> parameters)
+    private async Task<IReadOnlyList<byte[]>> RenderAsync(Dictionary<string, object?> parameters)
     {
+        var textBytes = 0L;
         try
         {
-            return await _host.RenderAsync<Shared.Root>(parameters);
+            await using var text = new PageText(bytes =>
+            {
+                textBytes += bytes;
+                CountWhileRendering(bytes);
+            });
+            await _host.RenderAsync<Shared.Root>(parameters, text);
+
+            // The text stays counted until the client has read it.
+            _renderingBytes -= textBytes;
+            return text.Parts;
         }
         finally
         {
-            // The text of the page needs the room now.
             if (Interlocked.Exchange(ref _renderingBytes, 0) is > 0 and var bytes)
             {
                 Server.Count(Http, -bytes);
@@ -150,7 +172,10 @@ public sealed class Visit
 
         // Allows the framework's script to update the open page instead of loading a new one.
         Http.Response.Headers["blazor-enhanced-nav"] = "allow";
-        await Http.Response.WriteAsync(html, Aborted);
+        foreach (var part in html)
+        {
+            await Http.Response.Body.WriteAsync(part, Aborted);
+        }
     }
 
     /// <summary>Redirects after a form was carried out, so that a reload does not send it again.</summary>

@@ -36,6 +36,8 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
     {
         if (_share?.TryHoldList(Interlocked.Add(ref _held, bytes)) == false)
         {
+            // The page may continue without this part.
+            Interlocked.Add(ref _held, -bytes);
             throw new RpcException(new(_refusal, CallGate.Message + " Try again after a pause."));
         }
     }

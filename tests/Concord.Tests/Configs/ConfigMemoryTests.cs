@@ -109,6 +109,48 @@ public sealed class ConfigMemoryTests
         await RequireRefusalAsync(server, http, "/console/releases/1", HttpStatusCode.UnprocessableEntity);
     }
 
+    [Fact]
+    public async Task A_page_counts_its_text_while_it_is_written()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        await PublishAsync(http, keys: 50, new string('v', 410));
+
+        // Each row has a link with the whole address.
+        var path = "/console/releases/1?" + new string('&', 7000);
+        await RequireRefusalAsync(server, http, path, HttpStatusCode.UnprocessableEntity);
+    }
+
+    [Fact]
+    public async Task A_form_with_files_is_not_read()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        using var file = new ByteArrayContent([1]);
+        using var form = new MultipartFormDataContent { { file, "file", "name" } };
+
+        using var answer = await http.PostAsync("/console/signin", form, Cancellation);
+
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("apps", 16, HttpStatusCode.OK)]
+    [InlineData("apps", 17, HttpStatusCode.UnprocessableEntity)]
+    [InlineData("services", 17, HttpStatusCode.UnprocessableEntity)]
+    public async Task The_filter_of_a_page_has_few_words(string page, int words, HttpStatusCode status)
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+
+        using var answer = await http.GetAsync(
+            $"/console/{page}?q={string.Join('+', Enumerable.Repeat('e', words))}",
+            Cancellation
+        );
+
+        Assert.Equal(status, answer.StatusCode);
+    }
+
     private static async Task RequireRefusalAsync(
         AuthServer server,
         HttpClient http,
@@ -188,12 +230,12 @@ public sealed class ConfigMemoryTests
         Assert.Equal(8, Assert.Single(one).Hidden.Count);
     }
 
-    private static string Keys(int count) =>
-        string.Concat(Enumerable.Range(0, count).Select(static i => $"key{i}=v\n"));
+    private static string Keys(int count, string value = "v") =>
+        string.Concat(Enumerable.Range(0, count).Select(i => $"key{i}={value}\n"));
 
-    private static async Task PublishAsync(HttpClient http, int keys)
+    private static async Task PublishAsync(HttpClient http, int keys, string value = "v")
     {
-        using var text = new StringContent(Keys(keys));
+        using var text = new StringContent(Keys(keys, value));
         using var saved = await http.PutAsync(Draft, text, Cancellation);
         saved.EnsureSuccessStatusCode();
         using var targets = new StringContent(

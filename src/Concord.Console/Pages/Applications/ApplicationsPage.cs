@@ -37,7 +37,7 @@ internal static class ApplicationsPage
         var instances = await visit.Configs.ListInstancesAsync(new(), cancellationToken: visit.Aborted);
         var connected = instances.Entries.ToLookup(static one => (one.View.Application, one.View.Environment));
         var applications = (await asked).Applications;
-        var words = visit.Query("q").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var words = visit.FilterWords();
         var found = applications
             .SelectMany(static application =>
                 application.Environments.Select(environment => (application.Name, Environment: environment))

@@ -24,7 +24,7 @@ internal static class InstancesPage
     {
         var head = await EnvironmentHead.ReadAsync(visit);
         var filter = visit.Query("q");
-        var words = filter.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var words = visit.FilterWords();
         var found = head
             .Instances.Where(one =>
                 Array.TrueForAll(words, word => Text(one).Contains(word, StringComparison.OrdinalIgnoreCase))

@@ -33,7 +33,7 @@ internal static class SearchPage
     private static async Task ShowAsync(Visit visit)
     {
         var text = visit.Query("q").Trim();
-        var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var words = text.Length == 0 ? [] : visit.FilterWords();
         if (words.Length == 0)
         {
             await visit.ShowAsync<Search>(new SearchModel("", [], null));

@@ -39,7 +39,7 @@ internal static class ServicePage
             cancellationToken: visit.Aborted
         );
         var service = answer.Services.FirstOrDefault() ?? new ServiceSummary { Name = name };
-        var words = visit.Query("q").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var words = visit.FilterWords();
         var found = answer
             .Instances.Where(one =>
                 words.All(word => Texts(one).Any(text => text.Contains(word, StringComparison.OrdinalIgnoreCase)))

@@ -20,7 +20,7 @@ internal static class ServicesPage
         var all = (
             await new Registry.RegistryClient(visit.Api).ListServicesAsync(new(), cancellationToken: visit.Aborted)
         ).Services;
-        var words = visit.Query("q").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var words = visit.FilterWords();
         var found = all.Where(one =>
                 words.All(word =>
                     one.Name.Contains(word, StringComparison.OrdinalIgnoreCase) || one.Tags.Contains(word)
