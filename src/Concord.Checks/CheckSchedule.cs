@@ -112,6 +112,15 @@ public sealed class FairPlaces(int count)
         }
     }
 
+    /// <summary>True if another group waits for a place.</summary>
+    public bool HasWaitingBesides(string group)
+    {
+        lock (_lock)
+        {
+            return _waiting.Any(one => one.Key != group && one.Value.Any(static place => !place.Task.IsCompleted));
+        }
+    }
+
     public void Leave()
     {
         lock (_lock)

@@ -1,5 +1,6 @@
 using Concord.Checks;
 using Concord.Server.Auth;
+using Concord.Server.Configs.Model;
 using Concord.Server.Http.InProcess;
 using Concord.Server.Settings;
 using Concord.Store;
@@ -21,19 +22,28 @@ internal sealed class ConfigCallLimiter : Interceptor
     /// <summary>If the store does not answer, an edit must not wait for the timeout of each earlier one.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// After this time, a call is ended if another user waits for its place. Clients wait about twice as long for an
+    /// answer, and usual calls take milliseconds.
+    /// </summary>
+    internal static readonly TimeSpan WorkMax = TimeSpan.FromSeconds(5);
+
+    private readonly TimeProvider _time;
+
     public int Places { get; } = MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes);
 
     public FairPlaces Reading { get; }
 
     public FairPlaces Editing { get; }
 
-    public ConfigCallLimiter() => (Reading, Editing) = (new(Places), new(Places));
+    public ConfigCallLimiter(TimeProvider time) => (Reading, Editing, _time) = (new(Places), new(Places), time);
 
     /// <summary>The call may take a place until the result is disposed.</summary>
     public Turn Begin(HttpContext http)
     {
         var turn = new Turn(this, http.Caller()?.User ?? ForwardedClient.AddressOf(http));
         http.Features.Set(turn);
+        LongWork.Begin(turn.GiveWay);
         return turn;
     }
 
@@ -50,6 +60,7 @@ internal sealed class ConfigCallLimiter : Interceptor
     internal sealed class Turn(ConfigCallLimiter turns, string user) : ICallTurn, IDisposable
     {
         private FairPlaces? _held;
+        private long _began;
 
         public async ValueTask<bool> TakeAsync(bool isToServe, CancellationToken cancellation)
         {
@@ -79,8 +90,19 @@ internal sealed class ConfigCallLimiter : Interceptor
                 );
             }
 
-            _held = places;
+            (_began, _held) = (turns._time.GetTimestamp(), places);
             return waits;
+        }
+
+        public void GiveWay()
+        {
+            if (_held is { } places && turns._time.GetElapsedTime(_began) > WorkMax && places.HasWaitingBesides(user))
+            {
+                throw new StoreException(
+                    StoreFailure.TooManyRequests,
+                    "This call took too long while other users were waiting, so it was ended and changed nothing."
+                );
+            }
         }
 
         public void Dispose()

@@ -5,6 +5,7 @@ using Concord.Server.Configs.Edits;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Views;
+using Concord.Store;
 
 namespace Concord.Server.Configs;
 
@@ -195,6 +196,29 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         }
     }
 
+    /// <summary>The draft is written already, so a limit in the search for notes must not fail the call.</summary>
+    private static IReadOnlyList<string> NotesOf(
+        ConfigState state,
+        ConfigPath path,
+        ConfigDocument document,
+        bool wasAsked,
+        IReadOnlyList<string> keys
+    )
+    {
+        try
+        {
+            return DraftNotes.Of(state, path, document, wasAsked, keys);
+        }
+        catch (Exception e) when (e is StoreException or ConfigException { Error.Code: ConfigErrorCode.TooLarge })
+        {
+            return
+            [
+                "The document was not compared with the other configurations, because that takes too much time or "
+                    + "memory. A publish checks it.",
+            ];
+        }
+    }
+
     /// <summary>
     /// The first draft of an environment decides which of its two names the application uses. If somebody has just
     /// written under the other name, this draft must go there too. Otherwise there would be two environments.
@@ -268,9 +292,7 @@ internal sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                     Notes =
                     [
                         .. writer.Notes,
-                        .. draft.Document is { } document
-                            ? DraftNotes.Of(state, path, document, wasAsked, keys ?? [])
-                            : [],
+                        .. draft.Document is { } document ? NotesOf(state, path, document, wasAsked, keys ?? []) : [],
                     ],
                 };
             }

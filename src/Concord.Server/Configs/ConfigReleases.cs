@@ -175,12 +175,9 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
         var characters = 0L;
         foreach (var target in targets)
         {
+            // The documents are read one by one, because all of them together may not fit into the memory.
             var pairs = from == 0 && to == 0 ? Drafts(state, target) : Between(state, target, from, to);
-            foreach (
-                var (path, before, after) in pairs
-                    .Where(static pair => pair.Before != pair.After)
-                    .OrderBy(static pair => pair.Path.Text, StringComparer.Ordinal)
-            )
+            foreach (var (path, before, after) in pairs.Where(static pair => pair.Before != pair.After))
             {
                 // A hidden configuration in a named environment is left out, as in lists.
                 if (!state.Rights.MayRead(path) || (from == 0 && to == 0 && !state.Rights.MayReadDraft(path)))
@@ -191,17 +188,7 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
                 var count = changes.Count;
                 changes.AddRange(KeyDiff.Of(path, before, after));
                 characters += changes.Skip(count).Sum(static change => change.Characters);
-                if (characters > ConfigLimits.DifferenceCharacters)
-                {
-                    throw new ConfigException(
-                        new ConfigError(
-                            ConfigErrorCode.TooLarge,
-                            $"The differences have more than {ConfigLimits.DifferenceCharacters} characters.",
-                            "targets",
-                            "Name fewer targets, or single configurations."
-                        )
-                    );
-                }
+                KeyDiff.CheckSize(characters);
 
                 if (changes.Count == count)
                 {
@@ -402,8 +389,10 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
         Documents.ConfigDocument? After
     )> Drafts(ConfigState state, ReleaseTarget target) =>
         state
-            .Drafts(target.Application, target.Environment)
-            .Where(draft => target.Includes(draft.Path))
+            .DraftPaths(target.Application, target.Environment)
+            .Where(target.Includes)
+            .OrderBy(static path => path.Text, StringComparer.Ordinal)
+            .Select(path => state.Draft(path)!)
             .Select(draft =>
                 (
                     draft.Path,
@@ -427,6 +416,7 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
         state
             .Heads(target.Application, target.Environment)
             .Where(head => target.Includes(head.Path))
+            .OrderBy(static head => head.Path.Text, StringComparer.Ordinal)
             .Select(head => (head.Path, Before: After(state, head, from), After: After(state, head, to)));
 
     private static Documents.ConfigDocument? After(ConfigState state, PublishedHead head, long release) =>

@@ -78,21 +78,26 @@ internal sealed class ConfigViews(ConfigStore store)
         var heads = environment is null
             ? state.Environments(application).SelectMany(one => state.Heads(application, one))
             : state.Heads(application, environment);
-        var drafts = (
-            release != 0 ? []
-            : environment is null ? state.Drafts(application)
-            : state.Drafts(application, environment)
-        ).Where(draft => state.Rights.MayReadDraft(draft.Path)).ToDictionary(static draft => draft.Path);
+        var drafts = (release != 0 ? [] : state.DraftPaths(application, environment))
+            .Where(state.Rights.MayReadDraft)
+            .ToHashSet();
         var published = heads
             .Where(head => !head.Removed && state.Rights.MayRead(head.Path))
             .ToDictionary(static head => head.Path);
         var (paths, next) = page.Of(
-            published.Keys.Union(drafts.Keys).OrderBy(static path => path.Text, StringComparer.Ordinal),
+            published.Keys.Union(drafts).OrderBy(static path => path.Text, StringComparer.Ordinal),
             static path => path.Text
         );
         return (
             paths
-                .Select(path => Entry(state, path, published.GetValueOrDefault(path), drafts.GetValueOrDefault(path)))
+                .Select(path =>
+                    Entry(
+                        state,
+                        path,
+                        published.GetValueOrDefault(path),
+                        drafts.Contains(path) ? state.Draft(path) : null
+                    )
+                )
                 .ToList(),
             next
         );
@@ -363,10 +368,7 @@ internal sealed class ConfigViews(ConfigStore store)
             .AllHeads(name)
             .Where(head => state.Rights.MayRead(head.Path))
             .ToLookup(static head => head.Path.Environment);
-        var drafts = state
-            .Drafts(name)
-            .Where(draft => state.Rights.MayReadDraft(draft.Path))
-            .ToLookup(static draft => draft.Path.Environment);
+        var drafts = state.DraftPaths(name).Where(state.Rights.MayReadDraft).ToLookup(static path => path.Environment);
         return new(
             name,
             heads

@@ -1,4 +1,5 @@
 using Concord.Paxos;
+using Concord.Server.Settings;
 using Concord.Store;
 
 namespace Concord.Server.Regions;
@@ -21,6 +22,31 @@ internal sealed class GlobalValues(RegionDirectory regions, IStore store)
 
     /// <summary>What this region knows about them.</summary>
     public KnownValues Known { get; } = new(store);
+
+    /// <summary>The memory of this process.</summary>
+    public long MemoryBytes { get; set; } = ProcessLimits.MemoryBytes;
+
+    /// <summary>
+    /// Refuses a value that makes all of them too large. A new leader reads all values from all regions at once, and
+    /// each answer is in memory several times. If that ended it, the next leader would end in the same way.
+    /// </summary>
+    /// <exception cref="RegionRefusalException">There is no room.</exception>
+    public void RequireRoom(string key, int bytes)
+    {
+        var view = store.View;
+        var growth = bytes - KnownValues.Get(view, key).Data.Length;
+        var most = MemoryBytes / 8 / Math.Max(3, regions.List.Regions.Count);
+        if (
+            growth > 0
+            && growth + KnownValues.Names(view).Sum(name => (long)KnownValues.Get(view, name).Data.Length) > most
+        )
+        {
+            throw new RegionRefusalException(
+                $"The shared values together would have more than {most} bytes, which is the limit for the memory of "
+                    + "this server. Make other values smaller, or give the servers of all regions more memory."
+            );
+        }
+    }
 
     /// <summary>Returns the value as a majority of the regions has it.</summary>
     public async Task<RegisterValue> GetAsync(string key, CancellationToken cancellation) =>

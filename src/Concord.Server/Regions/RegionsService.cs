@@ -88,6 +88,7 @@ internal sealed class RegionsService(
             }
 
             await store.RequireRootAsync(context).ConfigureAwait(false);
+            values.RequireRoom(request.Key, request.Value.Length);
             var content = request.Value.ToByteArray();
             var (value, hasChanged) = await values
                 .ChangeAsync(

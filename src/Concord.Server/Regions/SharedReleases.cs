@@ -74,6 +74,7 @@ internal sealed class SharedReleases(
         }
 
         var shared = SharedName(state, application, environment);
+        values.RequireRoom(RegionKeys.Releases + shared, content.Length);
         var (value, _) = await values
             .ChangeAsync(RegionKeys.Releases + shared, _ => content, cancellation)
             .ConfigureAwait(false);
@@ -177,6 +178,10 @@ internal sealed class SharedReleases(
                 .Heads(application, environment)
                 .Where(static head => !head.Removed)
                 .Select(head => (head.Path, Document: state.Document(head)!))
+                .ToBoundedList(
+                    static one => one.Document.Content.Length,
+                    "Divide the configuration into several applications."
+                )
                 .Select(static one => new SharedDocument(
                     one.Path.Name,
                     one.Path.Selector.Items.ToDictionary(),

@@ -33,6 +33,23 @@ public sealed class RegionTests
     }
 
     [Fact]
+    public async Task The_values_together_must_fit_into_the_memory()
+    {
+        await using var world = await RegionWorld.StartAsync(2);
+        var values = world.Services(0).GetRequiredService<GlobalValues>();
+        values.MemoryBytes = 24_000;
+        await SetAsync(world[0], "first", new string('x', 600));
+
+        var error = await Assert.ThrowsAnyAsync<ConcordException>(() =>
+            SetAsync(world[0], "second", new string('x', 600))
+        );
+        Assert.Contains("more than 1000 bytes", error.Message, StringComparison.Ordinal);
+
+        values.MemoryBytes = 0;
+        await SetAsync(world[0], "first", "smaller");
+    }
+
+    [Fact]
     public async Task A_region_that_is_cut_off_serves_what_it_has_and_changes_nothing()
     {
         await using var world = await RegionWorld.StartAsync(3);

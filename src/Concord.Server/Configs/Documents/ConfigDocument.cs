@@ -34,6 +34,7 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
     /// <exception cref="ConfigException">It is malformed (with line and column) or beyond a limit.</exception>
     public ConfigNode Parse(string name, bool isNew = false)
     {
+        LongWork.Step();
         var (text, tree) = (Text, new DocumentTree(KeepsReferences is true, isNew));
         if (Format == ConfigFormat.Text)
         {

@@ -96,12 +96,7 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
 
         if (++_nodes > ConfigLimits.NodesPerDocument)
         {
-            throw TooLarge(
-                $"The document has more than {ConfigLimits.NodesPerDocument} groups and values.",
-                "Divide it into several configurations.",
-                line,
-                column
-            );
+            throw TooManyNodes(line, column);
         }
 
         return parent.Child(name);
@@ -163,6 +158,14 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
 
     public static ConfigException TooLarge(string message, string remedy, int line = 0, int column = 0) =>
         new(new ConfigError(ConfigErrorCode.TooLarge, message, DocumentField, remedy) { Line = line, Column = column });
+
+    public static ConfigException TooManyNodes(int line, int column) =>
+        TooLarge(
+            $"The document has more than {ConfigLimits.NodesPerDocument} groups and values.",
+            "Divide it into several configurations.",
+            line,
+            column
+        );
 
     private void Count(int line, int column)
     {

@@ -58,10 +58,11 @@ internal static class PropertiesReader
 
     private static string CheckText(string value, int line, int column)
     {
+        var hasReplacement = value.Contains('\uFFFD', StringComparison.Ordinal);
         foreach (var rune in value.EnumerateRunes())
         {
             // Half of a surrogate pair is read as U+FFFD. That character itself is allowed.
-            if (rune == Rune.ReplacementChar && !value.Contains('\uFFFD', StringComparison.Ordinal))
+            if (rune == Rune.ReplacementChar && !hasReplacement)
             {
                 throw DocumentTree.Malformed(
                     "A value holds half of a surrogate pair.",

@@ -17,28 +17,15 @@ internal sealed class TomlReader
 
     public static ConfigNode Read(string text, DocumentTree tree)
     {
-        DocumentSyntax document;
-        try
+        if (tree.IsNew)
         {
-            document = SyntaxParser.ParseStrict(text, sourceName: null, validate: false);
-        }
-        catch (TomlException e) when (e.Message.Contains("maximum depth", StringComparison.Ordinal))
-        {
-            throw DocumentTree.TooLarge(
-                $"The document is nested deeper than {Model.ConfigLimits.NestingDepth} levels.",
-                "Make it flatter.",
-                e.Line ?? 0,
-                e.Column ?? 0
-            );
-        }
-        catch (TomlException e)
-        {
-            throw Malformed(e.Diagnostics.FirstOrDefault()?.Message ?? e.Message, e.Line ?? 0, e.Column ?? 0);
+            TomlSize.Check(text);
         }
 
+        var document = Parse(text);
         if (document.Diagnostics.FirstOrDefault(static one => one.Kind == DiagnosticMessageKind.Error) is { } fault)
         {
-            throw Malformed(fault.Message, fault.Span.Start.Line + 1, fault.Span.Start.Column + 1);
+            throw Malformed(fault);
         }
 
         if (tree.IsNew && TomlConflicts.First(document) is { } conflict)
@@ -55,6 +42,31 @@ internal sealed class TomlReader
         new TomlReader(tree).ReadDocument(document);
         return tree.Finish();
     }
+
+    /// <summary>Errors are in the result. The strict parser would put all of them into one message.</summary>
+    public static DocumentSyntax Parse(string text)
+    {
+        try
+        {
+            return SyntaxParser.Parse(text, sourceName: null, validate: false);
+        }
+        catch (TomlException e) when (e.Message.Contains("maximum depth", StringComparison.Ordinal))
+        {
+            throw DocumentTree.TooLarge(
+                $"The document is nested deeper than {Model.ConfigLimits.NestingDepth} levels.",
+                "Make it flatter.",
+                e.Line ?? 0,
+                e.Column ?? 0
+            );
+        }
+        catch (TomlException e)
+        {
+            throw Malformed(e.Diagnostics.FirstOrDefault()?.Message ?? e.Message, e.Line ?? 0, e.Column ?? 0);
+        }
+    }
+
+    public static Model.ConfigException Malformed(DiagnosticMessage fault) =>
+        Malformed(fault.Message, fault.Span.Start.Line + 1, fault.Span.Start.Column + 1);
 
     private void ReadDocument(DocumentSyntax document)
     {

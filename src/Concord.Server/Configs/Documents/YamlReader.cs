@@ -18,6 +18,7 @@ internal sealed class YamlReader
     private readonly Parser _parser;
     private readonly Dictionary<AnchorName, YamlItem> _anchors = [];
     private readonly DocumentTree _tree;
+    private int _composed;
     private int _expanded;
 
     private YamlReader(string text, DocumentTree tree)
@@ -54,8 +55,19 @@ internal sealed class YamlReader
     private ConfigNode ReadDocument()
     {
         _parser.Consume<StreamStart>();
-        if (_parser.TryConsume<DocumentStart>(out _))
+        if (_parser.TryConsume<DocumentStart>(out var first))
         {
+            if (
+                _tree.IsNew
+                && first.Tags?.Any(static tag => tag.Prefix.Length > ConfigLimits.TagPrefixCharacters) is true
+            )
+            {
+                throw DocumentTree.TooLarge(
+                    $"The prefix in a %TAG line has more than {ConfigLimits.TagPrefixCharacters} characters.",
+                    "Remove the line, or shorten it."
+                );
+            }
+
             var top = Compose(0);
             _parser.Consume<DocumentEnd>();
             if (_parser.TryConsume<DocumentStart>(out var second))
@@ -101,6 +113,11 @@ internal sealed class YamlReader
     {
         var next = _parser.Current!;
         DocumentTree.CheckDepth(depth, (int)next.Start.Line, (int)next.Start.Column);
+        if (++_composed > ConfigLimits.YamlItems)
+        {
+            throw DocumentTree.TooManyNodes((int)next.Start.Line, (int)next.Start.Column);
+        }
+
         if (_parser.TryConsume<AnchorAlias>(out var alias))
         {
             return _anchors.TryGetValue(alias.Value, out var known)

@@ -173,7 +173,10 @@ internal static partial class DraftReferences
             .Where(draft => state.Rights.MayReadDraft(draft.Path))
             .Select(static draft => new PlannedChange(draft.Path, draft.Record.Document))
             .Append(new(path, document))
-            .ToList();
+            .ToBoundedList(
+                static change => change.Document?.Content.Length,
+                "Publish or discard drafts of the application, or say what '${…}' means (--references keep or fill)."
+            );
         var drafted = planned.Select(static change => change.Path).ToHashSet();
         var after = state.With(planned);
         var environments =

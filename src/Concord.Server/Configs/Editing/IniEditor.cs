@@ -80,11 +80,11 @@ internal static class IniEditor
             .Except(removed)
             .Select(static line => line.Section)
             .ToHashSet(KeyText.Identity);
-        var heads = lines.Where(line =>
-            line.ValueStart == 0
-            && !left.Contains(line.Section)
-            && removed.Exists(one => KeyText.Identity.Equals(one.Section, line.Section))
-        );
+        var emptied = removed
+            .Select(static line => line.Section)
+            .Except(left, KeyText.Identity)
+            .ToHashSet(KeyText.Identity);
+        var heads = lines.Where(line => line.ValueStart == 0 && emptied.Contains(line.Section));
         return TextChange.Apply(
             text,
             removed.Concat(heads).Select(static line => new TextChange(line.Start, line.End, ""))
@@ -128,6 +128,8 @@ internal static class IniEditor
             }
             else if (equals >= 0)
             {
+                // The reader also ends a line at a single carriage return, so it may have seen a shorter name.
+                DocumentTree.CheckLength(section, 0, 0);
                 var value = text.AsSpan(equals + 1, end - equals - 1);
                 var from = equals + 1 + (value.Length - value.TrimStart().Length);
                 lines.Add(

@@ -105,7 +105,11 @@ internal static class JsonEditor
             || (Rest.Length == other.Rest.Length && Node.IsContainer && !other.Node.IsContainer);
     }
 
-    private static Place Find(JsonSyntax top, string key) => Find([top], key.Split(KeyText.Separator));
+    private static Place Find(JsonSyntax top, string key)
+    {
+        LongWork.Step();
+        return Find([top], key.Split(KeyText.Separator));
+    }
 
     /// <summary>
     /// Finds the place of a key. Names may contain ':', and a group may be written several times

@@ -25,6 +25,7 @@ internal static partial class TomlEditor
             var later = new List<KeyValuePair<string, string>>();
             foreach (var (key, value) in set)
             {
+                LongWork.Step();
                 var name = places.Values.ContainsKey(key) ? key : KeyText.Normalise(key);
                 if (lists.Exists(list => KeyText.IsAtOrBelow(name, list)))
                 {
@@ -60,6 +61,7 @@ internal static partial class TomlEditor
 
             text = TextChange.Apply(text, changes);
             DocumentEditor.CheckWritten(text.Length);
+            TomlSize.Check(text);
             set = later;
         }
 

@@ -224,6 +224,7 @@ internal static class YamlEditor
         string key
     )
     {
+        LongWork.Step();
         var found = top.Find(key);
         return found.Missing.Length > 0 && KeyText.Normalise(key) is var dotted && dotted != key
             ? top.Find(dotted)

@@ -31,6 +31,12 @@ internal static class ConfigLimits
 
     public const int KeysPerView = 20_000;
 
+    /// <summary>
+    /// Keys of a view while its layers are merged. A view above <see cref="KeysPerView"/> is served with a problem. But
+    /// hundreds of layers can each bring keys of their own, and such a view would fill the memory.
+    /// </summary>
+    public const int MergedKeys = 2 * KeysPerView;
+
     /// <summary>Deeper nesting than this is a mistake or an attack on a recursive reader.</summary>
     public const int NestingDepth = 32;
 
@@ -46,6 +52,21 @@ internal static class ConfigLimits
     public const int ExpandedCharacters = 2 * DocumentBytes;
 
     public const int KeyCharacters = 512;
+
+    /// <summary>
+    /// Keys, values and groups in the text of a YAML document. They are counted while the text is read, before the tree
+    /// is made. A document within the other limits has at most two for each node.
+    /// </summary>
+    public const int YamlItems = 3 * NodesPerDocument;
+
+    /// <summary>The parser copies the prefix of a <c>%TAG</c> line for each value with that tag.</summary>
+    public const int TagPrefixCharacters = 256;
+
+    /// <summary>
+    /// Parts of the syntax tree of a TOML document, with about 100 bytes each. A line such as <c>a.b.c = 1</c> has 18,
+    /// and a line with a comment has two.
+    /// </summary>
+    public const int TomlParts = 40 * KeysPerDocument;
 
     /// <summary>The length of a DNS label: names end up in addresses, file names and metrics.</summary>
     public const int ApplicationCharacters = 63;
@@ -82,6 +103,9 @@ internal static class ConfigLimits
     /// whole.
     /// </summary>
     public const int DifferenceCharacters = 32 * 1024 * 1024;
+
+    /// <summary>Characters of the documents that one call keeps at once. They take 16 MB.</summary>
+    public const int HeldCharacters = 8 * ReleaseBytes;
 
     /// <summary>
     /// Values of lower layers in one explanation. A view may have hundreds of layers that all set the same keys, and

@@ -63,6 +63,22 @@ internal static class KeyDiff
             .OfType<KeyDifference>();
     }
 
+    /// <param name="characters">The sum for the differences of one answer.</param>
+    public static void CheckSize(long characters)
+    {
+        if (characters > ConfigLimits.DifferenceCharacters)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.TooLarge,
+                    $"The differences have more than {ConfigLimits.DifferenceCharacters} characters.",
+                    "targets",
+                    "Name fewer targets, or single configurations."
+                )
+            );
+        }
+    }
+
     private static KeyDifference? Compare(
         ConfigPath path,
         string key,

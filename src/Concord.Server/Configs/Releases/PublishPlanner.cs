@@ -18,6 +18,7 @@ internal static class PublishPlanner
         var drafts = targets
             .SelectMany(target => DraftsOf(state, target))
             .DistinctBy(static draft => draft.Path)
+            .ToBoundedList(static draft => draft.Record.Content?.Length)
             .OrderBy(static draft => draft.Path.Text, StringComparer.Ordinal)
             .ToList();
 
@@ -73,7 +74,7 @@ internal static class PublishPlanner
         var drafts = state
             .Drafts(target.Application, target.Environment)
             .Where(draft => target.Includes(draft.Path))
-            .ToList();
+            .ToBoundedList(static draft => draft.Record.Content?.Length);
         if (drafts.Count > 0)
         {
             return drafts;

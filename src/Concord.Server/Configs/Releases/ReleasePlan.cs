@@ -67,10 +67,13 @@ internal sealed record ReleasePlan
         var (last, counterRevision) = state.LastRelease();
         var changes = new List<KeyDifference>();
         var textOnly = new List<ConfigPath>();
+        var characters = 0L;
         foreach (var step in steps)
         {
             var before = changes.Count;
             changes.AddRange(KeyDiff.Of(step.Path, step.Before.Document, step.After));
+            characters += changes.Skip(before).Sum(static change => change.Characters);
+            KeyDiff.CheckSize(characters);
             if (changes.Count == before)
             {
                 textOnly.Add(step.Path);

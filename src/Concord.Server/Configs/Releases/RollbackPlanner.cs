@@ -49,6 +49,9 @@ internal static class RollbackPlanner
             .DistinctBy(static head => head.Path)
             .Select(head => Step(state, head, toRelease))
             .OfType<ReleaseStep>()
+            .ToBoundedList(static step =>
+                Math.Max(step.Before.Document?.Content.Length ?? 0, step.After?.Content.Length ?? 0)
+            )
             .OrderBy(static step => step.Path.Text, StringComparer.Ordinal)
             .ToList();
         if (steps.Count == 0)

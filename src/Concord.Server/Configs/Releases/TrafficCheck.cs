@@ -45,7 +45,7 @@ internal static class TrafficCheck
             .AllHeads(path.Application)
             .Where(static head => !head.Removed)
             .Select(static head => head.Path)
-            .Concat(state.Drafts(path.Application).Select(static draft => draft.Path))
+            .Concat(state.DraftPaths(path.Application))
             .Any(other =>
                 other != path
                 && (other.IsImports || other.Name == path.Name)

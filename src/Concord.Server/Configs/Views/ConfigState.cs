@@ -166,6 +166,7 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
     /// </summary>
     public IReadOnlyList<PublishedHead> Heads(string application, string environment)
     {
+        LongWork.Step();
         if (_heads.TryGetValue((application, environment), out var known))
         {
             return known;
@@ -243,6 +244,7 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
     /// <exception cref="ConfigException">The document is malformed, or too much is planned at once.</exception>
     public ConfigNode Tree(PublishedHead head)
     {
+        LongWork.Step();
         if (!_planned.TryGetValue(head.Path, out var change))
         {
             return caches.Documents.Get(head.Path, head.Revision, () => Document(head.Path, head.Release)!);
@@ -338,6 +340,13 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
         ToDrafts(ConfigKeys.Drafts(application, environment));
 
     public IEnumerable<StoredDraft> Drafts(string application) => ToDrafts(ConfigKeys.Drafts(application));
+
+    /// <summary>The configurations that have a draft. It does not read their texts.</summary>
+    /// <param name="environment">Null is every environment.</param>
+    public IEnumerable<ConfigPath> DraftPaths(string application, string? environment = null) =>
+        Items(environment is null ? ConfigKeys.Drafts(application) : ConfigKeys.Drafts(application, environment))
+            .Select(ConfigKeys.PathOfDraft)
+            .OfType<ConfigPath>();
 
     public IEnumerable<ConfigPath> AllDrafts() =>
         Items(ConfigKeys.AllDrafts).Select(ConfigKeys.PathOfDraft).OfType<ConfigPath>();

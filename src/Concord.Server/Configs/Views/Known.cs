@@ -15,7 +15,7 @@ internal static class Known
         string environment = "prod"
     )
     {
-        if (state.AllHeads(application).Any() || state.Drafts(application).Any())
+        if (state.AllHeads(application).Any() || state.DraftPaths(application).Any())
         {
             return;
         }
@@ -41,7 +41,7 @@ internal static class Known
         RequireApplication(state, application, field, environment);
         var all = state
             .Environments(application)
-            .Concat(state.Drafts(application).Select(static draft => draft.Path.Environment))
+            .Concat(state.DraftPaths(application).Select(static path => path.Environment))
             .Where(one => state.Rights.MayReadSome(application, one))
             .ToHashSet();
         throw Unknown(
@@ -64,12 +64,7 @@ internal static class Known
             .Heads(path.Application, path.Environment)
             .Select(static head => head.Path)
             .Where(state.Rights.MayRead)
-            .Concat(
-                state
-                    .Drafts(path.Application, path.Environment)
-                    .Select(static draft => draft.Path)
-                    .Where(state.Rights.MayReadDraft)
-            )
+            .Concat(state.DraftPaths(path.Application, path.Environment).Where(state.Rights.MayReadDraft))
             .Select(found => path.IsOverlay && found.Name == path.Name ? SelectorText(found) : found.Name)
             .ToHashSet();
         var (wanted, part) = path.IsOverlay ? (SelectorText(path), "selector") : (path.Name, "name");

@@ -123,11 +123,19 @@ internal sealed class ResolvedView
         }
 
         var tree = new ConfigNode("");
+        var uncounted = 0;
         for (var i = 0; i < layers.Layers.Count; i++)
         {
             if (!withoutHidden || maySee?.Invoke(layers.Layers[i].Head.Path) != false)
             {
-                Apply(state, layers.Layers[i].Head, tree, i, problems);
+                uncounted += Apply(state, layers.Layers[i].Head, tree, i, problems);
+            }
+
+            // To count after each small layer would take longer than the merge.
+            if (uncounted > ConfigLimits.KeysPerDocument)
+            {
+                CheckSize(tree);
+                uncounted = 0;
             }
         }
 
@@ -215,7 +223,26 @@ internal sealed class ResolvedView
                     )
                 );
 
-    private static void Apply(
+    private static void CheckSize(ConfigNode tree)
+    {
+        if (Keys(tree) > ConfigLimits.MergedKeys || tree.Nodes > ConfigLimits.NodesPerRelease)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.TooLarge,
+                    $"The configurations of a view together have more than {ConfigLimits.MergedKeys} keys, "
+                        + $"or more than {ConfigLimits.NodesPerRelease} groups and values.",
+                    "view",
+                    $"Use fewer or smaller configurations. A view may have {ConfigLimits.KeysPerView} keys."
+                )
+            );
+        }
+
+        static int Keys(ConfigNode node) => (node.Value is null ? 0 : 1) + node.Children.Sum(Keys);
+    }
+
+    /// <returns>The number of groups and values in the layer.</returns>
+    private static int Apply(
         ConfigState state,
         PublishedHead head,
         ConfigNode tree,
@@ -225,12 +252,15 @@ internal sealed class ResolvedView
     {
         try
         {
-            LayerMerge.Apply(tree, state.Tree(head), layer);
+            var upper = state.Tree(head);
+            LayerMerge.Apply(tree, upper, layer);
+            return upper.Nodes;
         }
         catch (ConfigException e)
         {
             // Publish refuses such a document. A server with other limits may have stored it.
             problems.Add(new("", layer, e.Error.Line, e.Error.Code, $"{head.Path}: {e.Error.Message}"));
+            return 0;
         }
     }
 

@@ -1,0 +1,17 @@
+namespace Concord.Server.Configs.Model;
+
+/// <summary>
+/// Lets a call be ended in the middle of its work. Each step is short, such as reading one document. But a short
+/// request can ask for thousands of steps, and no limit of a size prevents that without refusing real releases.
+/// </summary>
+internal static class LongWork
+{
+    private static readonly AsyncLocal<Action?> Checks = new();
+
+    /// <summary>Sets the check for the rest of the calling method, and for everything that it calls.</summary>
+    public static void Begin(Action check) => Checks.Value = check;
+
+    /// <summary>Call this before each step. It does nothing in the server's own work.</summary>
+    /// <exception cref="Concord.Store.StoreException">The call must give its place to others.</exception>
+    public static void Step() => Checks.Value?.Invoke();
+}

@@ -1,0 +1,215 @@
+using Concord.Server.Configs;
+using Concord.Server.Configs.Documents;
+using Concord.Server.Configs.Editing;
+using Concord.Server.Configs.Model;
+using Concord.Store;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Concord.Tests.Configs;
+
+/// <summary>One call for configurations must not take all memory, or keep other users waiting.</summary>
+public sealed class ConfigWorkTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("toml", "a=[", "1,", "]", "names, values, signs")]
+    [InlineData("toml", "a=1", "#\n", "", "names, values, signs")]
+    [InlineData("yaml", "a: [", "1,", "]", "groups and values")]
+    public void A_dense_document_is_refused_before_its_tree_is_made(
+        string format,
+        string start,
+        string part,
+        string end,
+        string reason
+    )
+    {
+        var document = ConfigDocument.From(ConfigFormats.Parse(format, ""), start + Repeat(part, 260_000) + end);
+
+        var error = Assert.Throws<ConfigException>(() => document.Parse("application", isNew: true)).Error;
+
+        Assert.Equal(ConfigErrorCode.TooLarge, error.Code);
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("a=1\n", "=\n")]
+    [InlineData("a=1\nb=\"", "\\q")]
+    public void A_TOML_document_is_not_read_beyond_very_many_errors(string start, string part)
+    {
+        var document = ConfigDocument.From(ConfigFormat.Toml, start + Repeat(part, 260_000));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var error = Assert.Throws<ConfigException>(() => document.Parse("application", isNew: true)).Error;
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 30 << 20);
+        Assert.Equal((ConfigErrorCode.MalformedDocument, 2), (error.Code, error.Line));
+    }
+
+    [Fact]
+    public async Task No_call_keeps_the_texts_of_all_documents_of_an_application()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod", "a=1");
+        var names = Enumerable.Range(0, 18).Select(static i => $"shop/prod/n{i}").ToList();
+        foreach (var name in names)
+        {
+            await centre.PutAsync(name, "#" + new string('x', 500_000));
+        }
+
+        var draft = await centre.PutAsync("shop/prod", "a=1\nb=${a}");
+        Assert.Contains(draft.Notes, static note => note.Contains("was not compared", StringComparison.Ordinal));
+        await RequireRefusalAsync(() => centre.PublishAsync("shop/prod"));
+
+        foreach (var name in names)
+        {
+            await centre.PublishAsync(name);
+        }
+
+        await RequireRefusalAsync(() => centre.Releases.RollbackAsync(1, [], new("ann", ""), Cancellation));
+
+        static async Task RequireRefusalAsync(Func<Task> call)
+        {
+            var error = await ConfigErrors.Of(call, ConfigErrorCode.TooLarge, "targets");
+            Assert.Contains("documents together", error.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_release_whose_changes_would_fill_the_memory_is_refused()
+    {
+        await using var centre = new ConfigCentre();
+        var environments = Enumerable.Range(0, 12).Select(static i => $"shop/e{i}").ToArray();
+        foreach (var environment in environments)
+        {
+            await centre.PutAsync(environment, ConfigFormat.Ini, $"[{new string('s', 490)}]\n{Keys("k", 5000)}");
+        }
+
+        var error = await ConfigErrors.Of(() => centre.PublishAsync(environments), ConfigErrorCode.TooLarge, "targets");
+        Assert.Contains("differences", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_large_TOML_document_with_comments_and_a_long_text_is_accepted()
+    {
+        var keys = Enumerable.Range(0, 9_999).Select(static i => $"# note\na.b.c.d.key{i} = \"v\" # note\n");
+        var text = $"long = '''\n{Repeat("a = [1, 2]\n", 8_000)}'''\n{string.Concat(keys)}";
+
+        Assert.Equal(2, ConfigDocument.From(ConfigFormat.Toml, text).Parse("application", isNew: true).Children.Count);
+    }
+
+    [Fact]
+    public void A_valid_TOML_document_is_accepted_wherever_it_is_cut_for_measuring()
+    {
+        const string Sample = """"
+            a."b\u00e4".'c😀' = "x\n\"\\ \u00e4\U0001F600\x41😀" # 😀
+            numbers = [+1_000, -0.5e-3, 6E+2, 0x1F, 0o17, 0b10, inf, -inf, +nan, true, false]
+            times = [1979-05-27T07:32:00.5-07:00, 1979-05-27 07:32:00Z, 1979-05-27, 07:32]
+            text = """
+            one "" \
+               two \t😀"""
+            raw = '''
+            it's \ ''''
+            [[list . of]]
+            inline = { x = [[1], [{ y = '' }]], # note
+              z = "", }
+            """";
+        var sample = Sample.ReplaceLineEndings("\r\n");
+        for (var cut = 0; cut <= sample.Length; cut++)
+        {
+            var text = $"#{new string('x', TomlSize.StepCharacters - 2 - cut)}\n{sample}";
+
+            Assert.Equal(
+                6,
+                new ConfigDocument(ConfigFormat.Toml, text).Parse("application", isNew: true).Children.Count
+            );
+        }
+    }
+
+    [Fact]
+    public void A_long_tag_prefix_is_refused_only_in_a_new_document()
+    {
+        Tagged("tag:example.com,2000:").Parse("application", isNew: true);
+
+        var document = Tagged("tag:" + new string('x', 1000));
+        Assert.Contains(
+            "%TAG",
+            Assert.Throws<ConfigException>(() => document.Parse("application", isNew: true)).Message,
+            StringComparison.Ordinal
+        );
+        Assert.Single(document.Parse("application").Children);
+
+        static ConfigDocument Tagged(string prefix) => new(ConfigFormat.Yaml, $"%TAG !e! {prefix}\n---\na: !e!x [1]\n");
+    }
+
+    [Fact]
+    public void An_edit_of_INI_does_not_repeat_a_long_section_for_each_key()
+    {
+        var document = new ConfigDocument(ConfigFormat.Ini, $"[a]\r;{new string('x', 50_000)}]\n{Keys("key", 1000)}");
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Throws<ConfigException>(() => DocumentEditor.Edit(document, "application", [new("b", "1")], []));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16 << 20);
+    }
+
+    [Fact]
+    public async Task A_view_of_too_many_keys_is_not_made_and_its_drafts_are_still_saved()
+    {
+        await using var centre = new ConfigCentre();
+        for (var i = 0; i < 6; i++)
+        {
+            await centre.ReleaseAsync($"shared{i}/default", Keys($"from{i}-", ConfigLimits.KeysPerDocument));
+        }
+
+        var imports = string.Join('\n', Enumerable.Range(0, 6).Select(static i => $"shared{i}"));
+        await centre.PutAsync("shop/default/imports", ConfigFormat.Text, imports);
+        var draft = await centre.PutAsync("shop/default", "a=1\nb=${a}");
+
+        Assert.Contains(draft.Notes, static note => note.Contains("was not compared", StringComparison.Ordinal));
+        await ConfigErrors.Of(() => centre.PublishAsync("shop/default"), ConfigErrorCode.TooLarge, "view");
+    }
+
+    [Fact]
+    public async Task A_long_call_is_ended_only_if_another_user_waits_for_its_place()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod", "a=1");
+        var time = new FakeTimeProvider();
+        var limiter = new ConfigCallLimiter(time);
+        for (var i = 1; i < limiter.Places; i++)
+        {
+            await limiter.Editing.EnterAsync("others", Cancellation);
+        }
+
+        using var turn = limiter.Begin(new DefaultHttpContext());
+        await turn.TakeAsync(isToServe: false, Cancellation);
+        Action[] steps =
+        [
+            () => centre.View("shop", "prod"),
+            () => new ConfigDocument(ConfigFormat.Json, "{}").Parse("application"),
+            () => JsonEditor.Remove("""{"a": 1}""", "a"),
+            () => YamlEditor.Set("a: 1", [new("a", "2")]),
+            () => TomlEditor.Set("a = 1", [new("a", "2")]),
+        ];
+
+        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var waiting = limiter.Editing.EnterAsync("bob", leaving.Token);
+        Assert.All(steps, static step => step());
+
+        time.Advance(2 * ConfigCallLimiter.WorkMax);
+        Assert.All(steps, static step =>
+            Assert.Equal(StoreFailure.TooManyRequests, Assert.Throws<StoreException>(step).Failure)
+        );
+
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+        Assert.All(steps, static step => step());
+    }
+
+    private static string Repeat(string part, int count) => string.Concat(Enumerable.Repeat(part, count));
+
+    private static string Keys(string prefix, int count) =>
+        string.Concat(Enumerable.Range(0, count).Select(i => $"{prefix}{i}=v\n"));
+}
