@@ -55,7 +55,9 @@ internal sealed class DiscardCommand : CliCommand
         }
 
         var discarded = new List<ConfigurationPath>();
-        foreach (var (path, whose, tag) in found.DistinctBy(static one => one.Path))
+        // The server refuses a configuration that does not exist, so those that were not found go first.
+        var ordered = found.DistinctBy(static one => one.Path).OrderBy(static one => one.ETag is not null);
+        foreach (var (path, whose, tag) in ordered)
         {
             // An answer covers only the draft that was there when the question was asked.
             if (await configs.DiscardDraftIfMatchAsync(path, canAsk ? tag ?? "" : "", stop))

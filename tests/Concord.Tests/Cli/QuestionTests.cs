@@ -138,6 +138,17 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
     }
 
     [Fact]
+    public async Task Nothing_is_discarded_if_a_named_configuration_does_not_exist()
+    {
+        await DraftAsBobAsync("fresh=2");
+
+        var run = await Script.RunAsync("config", "discard", _path, $"{_path}/nope");
+
+        Assert.Equal(4, run.ExitCode);
+        Assert.Contains(_path, (await Script.RunAsync("config", "drafts")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Own_work_in_one_format_needs_no_answer()
     {
         using var directory = new TemporaryDirectory();
