@@ -250,11 +250,12 @@ public sealed class DraftWritingTests
     public async Task A_note_names_a_published_comment_that_an_older_copy_drops()
     {
         await using var centre = new ConfigCentre();
-        await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
+        await ReleaseAsync(centre, "ann", "# prices\na=1\nb=1\n");
         await ReleaseAsync(centre, "bob", "# why\na=2\nb=1\n");
 
-        var draft = await PutAsync(centre, "ann", "a=1\n# mine\nb=2\n");
+        var draft = await PutAsync(centre, "ann", "# mine\na=1\nb=2\n");
 
+        Assert.Equal("# mine\na=2\nb=2\n", draft.Record.Content);
         Assert.Contains(draft.Notes, static note => note.Contains("'# why'", StringComparison.Ordinal));
     }
 
@@ -747,12 +748,79 @@ public sealed class DraftWritingTests
     public async Task A_note_names_a_comment_that_a_merge_drops()
     {
         await using var centre = new ConfigCentre();
-        await ReleaseAsync(centre, "ann", "a=1\n");
+        await ReleaseAsync(centre, "ann", "# prices\na=1\n");
         await PutAsync(centre, "bob", "# why\na=1\n");
 
         var draft = await PutAsync(centre, "ann", "# mine\na=2\n");
 
         Assert.Contains(draft.Notes, static note => note.Contains("'# why'", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_note_names_what_a_file_with_the_keys_of_a_draft_leaves_out()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/prod", ConfigFormat.Yaml, "a: 1\nb: 1\n");
+        await centre.PublishAsync("orders/prod");
+        await centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, "a: &shared 2\nb: 1\n"), "bob", default);
+
+        var draft = await centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, "a: 2\nb: 2\n"), "ann", default);
+
+        Assert.Contains("'a: &shared 2'", Assert.Single(draft.Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_publish_drops_no_comment_of_a_rollback()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "# why\na=1\nb=1\n");
+        await ReleaseAsync(centre, "ann", "# prices\na=2\nb=1\n");
+        await PutAsync(centre, "bob", "# mine\na=2\nb=2\n");
+        await centre.Releases.RollbackAsync(1, [], new("ann", ""), default);
+
+        var error = await ConfigErrors.Of(
+            () => centre.PublishAsync("orders/prod"),
+            ConfigErrorCode.Conflict,
+            "targets"
+        );
+        var draft = await PutAsync(centre, "bob", "# mine\na=2\nb=2\n");
+        await centre.PublishAsync("orders/prod");
+
+        Assert.Contains("without losing '# why'", error.Message, StringComparison.Ordinal);
+        Assert.Contains(draft.Notes, static note => note.Contains("'# why'", StringComparison.Ordinal));
+        Assert.Equal("a=1 b=2", centre.Settings("orders", "prod"));
+    }
+
+    [Fact]
+    public async Task Texts_that_cannot_be_merged_do_not_undo_the_keys_of_a_rollback()
+    {
+        await using var centre = new ConfigCentre();
+        foreach (var text in (string[])["a: &first 1\nb: 1\n", "a: 1\nb: 2\n"])
+        {
+            await centre.PutAsync("orders/prod", ConfigFormat.Yaml, text);
+            await centre.PublishAsync("orders/prod");
+        }
+
+        await DraftAsync();
+        await centre.Releases.RollbackAsync(1, [], new("bob", ""), default);
+
+        await ConfigErrors.Of(DraftAsync, ConfigErrorCode.Conflict, "document");
+
+        Task<StoredDraft> DraftAsync() => centre.PutAsync("orders/prod", ConfigFormat.Yaml, "a: &second 1\nb: 2\n");
+    }
+
+    [Fact]
+    public async Task A_note_says_that_a_file_brings_a_withdrawn_configuration_back()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/prod/limits", "x=1\n");
+        await ReleaseAsync(centre, "ann", "a=1\n");
+        await centre.Drafts.PutAsync(Orders, null, "bob", default);
+        await centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod")], new("bob", ""), default);
+
+        var draft = await PutAsync(centre, "ann", "a=2\n");
+
+        Assert.StartsWith("Release 3 by bob has withdrawn", Assert.Single(draft.Notes), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -772,9 +840,13 @@ public sealed class DraftWritingTests
     [InlineData("text", "w 1;\np 80;\n", "w 99;\np 80;\n", "w 99;\np 81;\n", true)]
     [InlineData("yaml", "t: |\n  w 1\n  p 80\n", "t: |\n  w 99\n  p 80\n", "t: |\n  w 99\n  p 81\n", true)]
     [InlineData("yaml", "l: [a, b, c]\n", "l: [a, b]\n", "l: [x, a, b]\n", true)]
-    [InlineData("yaml", "l: [a, b, c]\n", "l: [a, b]\n", "l: [a, b, c]\nm: 1\n", false)]
-    [InlineData("yaml", "a: 1\n", "a: 2\n", "a: 3\n", false)]
-    public async Task Who_began_to_change_a_list_or_a_long_text_stays_an_author(
+    [InlineData("yaml", "t: >-\n  w 1\n  p 80\n", "t: >-\n  w 99\n  p 80\n", "t: >-\n  w 99\n  p 81\n", true)]
+    [InlineData("properties", "h=a,\\\n b\n", "h=a,\\\n b,\\\n c\n", "h=a,\\\n b,\\\n c,\\\n d\n", true)]
+    [InlineData("properties", "h=a\n", "h=a,b\n", "h=a,b,c\n", true)]
+    [InlineData("xml", "<r><a>1</a><b>1</b></r>", "<r><b>1</b><a>1</a></r>", "<r><b>1</b><a>2</a></r>", true)]
+    [InlineData("yaml", "a: 1\n", "a: 2\n", "a: 1\n", false)]
+    [InlineData("yaml", "a: 1\n", "a: 1\n", "a: 3\n", false)]
+    public async Task An_author_stays_until_the_draft_equals_what_is_published(
         string formatName,
         string published,
         string first,

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Editing;
 using Concord.Server.Configs.Model;
@@ -8,10 +7,10 @@ namespace Concord.Server.Configs.Edits;
 
 /// <summary>
 /// Merges two edits of one text, key by key. A list counts as one value, because a mix of two edits would be a list
-/// that nobody wrote. The result is the text of the second writer, with the first writer's keys set in it. If only the
-/// first writer has changed comments, the first writer's text gets the keys of the second.
+/// that nobody wrote. The keys decide what the result must mean. Its text is a merge of the lines if that has these
+/// keys. Otherwise it is the text of one writer with the keys of the other, and <see cref="TextLoss"/> checks it.
 /// </summary>
-internal static partial class DocumentMerge
+internal static class DocumentMerge
 {
     /// <param name="Document">Null if the configuration stays withdrawn.</param>
     /// <param name="Kept">The keys that were taken over from the other person.</param>
@@ -20,7 +19,11 @@ internal static partial class DocumentMerge
         ConfigDocument? Document,
         IReadOnlyList<string> Kept,
         IReadOnlyList<KeyCollision> Collisions
-    );
+    )
+    {
+        /// <summary>A change of comments or spacing that the document lacks. The caller must tell the writer.</summary>
+        public TextLoss? Loss { get; init; }
+    }
 
     /// <param name="before">The document that both started from. Null if there was none.</param>
     /// <param name="settled">What the second writer has decided about collisions.</param>
@@ -79,11 +82,8 @@ internal static partial class DocumentMerge
             return new(theirs, [], []);
         }
 
-        if (ChangesOnlyXmlText(before, theirs, theirChanges) || ChangesOnlyXmlText(before, yours, yourChanges))
-        {
-            return new(null, [], [new("", Whole(before), Whole(theirs), Whole(yours))]);
-        }
-
+        // The lines of both could have such a key twice.
+        var isKeyShared = theirChanges.Intersect(yourChanges, KeyText.Identity).Any();
         var different = theirChanges
             .Union(yourChanges, KeyText.Identity)
             .Where(key => !ComparedSettings.Agree(key, old, their, your))
@@ -100,16 +100,43 @@ internal static partial class DocumentMerge
         }
 
         var kept = different.Intersect(theirChanges.Concat(GivenUp(settled, different)), KeyText.Identity).ToList();
-        var merged =
-            keepsTheirText || OnlyTheyCommented(before, theirs, yours)
-                ? InTheirs() ?? InYours()
-                : InYours() ?? InTheirs();
-        return merged is null ? new(null, [], different.ConvertAll(Collision)) : new(merged, kept, []);
+        if (!isKeyShared && !keepsTheirText && ByLines(path, settings, before, theirs, yours, kept) is { } whole)
+        {
+            return new(whole, kept, []);
+        }
 
-        ConfigDocument? InYours() => Apply(path, settings, yours, theirs, kept);
+        var (first, second) = (TextLoss.Side.Of(theirs, old, their), TextLoss.Side.Of(yours, old, your));
+        var best = keepsTheirText ? InTheirs() : InYours();
+        if (best is not { Loss: null })
+        {
+            Result?[] both = [best, keepsTheirText ? InYours() : InTheirs()];
+            best = both.OfType<Result>().MinBy(static one => (int?)one.Loss?.Kind ?? -1);
+        }
 
-        ConfigDocument? InTheirs() =>
-            Apply(path, settings, theirs, yours, different.Except(kept, KeyText.Identity).ToList());
+        return best switch
+        {
+            null => new(null, [], different.ConvertAll(Collision)),
+            { Loss: { Kind: LossKind.Content } loss } => Refused(before, theirs, yours, loss),
+            _ => best,
+        };
+
+        Result? InYours() => Checked(second, first, Apply(path, settings, yours, theirs, kept));
+
+        // A writer who has only set keys has no text of their own that could be lost.
+        Result? InTheirs() =>
+            Checked(
+                first,
+                keepsTheirText ? second with { Document = before ?? theirs } : second,
+                Apply(path, settings, theirs, yours, different.Except(kept, KeyText.Identity).ToList())
+            );
+
+        Result? Checked(TextLoss.Side host, TextLoss.Side guest, ConfigDocument? merged) =>
+            merged is null
+                ? null
+                : new(merged, kept, [])
+                {
+                    Loss = TextLoss.Find(before, host, guest, merged, settled.Mine.Concat(settled.Theirs)),
+                };
 
         KeyCollision Collision(string key) => new(key, Shown(old, key), Shown(their, key), Shown(your, key));
 
@@ -126,16 +153,48 @@ internal static partial class DocumentMerge
             .Order(KeyText.ByteOrder)
             .ToList();
 
-    /// <summary>The comments that a document has, and the one that it was made from does not have.</summary>
-    public static IEnumerable<string> NewComments(ConfigDocument? before, ConfigDocument? after) =>
-        Comments(after).Except(Comments(before), StringComparer.Ordinal);
+    /// <summary>A collision of the whole texts, because their merge would lose a change.</summary>
+    public static Result Refused(
+        ConfigDocument? before,
+        ConfigDocument? theirs,
+        ConfigDocument? yours,
+        TextLoss loss
+    ) => new(null, [], [new("", Whole(before), Whole(theirs), Whole(yours)) { Loss = loss.Change }]);
 
-    /// <summary>
-    /// True for a change of XML that no key shows. It cannot be set in another text, and it may matter to the program
-    /// that reads the file, as the order of logging rules does.
-    /// </summary>
-    private static bool ChangesOnlyXmlText(ConfigDocument? before, ConfigDocument after, List<string> changes) =>
-        before is not null && after != before && after.Format == ConfigFormat.Xml && changes.Count == 0;
+    /// <summary>The merge of the lines. Null if there is none, or if its keys are not the expected ones.</summary>
+    private static ConfigDocument? ByLines(
+        ConfigPath path,
+        ComparedSettings settings,
+        ConfigDocument? before,
+        ConfigDocument theirs,
+        ConfigDocument yours,
+        List<string> kept
+    )
+    {
+        if (
+            before?.Format != yours.Format
+            || theirs.Format != yours.Format
+            || LineMerge.Of(before.Text, theirs.Text, yours.Text) is not { } text
+        )
+        {
+            return null;
+        }
+
+        var (expected, values) = (settings.Of(yours), settings.Of(theirs));
+        kept.ForEach(key => expected[key] = values.GetValueOrDefault(key));
+        var decides = (yours.KeepsReferences is true) == (before.KeepsReferences is true) ? theirs : yours;
+        try
+        {
+            var merged = ConfigDocument.From(yours.Format, text) with { KeepsReferences = decides.KeepsReferences };
+            // Nobody wrote this text, so it must follow every rule of its format.
+            merged.Parse(path.Name, isNew: true);
+            return Changes(expected, settings.Of(merged)).Count == 0 ? merged : null;
+        }
+        catch (ConfigException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>
     /// The keys that the second writer leaves to the first one. If the choices within one list differ, each choice
@@ -143,22 +202,6 @@ internal static partial class DocumentMerge
     /// </summary>
     private static IEnumerable<string> GivenUp(ConflictResolution settled, List<string> keys) =>
         Colliding(settled.Theirs, keys).Except(Colliding(settled.Mine, keys), KeyText.Identity).Concat(settled.Theirs);
-
-    private static bool OnlyTheyCommented(ConfigDocument? before, ConfigDocument theirs, ConfigDocument yours) =>
-        theirs.Format == yours.Format
-        && theirs.KeepsReferences == yours.KeepsReferences
-        && !Comments(theirs).SequenceEqual(Comments(before))
-        && Comments(yours).SequenceEqual(Comments(before));
-
-    private static IEnumerable<string> Comments(ConfigDocument? document) =>
-        Comment().Matches(document?.Text ?? "").Select(static found => found.Value.Trim());
-
-    /// <summary>
-    /// What looks like a comment in any format. A value that looks like one does no harm: the keys of the result are
-    /// the same in both texts.
-    /// </summary>
-    [GeneratedRegex(@"(?<!\S)(?:[#;!]|//|/\*|<!--).*")]
-    private static partial Regex Comment();
 
     private static string? Whole(ConfigDocument? document) => document is null ? null : $"({document.Format.Word()})";
 

@@ -17,11 +17,9 @@ internal static class DraftRebase
         }
 
         var before = draft.Record.BaseRelease == 0 ? null : state.At(draft.Path, draft.Record.BaseRelease).Document;
-        return DocumentMerge.Merge(
-            draft.Path,
-            before,
-            head is null ? null : state.Document(head),
-            draft.Record.Document
-        );
+        var published = head is null ? null : state.Document(head);
+        var merged = DocumentMerge.Merge(draft.Path, before, published, draft.Record.Document);
+        // A publish has no notes. The writer gets one when the draft's document is put again.
+        return merged.Loss is { } loss ? DocumentMerge.Refused(before, published, draft.Record.Document, loss) : merged;
     }
 }

@@ -76,6 +76,11 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             NoteReplaced(written);
         }
 
+        if (written is not null && match is null && _draft is null)
+        {
+            DraftWarnings.CheckWithdrawn(state, _head, _notes);
+        }
+
         DraftWarnings.CompareFormats(Present, written, _notes);
         return Record(written, match is Anything or Overwrite ? [] : Contributors(written));
     }
@@ -199,7 +204,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
         _isFromDraft = false;
         NoteOverwritten(chosen);
-        NoteKept(merged.Kept);
+        NoteMerged(merged);
         return merged.Document;
     }
 
@@ -285,10 +290,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         {
             var writers = IsOwnDraft
                 ? _draft.Record.Author
-                : string.Join(
-                    ", ",
-                    People.Others(state.Rights, [_draft.Record.Author, .. _draft.Record.Others ?? []], author)
-                );
+                : string.Join(", ", DraftAuthors.Others(state, _draft, author));
             _notes.Add($"This replaces what {writers} had drafted: {Keys(replaced)}.");
         }
     }
@@ -339,7 +341,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
 
         if (KnowsDraft(before, document))
         {
-            NoteLostComments(before, _draft.Record.Document, document);
+            NoteLeftOut(before, document);
             return NoteUndone(Rebase(document, "document"));
         }
 
@@ -421,7 +423,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
                 + $"What others have published since is kept: {Keys(merged.Kept)}."
         );
         NoteUndone(found, undone.Except(merged.Kept, KeyText.Identity));
-        NoteLostComments(copied.Document, Published, merged.Document);
+        NoteLoss(merged.Loss);
         return merged.Document;
     }
 
@@ -462,11 +464,11 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             NoteOverwritten(chosen);
         }
 
-        NoteKept(merged.Kept);
+        NoteMerged(merged);
         return merged.Document;
 
-        // A new order of XML elements is no decision against the values of the release.
-        bool UndoesKeys() => document.Format == ConfigFormat.Xml && KeyDiff.Of(path, before, published).Any();
+        // Texts that cannot be merged are no decision against the values of the release.
+        bool UndoesKeys() => KeyDiff.Of(path, before, published).Any();
     }
 
     /// <summary>
@@ -520,19 +522,28 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
             );
         }
 
-        NoteLostComments(before, there, merged.Document);
-        NoteKept(merged.Kept);
+        NoteMerged(merged);
         return merged.Document;
     }
 
-    private void NoteLostComments(ConfigDocument? before, ConfigDocument? theirs, ConfigDocument? written)
+    /// <summary>The document has the keys of the draft, but it may lack what no key shows.</summary>
+    private void NoteLeftOut(ConfigDocument? before, ConfigDocument? document)
     {
-        var lost = DocumentMerge.NewComments(before, theirs).Intersect(DocumentMerge.NewComments(written, theirs));
-        if (lost.FirstOrDefault() is { } comment)
+        if (document is not null && _draft!.Record.Document is { } drafted)
+        {
+            var settings = new ComparedSettings(path, before, drafted, document);
+            var theirs = TextLoss.Side.Of(drafted, settings.Of(before), settings.Of(drafted));
+            NoteLoss(TextLoss.Find(before, new(document, []), theirs, document, []));
+        }
+    }
+
+    private void NoteLoss(TextLoss? loss)
+    {
+        if (loss is not null)
         {
             _notes.Add(
-                $"Comments by others are not in the new draft, such as '{ConfigNames.Shorten(comment)}'. "
-                    + "Add them again if they are needed."
+                $"The new draft lacks changes that no key shows, such as {loss.Change}. "
+                    + "Make them again if they are needed."
             );
         }
     }
@@ -543,11 +554,12 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
                 + $"has published{(keys.Contains("") ? "" : $": {Keys(keys)}")}."
         );
 
-    private void NoteKept(IReadOnlyList<string> kept)
+    private void NoteMerged(DocumentMerge.Result merged)
     {
-        if (kept.Count > 0)
+        NoteLoss(merged.Loss);
+        if (merged.Kept.Count > 0)
         {
-            _notes.Add($"Changes by others are kept: {Keys(kept)}.");
+            _notes.Add($"Changes by others are kept: {Keys(merged.Kept)}.");
         }
     }
 
@@ -563,9 +575,7 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         }
     }
 
-    private bool IsOwnDraft =>
-        _draft is not null
-        && People.Others(state.Rights, [_draft.Record.Author, .. _draft.Record.Others ?? []], author).Count == 0;
+    private bool IsOwnDraft => _draft is not null && DraftAuthors.Others(state, _draft, author).Count == 0;
 
     /// <summary>
     /// True if only a release was named. That says nothing about drafts, while an ETag also says which draft was read,
@@ -625,49 +635,8 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         return mark.Release == 0 ? null : state.At(path, mark.Release).Document;
     }
 
-    /// <summary>The other people whose changes are in the new text. The publisher should know them.</summary>
-    private IReadOnlyList<string> Contributors(ConfigDocument? written)
-    {
-        if (
-            _draft is null
-            || written is null
-            || _draft.Record.Document is not { } drafted
-            || !state.Rights.MayReadDraft(path)
-        )
-        {
-            return [];
-        }
-
-        var others = People.Others(state.Rights, [_draft.Record.Author, .. _draft.Record.Others ?? []], author);
-        if (!state.Rights.MayRead(path))
-        {
-            // A missing name would tell the writer that the drafted values equal the published ones.
-            return others;
-        }
-
-        var settings = new ComparedSettings(path, Published, drafted, written);
-        var (old, there, here) = (settings.Of(Published), settings.Of(drafted), settings.Of(written));
-        var changed = DocumentMerge.Changes(old, here).Select(DocumentMerge.UnitOf).ToHashSet(KeyText.Identity);
-        var stays =
-            DocumentMerge
-                .Changes(old, there)
-                .Exists(key => ComparedSettings.Agree(key, old, there, here) || MayStayInPart(key))
-            || DocumentMerge
-                .NewComments(Published, drafted)
-                .Intersect(DocumentMerge.NewComments(Published, written))
-                .Any()
-            || (Published is { } published && drafted.Format != published.Format && written.Format == drafted.Format);
-        return stays ? others : [];
-
-        // A list or a long text can hold the changes of several people, and no comparison of keys separates them.
-        bool MayStayInPart(string key) =>
-            changed.Contains(DocumentMerge.UnitOf(key))
-            && (
-                DocumentMerge.UnitOf(key) != key
-                || drafted.Format == ConfigFormat.Text
-                || there.GetValueOrDefault(key).Text?.Contains('\n', StringComparison.Ordinal) == true
-            );
-    }
+    private IReadOnlyList<string> Contributors(ConfigDocument? written) =>
+        _draft is null ? [] : DraftAuthors.Remaining(state, _draft, written, author);
 
     private DraftRecord Record(ConfigDocument? document, IReadOnlyList<string> others) =>
         new(

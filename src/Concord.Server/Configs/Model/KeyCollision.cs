@@ -5,8 +5,12 @@ namespace Concord.Server.Configs.Model;
 /// merged.</param>
 internal sealed record KeyCollision(string Key, string? Before, string? Theirs, string? Yours)
 {
+    /// <summary>The change that a merge of the texts would lose, for people.</summary>
+    public string? Loss { get; init; }
+
     public override string ToString() =>
         Key.Length > 0 ? $"'{Key}' is {Shown(Theirs)} there and {Shown(Yours)} in yours"
+        : Loss is not null ? $"the two texts cannot be merged without losing {Loss}"
         : Theirs is not null && Yours is not null ? "the two texts cannot be merged"
         : $"it is {Theirs ?? "withdrawn"} there and {Yours ?? "withdrawn"} in yours";
 

@@ -112,14 +112,16 @@ internal static class PublishPlanner
         var actual = head?.Release ?? 0;
         var mayRead = state.Rights.MayReadDraft(draft.Path) && state.Rights.MayRead(draft.Path);
         var by = state.Rights.MayReadDraft(draft.Path) ? $" by {draft.Record.Author}" : "";
-        var sides = mayRead ? $" Both changed the same keys: {string.Join("; ", rebased.Collisions.Take(5))}." : "";
+        var sides = mayRead ? $" They collide: {string.Join("; ", rebased.Collisions.Take(5))}." : "";
         throw new ConfigException(
             new ConfigError(
                 ConfigErrorCode.Conflict,
                 $"The draft of {draft.Path}{by} is based on release {draft.Record.BaseRelease}, "
                     + $"but release {actual}{state.ByWhom(actual)} is published.{sides}",
                 "targets",
-                "Compare the two (diff), then put the draft's document again, or discard the draft and edit again."
+                $"Compare the two with 'concord config diff {draft.Path}'. Then put the document that you want "
+                    + $"('concord config put {draft.Path} --file FILE'), "
+                    + $"or start again after 'concord config discard {draft.Path}'."
             )
             {
                 ExpectedRelease = draft.Record.BaseRelease,
