@@ -7,7 +7,7 @@ namespace Concord.Checks;
 /// <param name="fault">Gets the exception of a check that failed because of a bug. The checks continue.</param>
 public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
 {
-    /// <summary>The maximum number of concurrent checks. Each of them needs a socket.</summary>
+    /// <summary>The maximum number of concurrent checks. Each of them needs a socket or a thread.</summary>
     private const int ChecksMax = 128;
 
     private readonly FairPlaces _places = new(ChecksMax);

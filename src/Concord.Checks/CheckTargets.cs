@@ -65,6 +65,9 @@ public sealed class CheckTargets(
         ).Select(static text => IPNetwork.Parse(text)),
     ];
 
+    /// <summary>Finds the addresses of a name. It blocks its thread. Tests replace it.</summary>
+    public Func<string, IPAddress[]> Resolve { get; init; } = Dns.GetHostAddresses;
+
     public bool Allows(IPAddress address)
     {
         ArgumentNullException.ThrowIfNull(address);
@@ -88,9 +91,7 @@ public sealed class CheckTargets(
     public async ValueTask<Socket> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(host);
-        var addresses = IPAddress.TryParse(host.Trim('[', ']'), out var literal)
-            ? [literal]
-            : await Dns.GetHostAddressesAsync(host, cancellation);
+        var addresses = IPAddress.TryParse(host.Trim('[', ']'), out var literal) ? [literal] : await ResolveAsync(host);
         var allowed = Array.FindAll(addresses, Allows);
         if (allowed.Length == 0)
         {
@@ -124,6 +125,18 @@ public sealed class CheckTargets(
 
         throw last!;
     }
+
+    /// <summary>
+    /// Each lookup has a thread of its own, and cannot be cancelled. .NET would block a thread of the pool. If the name
+    /// server did not answer, a few checks would then keep the process from doing anything else.
+    /// </summary>
+    private Task<IPAddress[]> ResolveAsync(string host) =>
+        Task.Factory.StartNew(
+            () => Resolve(host),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,
+            TaskScheduler.Default
+        );
 }
 
 /// <summary>

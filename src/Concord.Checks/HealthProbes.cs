@@ -12,29 +12,36 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
     /// <summary>A longer chain of redirects is probably a loop.</summary>
     private const int RedirectsMax = 3;
 
-    /// <summary>The limit for the headers of an answer, in KiB. The body is not read.</summary>
+    /// <summary>The limit for the headers of an answer, in KiB.</summary>
     private const int HeadersKilobytesMax = 16;
 
     /// <summary>The answer of the gRPC health service is one number.</summary>
     private const int GrpcAnswerBytesMax = 1024;
 
-    private readonly HttpMessageInvoker _http = new(Handler(targets));
+    /// <summary>The limits for reading a body. It does not change the result.</summary>
+    private const int BodyBytesMax = 64 << 10;
+    private static readonly TimeSpan BodyTimeMax = TimeSpan.FromMilliseconds(250);
 
-    public void Dispose() => _http.Dispose();
+    private volatile bool _isDisposed;
+
+    /// <summary>No check can begin afterwards. Running checks close their connections themselves.</summary>
+    public void Dispose() => _isDisposed = true;
 
     /// <summary>Runs one check. If the target cannot be reached, that is a result and not an exception.</summary>
     public async Task<ProbeResult> RunAsync(CheckSpec check, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(check);
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        await using var connections = new CheckConnections(targets);
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeLimit.CancelAfter(check.TimeoutMs);
         try
         {
             return check.Kind switch
             {
-                CheckKind.Http => await HttpAsync(new(check.Target), timeLimit.Token),
-                CheckKind.Tcp => await TcpAsync(check.Target, timeLimit.Token),
-                CheckKind.Grpc => await GrpcAsync(new(check.Target), check.GrpcService, timeLimit.Token),
+                CheckKind.Http => await HttpAsync(connections, new(check.Target), timeLimit.Token),
+                CheckKind.Tcp => await TcpAsync(connections, check.Target, timeLimit.Token),
+                CheckKind.Grpc => await GrpcAsync(connections, new(check.Target), check.GrpcService, timeLimit.Token),
                 _ => throw new ArgumentOutOfRangeException(
                     nameof(check),
                     check.Kind,
@@ -59,7 +66,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
         }
     }
 
-    private static SocketsHttpHandler Handler(CheckTargets targets) =>
+    private static SocketsHttpHandler Handler(CheckConnections connections) =>
         new()
         {
             AllowAutoRedirect = false,
@@ -69,20 +76,38 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
 
             // The check must show whether a new caller can connect.
             PooledConnectionLifetime = TimeSpan.Zero,
-            ConnectCallback = async (context, cancellation) =>
+            ResponseDrainTimeout = TimeSpan.Zero,
+            ConnectCallback = async (context, _) =>
                 new NetworkStream(
-                    await targets.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellation),
+                    await connections.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port),
                     ownsSocket: true
                 ),
         };
 
-    private async Task<ProbeResult> HttpAsync(Uri url, CancellationToken cancellation)
+    /// <summary>Many programs log an error if their client leaves before it has read the answer.</summary>
+    private static async Task SkipBodyAsync(HttpContent body, CancellationToken cancellation)
     {
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(BodyTimeMax);
+        try
+        {
+            await body.LoadIntoBufferAsync(BodyBytesMax, timeLimit.Token);
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
+        {
+            // The body is too long, too slow or cut off. Only the status counts.
+        }
+    }
+
+    private async Task<ProbeResult> HttpAsync(CheckConnections connections, Uri url, CancellationToken cancellation)
+    {
+        using var http = new HttpMessageInvoker(Handler(connections));
         for (var redirects = 0; ; redirects++)
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, url);
             request.Headers.UserAgent.ParseAdd("concord-health-check");
-            using var answer = await _http.SendAsync(request, cancellation);
+            using var answer = await http.SendAsync(request, cancellation);
+            await SkipBodyAsync(answer.Content, cancellation);
             var status = (int)answer.StatusCode;
             if (status is >= 200 and < 300)
             {
@@ -120,20 +145,29 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
         }
     }
 
-    private async Task<ProbeResult> TcpAsync(string target, CancellationToken cancellation)
+    private static async Task<ProbeResult> TcpAsync(
+        CheckConnections connections,
+        string target,
+        CancellationToken cancellation
+    )
     {
         var address = new Uri($"tcp://{target}");
-        using var socket = await targets.ConnectAsync(address.DnsSafeHost, address.Port, cancellation);
+        await connections.ConnectAsync(address.DnsSafeHost, address.Port).WaitAsync(cancellation);
         return ProbeResult.Passing;
     }
 
-    private async Task<ProbeResult> GrpcAsync(Uri url, string service, CancellationToken cancellation)
+    private static async Task<ProbeResult> GrpcAsync(
+        CheckConnections connections,
+        Uri url,
+        string service,
+        CancellationToken cancellation
+    )
     {
         using var channel = GrpcChannel.ForAddress(
             url,
             new GrpcChannelOptions
             {
-                HttpHandler = Handler(targets),
+                HttpHandler = Handler(connections),
                 DisposeHttpClient = true,
                 MaxReceiveMessageSize = GrpcAnswerBytesMax,
             }

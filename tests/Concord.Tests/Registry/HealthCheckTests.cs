@@ -154,6 +154,81 @@ public sealed class HealthCheckTests : IAsyncDisposable
         Assert.Equal(CheckState.Critical, (await probes.RunAsync(spec, default)).State);
     }
 
+    [Theory]
+    [InlineData("http", "http://slow.test/")]
+    [InlineData("grpc", "http://slow.test/")]
+    [InlineData("tcp", "slow.test:80")]
+    public async Task A_lookup_that_hangs_blocks_no_thread_of_the_pool_and_keeps_the_place_of_its_check(
+        string kind,
+        string target
+    )
+    {
+        var isOnPool = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var answers = new ManualResetEventSlim();
+        using var cancellation = new CancellationTokenSource();
+        var hasAnswered = false;
+        using var probes = new HealthProbes(
+            new([], [])
+            {
+                Resolve = _ =>
+                {
+                    isOnPool.TrySetResult(Thread.CurrentThread.IsThreadPoolThread);
+                    answers.Wait(CancellationToken.None);
+                    Volatile.Write(ref hasAnswered, true);
+                    return [];
+                },
+            }
+        );
+        var spec = Spec(Enum.Parse<HealthCheckKind>(kind, ignoreCase: true), target) with { TimeoutMs = 600_000 };
+
+        var endsAfterLookup = probes
+            .RunAsync(spec, cancellation.Token)
+            .ContinueWith(
+                check => (check.Exception, Volatile.Read(ref hasAnswered)).Item2,
+                CancellationToken.None,
+                TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default
+            );
+        Assert.False(await isOnPool.Task);
+        await cancellation.CancelAsync();
+        answers.Set();
+
+        Assert.True(await endsAfterLookup);
+    }
+
+    [Fact]
+    public async Task A_check_that_ends_during_a_handshake_has_closed_its_connection()
+    {
+        _listener.Start();
+        using var cancellation = new CancellationTokenSource();
+        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        var spec = Spec(HealthCheckKind.Http, $"https://127.0.0.1:{Port}/") with { TimeoutMs = 600_000 };
+        var check = probes.RunAsync(spec, cancellation.Token);
+        using var connection = await _listener.AcceptSocketAsync();
+        await connection.ReceiveAsync(new byte[64 << 10]);
+
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => check);
+
+        // The HTTP handler alone would keep the connection for five seconds more.
+        Assert.True(connection.Poll(TimeSpan.FromSeconds(4), SelectMode.SelectRead));
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(10_000_000)]
+    public async Task A_body_that_does_not_arrive_does_not_fail_the_check(int bytes)
+    {
+        _listener.Start();
+        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        var spec = Spec(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/") with { TimeoutMs = 600_000 };
+        var check = probes.RunAsync(spec, default);
+        using var connection = await _listener.AcceptSocketAsync();
+        await connection.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {bytes}\r\n\r\n"));
+
+        Assert.Equal(ProbeResult.Passing, await check);
+    }
+
     [Fact]
     public void States_change_only_after_several_in_a_row()
     {
