@@ -37,6 +37,9 @@ public static class PacketCodec
     // Status, incarnation, name of one byte, IPv4 address, protocol, no metadata.
     private const int MemberBytesMin = 1 + 1 + 2 + 7 + 1 + 1;
 
+    /// <summary>The objects of a member, and the second byte of each character of a usual name.</summary>
+    private const int DecodedMemberBytes = 192;
+
     private enum Kind : byte
     {
         Ping = 1,
@@ -108,6 +111,42 @@ public static class PacketCodec
         ulong cluster,
         int bytesMax,
         List<GossipMessage> messages
+    ) => Decode(bytes, cluster, bytesMax, int.MaxValue, messages);
+
+    /// <summary>The same for a stream, which carries exactly one message.</summary>
+    /// <param name="message">Null if the bytes are refused.</param>
+    public static PacketRefusal DecodeOne(
+        ReadOnlySpan<byte> bytes,
+        ulong cluster,
+        int bytesMax,
+        out GossipMessage? message
+    )
+    {
+        var messages = new List<GossipMessage>(1);
+        var refusal = Decode(bytes, cluster, bytesMax, 1, messages);
+        message = messages.FirstOrDefault();
+        return refusal == PacketRefusal.None && message is null ? PacketRefusal.Content : refusal;
+    }
+
+    /// <summary>About how much memory <see cref="DecodeOne"/> needs for these untrusted bytes.</summary>
+    public static long DecodedBytes(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new PacketReader(bytes[Math.Min(bytes.Length, 1 + sizeof(ulong))..]);
+        if ((Kind)reader.Byte() != Kind.PushPull)
+        {
+            return 0;
+        }
+
+        reader.Number();
+        return bytes.Length + ((long)DecodedMemberBytes * reader.Count(MembersMax, MemberBytesMin));
+    }
+
+    private static PacketRefusal Decode(
+        ReadOnlySpan<byte> bytes,
+        ulong cluster,
+        int bytesMax,
+        int messagesMax,
+        List<GossipMessage> messages
     )
     {
         ArgumentNullException.ThrowIfNull(messages);
@@ -136,7 +175,7 @@ public static class PacketCodec
         var reader = new PacketReader(content[(1 + sizeof(ulong))..]);
         while (reader.Remaining > 0)
         {
-            if (Read(ref reader) is not { } message || reader.Failed)
+            if (messages.Count == messagesMax || Read(ref reader) is not { } message || reader.Failed)
             {
                 messages.Clear();
                 return PacketRefusal.Content;

@@ -72,6 +72,7 @@ public sealed class GossipMember : IAsyncDisposable
             Self = self,
             Seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
             IsLaterRun = MemberMetadata.IsLaterRun,
+            MembersMax = MembersFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
             LearnDeaths = options.Metadata.Role == MemberMetadata.Server ? LearnDeaths : 0,
             PacketBytes =
                 new GossipOptions { Self = self, Seed = 0 }.PacketBytes
@@ -310,6 +311,9 @@ public sealed class GossipMember : IAsyncDisposable
         _left.TrySetResult(false);
         _stopping.Dispose();
     }
+
+    /// <summary>The members may take an eighth of the memory. The largest ones take about 1 KiB each.</summary>
+    internal static int MembersFor(long memoryBytes) => (int)Math.Clamp(memoryBytes / 8 / 1024, 4096, 65_536);
 
     internal void NobodyAnswered(IEnumerable<GossipAddress> seeds) => _log.JoinFailed(string.Join(' ', seeds));
 

@@ -3,13 +3,13 @@ using Concord.Gossip;
 namespace Concord.Members.Streams;
 
 /// <summary>
-/// Limits the memory for the received data of all streams together. The limit is needed because damaged data is only
-/// noticed when a frame is complete.
+/// Limits the memory for the messages of all streams together. Damaged data is only noticed when a frame is complete,
+/// and a request of a few bytes gets the full state as its answer.
 /// </summary>
 internal sealed class StreamBudget
 {
     /// <summary>
-    /// Enough for three full states of the largest size with their decrypted copies, or for a thousand usual ones.
+    /// Enough for one exchange of full states of the largest size, or for a hundred usual ones.
     /// Anybody who reaches the port can use it up, so it is smaller where memory is small.
     /// </summary>
     public static readonly long BytesMax = BytesFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
@@ -28,7 +28,7 @@ internal sealed class StreamBudget
         private long _bytes;
 
         /// <exception cref="StreamRefusedException">The budget is used up.</exception>
-        public void Take(int bytes)
+        public void Take(long bytes)
         {
             if (Interlocked.Add(ref budget._taken, bytes) > BytesMax)
             {

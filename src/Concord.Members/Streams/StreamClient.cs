@@ -10,28 +10,22 @@ internal sealed class StreamClient(StreamContext context)
     private readonly StreamBudget _budget = new();
 
     /// <exception cref="IOException">There was no answer, or it was invalid.</exception>
-    public async Task<GossipMessage> AskAsync(GossipAddress to, GossipMessage message, CancellationToken cancellation)
-    {
-        var answer = await TalkAsync(
-                to,
-                async (stream, seal, share, stop) =>
+    public Task<GossipMessage> AskAsync(GossipAddress to, GossipMessage message, CancellationToken cancellation) =>
+        TalkAsync(
+            to,
+            async (stream, seal, share, stop) =>
+            {
+                using (var sent = _budget.Open())
                 {
-                    await SendAsync(stream, seal, new(FrameKind.Message, context.Encode(message)), stop)
+                    await SendAsync(stream, seal, new(FrameKind.Message, context.Encode(message, sent)), stop)
                         .ConfigureAwait(false);
-                    return await ReceiveAsync(stream, seal, share, FrameKind.Message, stop).ConfigureAwait(false);
-                },
-                cancellation
-            )
-            .ConfigureAwait(false);
-        var messages = new List<GossipMessage>();
-        var refusal = PacketCodec.Decode(answer.Span, context.Cluster, StreamFrame.BytesMax, messages);
-        return refusal == PacketRefusal.None && messages.Count == 1
-            ? messages[0]
-            : throw new StreamRefusedException(
-                refusal == PacketRefusal.None ? PacketRefusal.Content : refusal,
-                "the answer is not a message of this group"
-            );
-    }
+                }
+
+                var answer = await ReceiveAsync(stream, seal, share, FrameKind.Message, stop).ConfigureAwait(false);
+                return context.Decode(answer.Span, share);
+            },
+            cancellation
+        );
 
     /// <exception cref="IOException">There was no answer, or it was invalid.</exception>
     public Task<ReadOnlyMemory<byte>> KeyringAsync(
@@ -53,9 +47,9 @@ internal sealed class StreamClient(StreamContext context)
             cancellation
         );
 
-    private async Task<ReadOnlyMemory<byte>> TalkAsync(
+    private async Task<T> TalkAsync<T>(
         GossipAddress to,
-        Func<NetworkStream, Seal, StreamBudget.Share, CancellationToken, Task<ReadOnlyMemory<byte>>> talk,
+        Func<NetworkStream, Seal, StreamBudget.Share, CancellationToken, Task<T>> talk,
         CancellationToken cancellation
     )
     {

@@ -47,7 +47,7 @@ internal sealed class StreamServer : IAsyncDisposable
         _keyring = keyring;
     }
 
-    /// <summary>The memory held for received data.</summary>
+    /// <summary>The memory held for messages.</summary>
     public long HeldBytes => _budget.Taken;
 
     /// <summary>The number of open connections.</summary>
@@ -140,7 +140,7 @@ internal sealed class StreamServer : IAsyncDisposable
 
                 var answer = asked.Kind switch
                 {
-                    FrameKind.Message => await AnswerAsync(asked.Body, timeLimit.Token).ConfigureAwait(false),
+                    FrameKind.Message => await AnswerAsync(asked.Body, share, timeLimit.Token).ConfigureAwait(false),
                     FrameKind.KeyringHello when _keyring is not null => new Frame(
                         FrameKind.KeyringChallenge,
                         challenge = KeyringWire.Challenge()
@@ -189,23 +189,18 @@ internal sealed class StreamServer : IAsyncDisposable
         }
     }
 
-    private async Task<Frame?> AnswerAsync(ReadOnlyMemory<byte> body, CancellationToken cancellation)
+    private async Task<Frame?> AnswerAsync(
+        ReadOnlyMemory<byte> body,
+        StreamBudget.Share share,
+        CancellationToken cancellation
+    )
     {
-        var messages = new List<GossipMessage>();
-        var refusal = PacketCodec.Decode(body.Span, _context.Cluster, StreamFrame.BytesMax, messages);
-        if (refusal != PacketRefusal.None || messages.Count != 1)
-        {
-            throw new StreamRefusedException(
-                refusal == PacketRefusal.None ? PacketRefusal.Content : refusal,
-                "the message does not belong to this group"
-            );
-        }
-
+        var message = _context.Decode(body.Span, share);
         var answer = await _loop
-            .AskedAsync((ulong)Interlocked.Increment(ref _connection), messages[0])
+            .AskedAsync((ulong)Interlocked.Increment(ref _connection), message)
             .WaitAsync(cancellation)
             .ConfigureAwait(false);
-        return answer is null ? null : new Frame(FrameKind.Message, _context.Encode(answer));
+        return answer is null ? null : new Frame(FrameKind.Message, _context.Encode(answer, share));
     }
 }
 
@@ -235,9 +230,21 @@ internal sealed class StreamContext(
 
     public GossipLog Log => log;
 
-    public ReadOnlyMemory<byte> Encode(GossipMessage message)
+    /// <exception cref="StreamRefusedException">The message is invalid, or the memory budget is used up.</exception>
+    public GossipMessage Decode(ReadOnlySpan<byte> body, StreamBudget.Share share)
     {
-        var output = new ArrayBufferWriter<byte>(PacketCodec.HeaderBytes + PacketCodec.SizeOf(message));
+        share.Take(PacketCodec.DecodedBytes(body));
+        var refusal = PacketCodec.DecodeOne(body, cluster, StreamFrame.BytesMax, out var message);
+        return message ?? throw new StreamRefusedException(refusal, "the message does not belong to this group");
+    }
+
+    /// <summary>The message counts three times: as it is, with its kind, and encrypted.</summary>
+    /// <exception cref="StreamRefusedException">The memory budget is used up.</exception>
+    public ReadOnlyMemory<byte> Encode(GossipMessage message, StreamBudget.Share share)
+    {
+        int bytes = PacketCodec.HeaderBytes + PacketCodec.SizeOf(message);
+        share.Take(3L * bytes);
+        var output = new ArrayBufferWriter<byte>(bytes);
         PacketCodec.Encode(cluster, [message], output);
         return output.WrittenMemory;
     }

@@ -7,6 +7,7 @@ using Concord.Members;
 using Concord.Members.Keys;
 using Concord.Members.Streams;
 using Concord.Members.Wire;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Members;
 
@@ -68,6 +69,47 @@ public sealed class PortFuzzTests(ITestOutputHelper output)
     [InlineData(8L << 30, 128L << 20)]
     public void The_memory_for_streams_follows_that_of_the_process(long memoryBytes, long streamBytes) =>
         Assert.Equal(streamBytes, StreamBudget.BytesFor(memoryBytes));
+
+    [Theory]
+    [InlineData(192L << 20, 24_576)]
+    [InlineData(8L << 30, 65_536)]
+    public void The_number_of_members_follows_the_memory_of_the_process(long memoryBytes, int members) =>
+        Assert.Equal(members, GossipMember.MembersFor(memoryBytes));
+
+    [Fact]
+    public void Full_states_count_before_they_are_encoded_or_decoded()
+    {
+        const int Members = 10_000;
+        var (context, budget) = (StreamContextOf(), new StreamBudget());
+        var member = new MemberState(new("m", GossipAddress.V4(1, 1)), 0, MemberStatus.Alive);
+        var state = new GossipMessage.PushPull(0, Enumerable.Repeat(member, Members).ToArray());
+        using var sent = budget.Open();
+        using var received = budget.Open();
+
+        var bytes = context.Encode(state, sent);
+        Assert.Equal(3L * bytes.Length, budget.Taken);
+        sent.Dispose();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        context.Decode(bytes.Span, received);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, budget.Taken / 4, budget.Taken);
+
+        sent.Take(StreamBudget.BytesMax - budget.Taken);
+        Assert.Throws<StreamRefusedException>(() => context.Encode(state, sent));
+        Assert.Throws<StreamRefusedException>(() => context.Decode(bytes.Span, received));
+    }
+
+    [Fact]
+    public void A_frame_of_many_messages_is_refused_before_they_are_decoded()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        PacketCodec.Encode(RealGroup.Cluster, [.. Enumerable.Repeat(new GossipMessage.Ack(1), 100_000)], bytes);
+        using var share = new StreamBudget().Open();
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Throws<StreamRefusedException>(() => StreamContextOf().Decode(bytes.WrittenSpan, share));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, bytes.WrittenCount);
+    }
 
     [Fact]
     public async Task Hostile_streams_end_and_hold_nothing()
@@ -215,4 +257,7 @@ public sealed class PortFuzzTests(ITestOutputHelper output)
         PacketCodec.Encode(cluster, [message], writer);
         return writer.WrittenSpan.ToArray();
     }
+
+    private static StreamContext StreamContextOf() =>
+        new(RealGroup.Cluster, TimeSpan.Zero, static () => null, new(), new(NullLogger.Instance));
 }
