@@ -68,8 +68,10 @@ internal sealed class KeyTracking
         set => _hasLostListener = value;
     }
 
-    /// <summary>What the keys take in memory, at most. Their table keeps its size when they are forgotten.</summary>
-    public long Bytes => (_keys.Count * (HashNames.BytesMax + 32L)) + (_keys.Capacity * 20L);
+    /// <summary>
+    /// What the keys and prefixes take in memory, at most. The table of keys keeps its size when they are forgotten.
+    /// </summary>
+    public long Bytes => ((_keys.Count + Prefixes.Count) * (HashNames.BytesMax + 32L)) + (_keys.Capacity * 20L);
 
     private TrackingRequest Request => _request ?? Nothing;
 

@@ -8,7 +8,7 @@ namespace Concord.Server.Redis;
 /// The output to one client. The connection itself writes the answers. Messages about releases wait here until it has
 /// finished its commands. So the message that a copy is old never arrives before the answer that the copy is made from.
 /// </summary>
-/// <param name="memory">Counts the notices. Null where memory is not counted.</param>
+/// <param name="memory">Counts the notices and unread answers. Null where memory is not counted.</param>
 internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider time, SharedReservation? memory = null)
 {
     /// <summary>
@@ -147,6 +147,7 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
     }
 
     /// <exception cref="TimeoutException">The client does not read.</exception>
+    /// <exception cref="InsufficientMemoryException">There is no room for what waits for the client.</exception>
     public async ValueTask FlushAsync()
     {
         if (output.UnflushedBytes == 0)
@@ -154,14 +155,37 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
             return;
         }
 
+        var bytes = output.UnflushedBytes;
         var flush = output.FlushAsync();
         var result = flush.IsCompleted
             ? await flush.ConfigureAwait(false)
-            : await flush.AsTask().WaitAsync(TakingMax, time).ConfigureAwait(false);
+            : await WaitForClientAsync(flush.AsTask(), bytes).ConfigureAwait(false);
         if (result.IsCompleted)
         {
             // The client has gone. Nobody reads what is written.
             Volatile.Write(ref _isOver, true);
+        }
+    }
+
+    /// <summary>
+    /// Counts the answers of all commands while they wait. The connection may also have earlier bytes, up to the size
+    /// at which its writer has to wait.
+    /// </summary>
+    private async Task<FlushResult> WaitForClientAsync(Task<FlushResult> flush, long bytes)
+    {
+        var unread = memory?.Another();
+        if (unread?.TryResize(bytes + UnflushedMax) == false)
+        {
+            throw new InsufficientMemoryException();
+        }
+
+        try
+        {
+            return await flush.WaitAsync(TakingMax, time).ConfigureAwait(false);
+        }
+        finally
+        {
+            unread?.End();
         }
     }
 }

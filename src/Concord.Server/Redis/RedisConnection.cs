@@ -26,6 +26,12 @@ internal sealed class RedisConnection : IDisposable
     /// <summary>Bytes that are read together: a few hundred commands of a pipeline.</summary>
     private const int PieceBytes = 16 * 1024;
 
+    /// <summary>A command with more arguments is counted before it runs. Others need too little memory.</summary>
+    private const int FewArguments = 256;
+
+    /// <summary>What a command may keep for each argument while it waits for its client.</summary>
+    private const int ArgumentBytes = 16;
+
     /// <summary>
     /// A host that vanishes does not close its connections. After this many seconds of silence, the operating system
     /// checks whether the host is still there.
@@ -76,6 +82,11 @@ internal sealed class RedisConnection : IDisposable
         {
             redisPort.Log.TookNothing(connection.RemoteEndPoint?.ToString() ?? "?");
             connection.Abort(new ConnectionAbortedException("The client did not read its answers."));
+        }
+        catch (InsufficientMemoryException)
+        {
+            one.LogNoMemory();
+            connection.Abort(new ConnectionAbortedException("There is no room for the unread answers."));
         }
         catch (Exception fault)
         {
@@ -138,18 +149,17 @@ internal sealed class RedisConnection : IDisposable
                 commands.Append(piece);
                 while (!_session.IsOver && !_outbox.IsOver && commands.TryRead())
                 {
+                    if (commands.Count > FewArguments && !TryHold(commands))
+                    {
+                        return false;
+                    }
+
                     await AnswerAsync(commands).ConfigureAwait(false);
                     await _outbox.MakeRoomAsync().ConfigureAwait(false);
                 }
 
-                if (!_share.TryHold(commands.Held + _session.HeldBytes))
+                if (!TryHold(commands))
                 {
-                    _redisPort.Log.NoMemory(
-                        _connection.RemoteEndPoint?.ToString() ?? "?",
-                        _redisPort.Memory.Taken,
-                        _redisPort.Memory.Most
-                    );
-                    _session.Reply.Error(RedisSession.NoMemory);
                     return false;
                 }
             }
@@ -162,6 +172,26 @@ internal sealed class RedisConnection : IDisposable
             return false;
         }
     }
+
+    /// <summary>Counts what the client has sent. Without room, it writes the refusal and returns false.</summary>
+    private bool TryHold(CommandReader commands)
+    {
+        if (_share.TryHold(commands.Held + ((long)ArgumentBytes * commands.Count) + _session.HeldBytes))
+        {
+            return true;
+        }
+
+        LogNoMemory();
+        _session.Reply.Error(RedisSession.NoMemory);
+        return false;
+    }
+
+    private void LogNoMemory() =>
+        _redisPort.Log.NoMemory(
+            _connection.RemoteEndPoint?.ToString() ?? "?",
+            _redisPort.Memory.Taken,
+            _redisPort.Memory.Most
+        );
 
     private async ValueTask AnswerAsync(CommandReader commands)
     {

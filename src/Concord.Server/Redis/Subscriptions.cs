@@ -52,8 +52,11 @@ internal sealed class Subscriptions
         }
     }
 
-    /// <summary>The memory of the names, without overhead.</summary>
-    public int Bytes => Volatile.Read(ref _nameBytes);
+    /// <summary>The memory of the names. Their tables keep their size when names are removed.</summary>
+    public int Bytes =>
+        Volatile.Read(ref _nameBytes)
+        + (32 * (_channels.Count + _patterns.Count))
+        + (20 * (_channels.Capacity + _patterns.Capacity));
 
     /// <summary>
     /// Subscribes or unsubscribes. Returns the new number of subscriptions, or -1 if there would be too many.

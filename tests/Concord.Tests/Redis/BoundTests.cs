@@ -198,6 +198,49 @@ public sealed class BoundTests
     }
 
     [Fact]
+    public async Task Answers_count_until_they_are_read_and_a_client_without_room_for_them_is_refused()
+    {
+        var (pipe, memory) = (new Pipe(), new CallMemory(1_000_000));
+        var outbox = new Outbox(pipe.Reader, pipe.Writer, new FakeTimeProvider(), new(memory, "here"));
+        var reply = new Concord.Resp.ReplyWriter(pipe.Writer, isVersion3: true);
+
+        reply.Encoded(new byte[500_000]);
+        var flush = outbox.FlushAsync();
+        Assert.InRange(memory.Taken, 500_000, 600_000);
+        pipe.Reader.AdvanceTo((await pipe.Reader.ReadAsync()).Buffer.End);
+        await flush;
+        Assert.Equal(0, memory.Taken);
+
+        reply.Encoded(new byte[1_000_000]);
+        await Assert.ThrowsAsync<InsufficientMemoryException>(() => outbox.FlushAsync().AsTask());
+    }
+
+    [Fact]
+    public async Task A_command_with_many_arguments_is_counted_before_it_runs()
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        memory.Give("others", 400_000 - memory.Most);
+        using var client = await server.ConnectAsync();
+
+        await client.SendAsync($"HMGET orders{string.Concat(Enumerable.Repeat(" a", 20_000))}\r\n");
+
+        Assert.StartsWith($"-{RedisSession.NoMemory}", await client.ReadAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Short_subscriptions_count_with_their_objects()
+    {
+        var subscriptions = new Subscriptions();
+        for (var i = 0; i < Subscriptions.CountMax; i++)
+        {
+            subscriptions.Change(BitConverter.GetBytes(i), isPattern: false, begins: true);
+        }
+
+        Assert.InRange(subscriptions.Bytes, 50 * Subscriptions.CountMax, 100 * Subscriptions.CountMax);
+    }
+
+    [Fact]
     public void The_table_of_tracked_keys_still_counts_when_they_are_forgotten()
     {
         const int Keys = 10_000;
