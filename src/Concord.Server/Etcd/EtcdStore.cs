@@ -17,6 +17,7 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits)
         Transactions = 1;
 
     private readonly StripedCounters _reads = new(2);
+    private readonly KeptValues _kept = new(store);
 
     /// <summary>The store itself. Its errors are not converted to those of etcd.</summary>
     public IStore Raw => store;
@@ -155,7 +156,10 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits)
         CommandResult result;
         try
         {
-            result = await store.ProposeAsync(command, isBrief, cancellation).ConfigureAwait(false);
+            var proposal = KeptValues.AreIn(command)
+                ? _kept.ProposeAsync(command, cancellation)
+                : store.ProposeAsync(command, isBrief, cancellation);
+            result = await proposal.ConfigureAwait(false);
         }
         catch (StoreException exception)
         {
