@@ -20,6 +20,15 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// <summary>Room for some hundred refusals that wait for their clients.</summary>
     private const long RefusalBytes = 16 << 20;
 
+    /// <summary>
+    /// HTTP/1 reads no further request while a call is open. Its connection may then have 64 KiB in each direction,
+    /// and the limit of connections provides for only half of that. With the usual size of a call, this is the rest.
+    /// </summary>
+    private const long Http1Bytes = (64 << 10) - CallMemory.BytesPerCall;
+
+    /// <summary>The routes with <see cref="OperatorPort.Served"/>, for use before routing.</summary>
+    private static readonly PathString[] OperatorPaths = ["/health", "/livez", "/readyz", "/metrics"];
+
     private readonly ConnectionsLog _log = new(logger);
 
     /// <summary>
@@ -60,6 +69,30 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
                 break;
         }
     }
+
+    /// <summary>
+    /// Counts the buffers of an HTTP/1 connection while it has a call. It comes before all middlewares that answer.
+    /// </summary>
+    public RequestDelegate WeighHttp1(RequestDelegate next) =>
+        http =>
+        {
+            if (!IsHttp1(http))
+            {
+                return next(http);
+            }
+
+            var path = http.Request.Path;
+            var room = OperatorPaths.Any(one => path.StartsWithSegments(one)) ? _ofOperators : memory;
+            var share = ShareOf(http, room);
+            if (!share.TryBegin(Http1Bytes))
+            {
+                _log.CallRefused(share.Address, room.Taken, room.Most);
+                return RefuseAsync(http, () => RefuseAsync(http, isGrpc: false));
+            }
+
+            http.Response.RegisterForDispose(share);
+            return next(http);
+        };
 
     /// <summary>The middleware. It runs after routing.</summary>
     public RequestDelegate Guard(RequestDelegate next) =>
@@ -189,7 +222,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     public Task RefuseAsync(HttpContext http, Func<Task> answer)
     {
         var share = new CallReservation(_ofRefusals, ForwardedClient.AddressOf(http));
-        if (!share.TryBegin(0))
+        if (!share.TryBegin(IsHttp1(http) ? Http1Bytes : 0))
         {
             http.Abort();
             return Task.CompletedTask;
@@ -217,6 +250,8 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
             throw EtcdErrors.TooManyRequests();
         }
     }
+
+    private static bool IsHttp1(HttpContext http) => !HttpProtocol.IsHttp2(http.Request.Protocol);
 
     private static CallReservation ShareOf(HttpContext http, CallMemory room) =>
         new(room, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http));

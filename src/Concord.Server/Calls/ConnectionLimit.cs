@@ -19,6 +19,9 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
     /// <summary>A client sends its first bytes within this time, also over a slow line.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(5);
 
+    /// <summary>At most 64 KiB wait when a connection ends. A slow line needs far less time for them.</summary>
+    private static readonly TimeSpan LastAnswerMax = TimeSpan.FromSeconds(60);
+
     private readonly ConnectionsLog _log = new(logger);
     private readonly Lock _lock = new();
 
@@ -76,6 +79,29 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// Closes a connection and frees its place. The socket stays open until the last answer is sent, and the web server
+    /// would wait for that without a time limit.
+    /// </summary>
+    internal async Task CloseAsync(ConnectionSlot place)
+    {
+        try
+        {
+            await using var timeLimit = time.CreateTimer(
+                static connection =>
+                    ((ConnectionContext)connection!).Abort(new("The client does not read the last answer.")),
+                place.Connection,
+                LastAnswerMax,
+                Timeout.InfiniteTimeSpan
+            );
+            await place.Connection.DisposeAsync();
+        }
+        finally
+        {
+            place.Leave();
+        }
     }
 
     internal void Spoke(ConnectionSlot place)
@@ -151,7 +177,7 @@ internal sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext co
     private int _hasLeft;
 
     /// <summary>
-    /// A connection middleware. It comes first, so the place is free when the other middlewares have ended.
+    /// A connection middleware. It comes first, so it closes the connection after the other middlewares have ended.
     /// </summary>
     public static ConnectionDelegate LeaveAtEnd(ConnectionDelegate next) =>
         async connection =>
@@ -162,7 +188,7 @@ internal sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext co
             }
             finally
             {
-                connection.Features.Get<ConnectionSlot>()?.Leave();
+                await (connection.Features.Get<ConnectionSlot>()?.CloseAsync() ?? Task.CompletedTask);
             }
         };
 
@@ -189,4 +215,6 @@ internal sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext co
             limit.Leave(this);
         }
     }
+
+    private Task CloseAsync() => limit.CloseAsync(this);
 }

@@ -65,6 +65,7 @@ internal static class Slices
         app.Use(CallGate.WeighStream);
         app.Use(app.Services.GetRequiredService<KvFastPath>().Answer);
         var calls = app.Services.GetRequiredService<CallGate>();
+        app.Use(calls.WeighHttp1);
         var refusals = new WebRefusals(app.Services.GetRequiredService<ServerTelemetry>().Meter);
         app.Use(new WebGate(app.Services.GetRequiredService<ServerOptions>(), calls, refusals).Guard);
         app.Use(GatewayEndpoints.TakeOldPaths);

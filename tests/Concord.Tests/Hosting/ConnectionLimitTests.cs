@@ -66,6 +66,22 @@ public sealed class ConnectionLimitTests
         Assert.Equal(2, limit.Open);
     }
 
+    [Fact]
+    public async Task A_connection_counts_until_its_last_answer_is_sent_and_is_closed_if_nobody_reads_it()
+    {
+        var limit = new ConnectionLimit(1, _time, NullLogger.Instance);
+        var connection = new UnreadConnection();
+        limit.TryAdmit(connection);
+
+        var served = ConnectionSlot.LeaveAtEnd(static _ => Task.CompletedTask)(connection);
+        _time.Advance(TimeSpan.FromSeconds(59));
+        Assert.Equal(1, limit.Open);
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await served;
+        Assert.Equal(0, limit.Open);
+    }
+
     /// <summary>One client opens as many calls as it can. Another client still gets half of the free ones.</summary>
     [Fact]
     public void No_address_takes_all_the_memory_for_calls()
@@ -128,7 +144,7 @@ public sealed class ConnectionLimitTests
     }
 
     [Theory]
-    [InlineData(16L << 30, 1024L, 640)]
+    [InlineData(16L << 30, 1024L, 480)]
     [InlineData(16L << 30, 100L, 64)]
     [InlineData(192L << 20, 1_048_576L, 768)]
     [InlineData(64L << 30, null, 262_144)]
@@ -166,5 +182,19 @@ public sealed class ConnectionLimitTests
         public bool IsAborted { get; private set; }
 
         public override void Abort(ConnectionAbortedException abortReason) => IsAborted = true;
+    }
+
+    /// <summary>Like the socket of the web server, it ends only when its bytes are sent or it is aborted.</summary>
+    private sealed class UnreadConnection : DefaultConnectionContext
+    {
+        private readonly TaskCompletionSource _aborted = new();
+
+        public override void Abort(ConnectionAbortedException abortReason) => _aborted.SetResult();
+
+        public override async ValueTask DisposeAsync()
+        {
+            await _aborted.Task;
+            await base.DisposeAsync();
+        }
     }
 }

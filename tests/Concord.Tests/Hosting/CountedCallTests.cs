@@ -115,6 +115,23 @@ public sealed class CountedCallTests
         }
     }
 
+    /// <summary>Its client may send further requests and read no answers, also on routes that do no work.</summary>
+    [Theory]
+    [InlineData("/version", HttpStatusCode.TooManyRequests)]
+    [InlineData("/", HttpStatusCode.TooManyRequests)]
+    [InlineData("/livez", HttpStatusCode.OK)]
+    public async Task A_call_over_http_1_counts_with_the_buffers_of_its_connection(string path, HttpStatusCode status)
+    {
+        await using var server = await StartAsync(isAccessChecked: false);
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+
+        // There is room for a call without them.
+        await FillAsync(server, left: 60_000);
+        using var answer = await http.GetAsync(path, _cancellation);
+
+        Assert.Equal(status, answer.StatusCode);
+    }
+
     [Fact]
     public async Task A_part_of_a_message_counts_also_where_nobody_is_asked()
     {
