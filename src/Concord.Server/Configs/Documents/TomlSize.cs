@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Concord.Server.Configs.Model;
 using Tomlyn.Syntax;
 
@@ -26,25 +27,32 @@ internal static class TomlSize
         )
         {
             LongWork.Step();
-            var document = TomlReader.Parse(Beginning(text, length));
-            if (document.Diagnostics.Count > ErrorsMax)
-            {
-                // The library gives the position 0 to an error at the end of the text, which the cut may have caused.
-                throw TomlReader.Malformed(
-                    document
-                        .Diagnostics.Where(static one => one.Span.Start.Offset > 0)
-                        .MinBy(static one => one.Span.Start.Offset)
-                        ?? document.Diagnostics[0]
-                );
-            }
+            Measure(Beginning(text, length));
+        }
+    }
 
-            if (Parts(document) > ConfigLimits.TomlParts)
-            {
-                throw DocumentTree.TooLarge(
-                    $"The document has more than {ConfigLimits.TomlParts} names, values, signs and comments.",
-                    "Divide it into several configurations."
-                );
-            }
+    /// <summary>This is a method of its own, so that the tree is garbage before the next one is made.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void Measure(string text)
+    {
+        var document = TomlReader.Parse(text);
+        if (document.Diagnostics.Count > ErrorsMax)
+        {
+            // The library gives the position 0 to an error at the end of the text, which the cut may have caused.
+            throw TomlReader.Malformed(
+                document
+                    .Diagnostics.Where(static one => one.Span.Start.Offset > 0)
+                    .MinBy(static one => one.Span.Start.Offset)
+                    ?? document.Diagnostics[0]
+            );
+        }
+
+        if (Parts(document) > ConfigLimits.TomlParts)
+        {
+            throw DocumentTree.TooLarge(
+                $"The document has more than {ConfigLimits.TomlParts} names, values, signs and comments.",
+                "Divide it into several configurations."
+            );
         }
     }
 
