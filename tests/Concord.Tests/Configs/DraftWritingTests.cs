@@ -132,6 +132,60 @@ public sealed class DraftWritingTests
         );
     }
 
+    [Theory]
+    [InlineData("l: [a, b, c]\n", "l: [a, b]\n", "l: [b, c]\n")]
+    [InlineData("l: [{n: a, v: 1}, {n: b, v: 0}]\n", "l: [{n: a, v: 0}, {n: b, v: 0}]\n", "l: [{n: b, v: 0}]\n")]
+    public async Task A_file_whose_elements_have_moved_does_not_pass_for_a_copy_of_the_draft(
+        string before,
+        string theirs,
+        string yours
+    )
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/prod", ConfigFormat.Yaml, before);
+        await centre.PublishAsync("orders/prod");
+        await centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, theirs), "ann", default);
+
+        await ConfigErrors.Of(
+            () => centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, yours), "bob", default),
+            ConfigErrorCode.Conflict,
+            "document"
+        );
+    }
+
+    [Fact]
+    public async Task A_file_may_continue_the_list_of_a_draft()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "l[0]=a\n");
+        await PutAsync(centre, "ann", "l[0]=a\nl[1]=b\n");
+
+        var draft = await PutAsync(centre, "bob", "l[0]=a\nl[1]=b\nl[2]=c\n");
+
+        Assert.Equal("l[0]=a\nl[1]=b\nl[2]=c\n", draft.Record.Content);
+    }
+
+    [Theory]
+    [InlineData("bob", "l[0]=b\nl[1]=c\n", true)]
+    [InlineData("bob", "l[0]=b\nl[1]=a\n", false)]
+    [InlineData("ann", "l[0]=b\nl[1]=c\n", false)]
+    public async Task A_note_names_an_element_that_another_has_removed_and_that_comes_back_elsewhere(
+        string author,
+        string text,
+        bool isNamed
+    )
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "l[0]=a\nl[1]=b\nl[2]=c\n");
+        await ReleaseAsync(centre, "ann", "l[0]=a\nl[1]=b\n");
+
+        var draft = await PutAsync(centre, author, text);
+
+        Assert.Equal(text, draft.Record.Content);
+        Assert.Equal(isNamed ? 1 : 0, draft.Notes.Count);
+        Assert.All(draft.Notes, static note => Assert.Contains("published: l:1.", note, StringComparison.Ordinal));
+    }
+
     /// <summary>The writer does not say what it has read, like an older command line or curl.</summary>
     [Fact]
     public async Task An_edited_older_copy_does_not_undo_what_another_has_published()

@@ -52,6 +52,10 @@ internal static class AssumedBase
         var now = Settings(head.Path, state.Document(head), isYaml);
         var your = Settings(head.Path, yours, isYaml);
         var differing = DocumentMerge.Changes(now, your);
+        var unpublished = differing
+            .Where(your.ContainsKey)
+            .ExceptBy(now.Keys.Select(key => Unplaced(key, now)), key => Unplaced(key, your))
+            .ToDictionary(key => Unplaced(key, your));
         var lastChanges = new Dictionary<string, (long Release, bool IsOfOthers)>(KeyText.Identity);
         var undone = new Dictionary<string, long>(KeyText.Identity);
         var byOthers = false;
@@ -82,6 +86,18 @@ internal static class AssumedBase
                 }
             }
 
+            // An element that others have removed from a list can come back at another place.
+            foreach (var key in since)
+            {
+                if (
+                    lastChanges[key] is (var release, true)
+                    && unpublished.TryGetValue(Unplaced(key, old), out var back)
+                )
+                {
+                    undone[back] = release;
+                }
+            }
+
             // A copy of release 1 lacks release 3 as a copy of release 2 does, so the first match is not enough. The
             // writer's own releases do not count here, because a file may take back an own change.
             var differences = DocumentMerge.Changes(old, your).Count;
@@ -97,6 +113,14 @@ internal static class AssumedBase
         }
 
         return new(best, undone);
+    }
+
+    /// <summary>A setting without the numbers of the list elements that it is in.</summary>
+    private static (string Key, Written Value) Unplaced(string key, Dictionary<string, Written> settings)
+    {
+        var parts = key.Split(KeyText.Separator)
+            .Select(static (part, at) => at > 0 && part.All(char.IsAsciiDigit) ? "" : part);
+        return (string.Join(KeyText.Separator, parts).ToUpperInvariant(), settings.GetValueOrDefault(key));
     }
 
     private static Dictionary<string, Written> Settings(ConfigPath path, ConfigDocument? document, bool isYaml)

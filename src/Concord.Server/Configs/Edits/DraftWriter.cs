@@ -485,7 +485,13 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         var settings = new ComparedSettings(path, before, drafted, document);
         var (old, there, here) = (settings.Of(before), settings.Of(drafted), settings.Of(document));
         var changes = DocumentMerge.Changes(old, there);
-        return changes.Count > 0 && changes.TrueForAll(key => ComparedSettings.Agree(key, old, there, here));
+        // The keys of a list are places. Two who remove different elements both remove the last key, so the other
+        // elements must agree too.
+        var units = changes.Select(DocumentMerge.UnitOf).ToHashSet(KeyText.Identity);
+        return changes.Count > 0
+            && changes
+                .Concat(there.Keys.Where(key => units.Contains(DocumentMerge.UnitOf(key))))
+                .All(key => ComparedSettings.Agree(key, old, there, here));
     }
 
     /// <param name="replacesOwn">The present draft is the writer's own and is replaced. The text is compared only with
