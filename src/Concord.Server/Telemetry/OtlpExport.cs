@@ -33,7 +33,10 @@ internal static class OtlpExport
                     .AddOtlpExporter(exporter => Aim(exporter, options, "v1/metrics"))
             )
             .WithTracing(traces =>
-                traces.AddAspNetCoreInstrumentation().AddOtlpExporter(exporter => Aim(exporter, options, "v1/traces"))
+                traces
+                    .AddAspNetCoreInstrumentation()
+                    .AddProcessor<ShortTexts.OfSpans>()
+                    .AddOtlpExporter(exporter => Aim(exporter, options, "v1/traces"))
             );
     }
 
@@ -50,6 +53,7 @@ internal static class OtlpExport
             Describe(resource, options);
             messages.SetResourceBuilder(resource);
             messages.IncludeFormattedMessage = true;
+            messages.AddProcessor(static _ => new ShortTexts.OfMessages());
             messages.AddOtlpExporter(exporter => Aim(exporter, options, "v1/logs"));
         });
     }

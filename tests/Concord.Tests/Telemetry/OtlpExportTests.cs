@@ -12,6 +12,7 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Concord.Tests.Telemetry;
 
@@ -57,6 +58,33 @@ public sealed class OtlpExportTests
         {
             Assert.Contains("concord-server", collector[path], StringComparison.Ordinal);
             Assert.Contains("told", collector[path], StringComparison.Ordinal);
+        }
+    }
+
+    /// <summary>They wait in memory while the collector is slow.</summary>
+    [Fact]
+    public async Task Long_texts_are_cut()
+    {
+        await using var collector = await Collector.StartAsync(isGrpc: false);
+        var options = new ServerOptions
+        {
+            ListenClientUrls = [new("http://127.0.0.1:0")],
+            OtlpEndpoint = collector.Url,
+            OtlpProtocol = ServerOptions.OtlpOverHttp,
+        };
+        var text = new string('x', 2100);
+        await using (var server = await ConcordServer.StartAsync(options, logging: null, Patience))
+        {
+            using var http = new HttpClient { DefaultRequestHeaders = { { "User-Agent", text } } };
+            using var answer = await http.GetAsync(new Uri(server.ClientUrls[0], text), Patience);
+            var logger = server.Services.GetRequiredService<ILogger<OtlpExportTests>>();
+            LoggerMessage.Define<string>(LogLevel.Warning, default, "{Text}")(logger, text, null);
+        }
+
+        foreach (var path in new[] { "/v1/traces", "/v1/logs" })
+        {
+            Assert.Contains(text[..200], collector[path], StringComparison.Ordinal);
+            Assert.DoesNotContain(text, collector[path], StringComparison.Ordinal);
         }
     }
 
