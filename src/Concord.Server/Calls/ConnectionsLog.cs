@@ -57,4 +57,12 @@ internal sealed partial class ConnectionsLog(ILogger logger)
             + "may use {Most} bytes. Check why the client does not read"
     )]
     public partial void WatchTooSlow(string address, long most);
+
+    [LoggerMessage(
+        1117,
+        LogLevel.Warning,
+        "Closed a connection from {Address} that sent more than {Most} bytes in its TLS handshake. "
+            + "Check why the client sends so much"
+    )]
+    public partial void HandshakeTooLong(string address, int most);
 }

@@ -40,6 +40,11 @@ internal static class Slices
         services.AddGrpcReflection();
         services.AddSingleton(new CallMemory(MemoryShare.CallBytes(ProcessLimits.MemoryBytes)));
         services.AddSingleton<CallGate>();
+        services.AddSingleton(static all => new Handshakes(
+            new(MemoryShare.HandshakeBytes(ProcessLimits.MemoryBytes)),
+            TimeProvider.System,
+            all.GetRequiredService<ILogger<Handshakes>>()
+        ));
         services.AddSingleton<RequestCounter>(CallGate.CountRequest);
         services.AddAuth(options);
         services.AddAdministration();

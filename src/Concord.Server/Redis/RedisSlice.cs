@@ -1,4 +1,5 @@
 using System.Net;
+using Concord.Server.Calls;
 using Concord.Server.Settings;
 using Concord.Server.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

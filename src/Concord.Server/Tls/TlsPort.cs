@@ -52,6 +52,8 @@ internal sealed class TlsPort
         }
     }
 
+    public bool DemandsCertificate => _options.DemandsCertificate;
+
     /// <summary>The settings for the side that accepts the connection.</summary>
     /// <param name="address">The address of the client, for the log.</param>
     public SslServerAuthenticationOptions ForAccept(string address)

@@ -1,0 +1,157 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net;
+using Concord.Server.Http.InProcess;
+using Microsoft.AspNetCore.Connections;
+
+namespace Concord.Server.Calls;
+
+/// <summary>
+/// Limits the memory of TLS handshakes with clients. The TLS library takes it outside of the heap, as much as the
+/// client announces, and it keeps parts of a long handshake as long as the connection exists.
+/// </summary>
+/// <param name="memory">Counts the handshakes in progress. One address cannot keep the others out.</param>
+internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<Handshakes> logger)
+{
+    /// <summary>The memory of a handshake whose client announces the longest message, as measured.</summary>
+    public const int BytesEach = 256 << 10;
+
+    /// <summary>How often a handshake without room looks again. Others end after one or two round trips.</summary>
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>The time limit with the wait for room. A whole fleet may connect at once after a restart.</summary>
+    public static readonly TimeSpan TotalMax = TimeSpan.FromSeconds(60);
+
+    /// <summary>The time limit of a handshake that has got room.</summary>
+    private static readonly TimeSpan CountedMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>A client sends about 2 KiB, and twice that if it has to offer another key.</summary>
+    private const int SentMax = 16 << 10;
+
+    /// <summary>The same with room for a long chain of certificates.</summary>
+    private const int SentWithCertificatesMax = 64 << 10;
+
+    private readonly ConnectionsLog _log = new(logger);
+
+    public CallMemory Memory => memory;
+
+    /// <summary>The connection middleware before TLS.</summary>
+    public async Task LimitAsync(ConnectionDelegate next, ConnectionContext connection, bool demandsCertificate)
+    {
+        var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        var most = demandsCertificate ? SentWithCertificatesMax : SentMax;
+        var handshake = new Handshake(connection.Transport, address, most, _log);
+        connection.Transport = handshake;
+        connection.Features.Set(handshake);
+        try
+        {
+            await next(connection).ConfigureAwait(false);
+        }
+        finally
+        {
+            End(connection);
+        }
+    }
+
+    /// <summary>Waits for room, after the first message has begun and before the TLS library gets it.</summary>
+    public async ValueTask BeginAsync(ConnectionContext connection, CancellationToken cancellation)
+    {
+        var handshake = connection.Features.Get<Handshake>()!;
+        if (handshake.TimeLimit is not null)
+        {
+            // The client had to offer another key.
+            return;
+        }
+
+        while (!memory.TryTake(handshake.Address, BytesEach))
+        {
+            connection.ConnectionClosed.ThrowIfCancellationRequested();
+            await Task.Delay(Pause, time, cancellation).ConfigureAwait(false);
+        }
+
+        handshake.TimeLimit = time.CreateTimer(
+            static connection => ((ConnectionContext)connection!).Abort(new("The handshake takes too long.")),
+            connection,
+            CountedMax,
+            Timeout.InfiniteTimeSpan
+        );
+    }
+
+    /// <summary>The handshake has succeeded or failed.</summary>
+    public void End(ConnectionContext connection)
+    {
+        var handshake = connection.Features.Get<Handshake>()!;
+        if (handshake.TimeLimit is { } timeLimit)
+        {
+            timeLimit.Dispose();
+            memory.Give(handshake.Address, BytesEach);
+        }
+
+        (handshake.TimeLimit, handshake.IsOver) = (null, true);
+    }
+
+    /// <summary>
+    /// Shows only the first bytes until the handshake is over. A request that follows the handshake at once does not
+    /// count, because the handshake never asks for it.
+    /// </summary>
+    private sealed class Handshake(IDuplexPipe inner, string address, int most, ConnectionsLog log)
+        : PipeReader,
+            IDuplexPipe
+    {
+        private readonly PipeReader _input = inner.Input;
+        private ReadOnlySequence<byte> _shown;
+        private long _read;
+
+        public string Address => address;
+
+        /// <summary>Null while the handshake is not counted.</summary>
+        public ITimer? TimeLimit { get; set; }
+
+        public bool IsOver { get; set; }
+
+        public PipeReader Input => this;
+
+        public PipeWriter Output => inner.Output;
+
+        public override bool TryRead(out ReadResult result)
+        {
+            result = default;
+            return IsOver && _input.TryRead(out result);
+        }
+
+        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
+            IsOver ? _input.ReadAsync(cancellationToken) : ReadFirstAsync(cancellationToken);
+
+        public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
+
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+        {
+            if (!_shown.IsEmpty)
+            {
+                _read += _shown.Slice(_shown.Start, consumed).Length;
+                _shown = default;
+            }
+
+            _input.AdvanceTo(consumed, examined);
+        }
+
+        public override void CancelPendingRead() => _input.CancelPendingRead();
+
+        public override void Complete(Exception? exception = null) => _input.Complete(exception);
+
+        public override ValueTask CompleteAsync(Exception? exception = null) => _input.CompleteAsync(exception);
+
+        private async ValueTask<ReadResult> ReadFirstAsync(CancellationToken cancellation)
+        {
+            if (_read >= most)
+            {
+                log.HandshakeTooLong(address, most);
+                throw new IOException("The handshake is too long.");
+            }
+
+            var result = await _input.ReadAsync(cancellation).ConfigureAwait(false);
+            _shown = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, most - _read));
+            return new(_shown, result.IsCanceled, result.IsCompleted && _shown.Length == result.Buffer.Length);
+        }
+    }
+}

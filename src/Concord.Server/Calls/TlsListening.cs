@@ -1,0 +1,33 @@
+using Concord.Server.Tls;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+
+namespace Concord.Server.Calls;
+
+internal static class TlsListening
+{
+    /// <summary>Uses TLS on an address, with the present content of the files at each handshake.</summary>
+    public static void UseTls(this ListenOptions listen, TlsPort port)
+    {
+        var handshakes = listen.ApplicationServices.GetRequiredService<Handshakes>();
+        listen.Use(next => connection => handshakes.LimitAsync(next, connection, port.DemandsCertificate));
+        listen.UseHttps(
+            new TlsHandshakeCallbackOptions
+            {
+                HandshakeTimeout = Handshakes.TotalMax,
+                OnConnection = async context =>
+                {
+                    await handshakes.BeginAsync(context.Connection, context.CancellationToken).ConfigureAwait(false);
+                    return port.ForAccept(context.Connection.RemoteEndPoint?.ToString() ?? "?");
+                },
+            }
+        );
+        listen.Use(next =>
+            connection =>
+            {
+                handshakes.End(connection);
+                return next(connection);
+            }
+        );
+    }
+}

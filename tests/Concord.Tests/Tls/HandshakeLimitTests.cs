@@ -1,0 +1,95 @@
+using System.IO.Pipelines;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using Concord.Server.Calls;
+using Concord.Tests.Replica;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Concord.Tests.Tls;
+
+/// <summary>A client decides how much memory the TLS library takes for its handshake.</summary>
+public sealed class HandshakeLimitTests
+{
+    [Fact]
+    public async Task A_long_handshake_is_refused()
+    {
+        await using var server = await TlsServer.StartAsync(new() { AutoTls = true });
+
+        await using var usual = await server.ShakeHandsAsync(Protocols(30));
+        await Assert.ThrowsAsync<IOException>(() => server.ShakeHandsAsync(Protocols(100)));
+
+        static SslApplicationProtocol[] Protocols(int count) =>
+            [
+                .. Enumerable.Repeat(new SslApplicationProtocol(new string('a', 250)), count),
+                SslApplicationProtocol.Http11,
+            ];
+    }
+
+    [Fact]
+    public async Task A_handshake_counts_until_it_succeeds_or_fails()
+    {
+        await using var server = await TlsServer.StartAsync(new() { AutoTls = true });
+        var memory = server.Server.Services.GetRequiredService<Handshakes>().Memory;
+        await using var finished = await server.ShakeHandsAsync();
+        await ReplicaGroup.UntilAsync(() => memory.Taken == 0);
+
+        // One record with the beginning of a first message of 128,000 bytes.
+        byte[] begun = [0x16, 3, 1, 0, 64, 1, 1, 0xf4, 0, 3, 3, .. new byte[58]];
+        using (var socket = new Socket(SocketType.Stream, ProtocolType.Tcp))
+        {
+            await socket.ConnectAsync(IPAddress.Loopback, server.Url.Port, TlsServer.Patience);
+            await socket.SendAsync(begun, TlsServer.Patience);
+            await ReplicaGroup.UntilAsync(() => memory.Taken == Handshakes.BytesEach);
+        }
+
+        await ReplicaGroup.UntilAsync(() => memory.Taken == 0);
+    }
+
+    [Fact]
+    public async Task A_handshake_without_room_waits_and_does_not_hold_up_another_address()
+    {
+        var time = new FakeTimeProvider();
+        var handshakes = new Handshakes(
+            new CallMemory(2 * Handshakes.BytesEach),
+            time,
+            NullLogger<Handshakes>.Instance
+        );
+        var (answered, begun) = (new TaskCompletionSource(), 0);
+
+        Task[] connections = [ShakeAsync("10.0.0.1"), ShakeAsync("10.0.0.1")];
+        Assert.Equal(1, begun);
+        var other = ShakeAsync("10.0.0.2");
+        Assert.Equal(2, begun);
+
+        answered.SetResult();
+        await Task.WhenAll(connections[0], other);
+        time.Advance(Handshakes.Pause);
+        await connections[1];
+        Assert.Equal(0, handshakes.Memory.Taken);
+
+        async Task ShakeAsync(string address)
+        {
+            await using var connection = new DefaultConnectionContext
+            {
+                RemoteEndPoint = new IPEndPoint(IPAddress.Parse(address), 1),
+                Transport = new Silent(PipeReader.Create(Stream.Null), PipeWriter.Create(Stream.Null)),
+            };
+            await handshakes.LimitAsync(
+                async one =>
+                {
+                    await handshakes.BeginAsync(one, TlsServer.Patience);
+                    begun++;
+                    await answered.Task;
+                },
+                connection,
+                demandsCertificate: false
+            );
+        }
+    }
+
+    private sealed record Silent(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}
