@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Concord.Server.Http;
 using Concord.Server.Settings;
 using OpenTelemetry.Exporter;
@@ -23,6 +24,9 @@ internal static class OtlpExport
             return;
         }
 
+        services.AddSingleton<DistributedContextPropagator>(
+            new ShortTexts.WithoutBaggage(DistributedContextPropagator.Current)
+        );
         services
             .AddOpenTelemetry()
             .ConfigureResource(resource => Describe(resource, options))

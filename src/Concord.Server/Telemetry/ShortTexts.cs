@@ -22,7 +22,7 @@ internal static class ShortTexts
     {
         public override void OnEnd(Activity data)
         {
-            // A span keeps its parent. Baggage is not exported.
+            // A span keeps its parent.
             for (var span = data; span is not null; span = span.Parent)
             {
                 foreach (
@@ -32,11 +32,6 @@ internal static class ShortTexts
                     span.SetTag(name, Cut(text, SpanCharactersMax));
                 }
 
-                foreach (var (name, _) in span.Baggage.ToList())
-                {
-                    span.SetBaggage(name, null);
-                }
-
                 // A part of a state would not be valid.
                 if (span.TraceStateString?.Length > StateCharactersMax)
                 {
@@ -44,6 +39,30 @@ internal static class ShortTexts
                 }
             }
         }
+    }
+
+    /// <summary>
+    /// Keeps baggage out of the web server's span. It is not exported, and OpenTelemetry may replace that span with
+    /// another one, which keeps it where no processor can reach it.
+    /// </summary>
+    public sealed class WithoutBaggage(DistributedContextPropagator inner) : DistributedContextPropagator
+    {
+        public override IReadOnlyCollection<string> Fields => inner.Fields;
+
+        public override void Inject(Activity? activity, object? carrier, PropagatorSetterCallback? setter) =>
+            inner.Inject(activity, carrier, setter);
+
+        public override void ExtractTraceIdAndState(
+            object? carrier,
+            PropagatorGetterCallback? getter,
+            out string? traceId,
+            out string? traceState
+        ) => inner.ExtractTraceIdAndState(carrier, getter, out traceId, out traceState);
+
+        public override IEnumerable<KeyValuePair<string, string?>>? ExtractBaggage(
+            object? carrier,
+            PropagatorGetterCallback? getter
+        ) => null;
     }
 
     public sealed class OfMessages : BaseProcessor<LogRecord>

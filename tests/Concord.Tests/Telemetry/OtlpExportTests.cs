@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text;
 using Concord.Protocol.Etcd;
 using Concord.Server.Hosting;
 using Concord.Server.Settings;
+using Concord.Server.Telemetry;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
@@ -77,6 +79,7 @@ public sealed class OtlpExportTests
         {
             using var http = new HttpClient { DefaultRequestHeaders = { { "User-Agent", text } } };
             using var answer = await http.GetAsync(new Uri(server.ClientUrls[0], text), Patience);
+            Assert.IsType<ShortTexts.WithoutBaggage>(server.Services.GetService<DistributedContextPropagator>());
             var logger = server.Services.GetRequiredService<ILogger<OtlpExportTests>>();
             LoggerMessage.Define<string>(LogLevel.Warning, default, "{Text}")(logger, text, null);
         }
