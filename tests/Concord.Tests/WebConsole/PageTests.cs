@@ -109,6 +109,28 @@ public sealed class PageTests(RestServer server) : IClassFixture<RestServer>, ID
     }
 
     [Fact]
+    public async Task A_choice_in_a_list_shows_every_element_that_it_decides()
+    {
+        await server.ReleaseAsync("listed/dev", "yaml", "l:\n- a\n- b\n- c\n");
+        const string Place = "apps/listed/dev/documents/application/edit";
+        const HttpStatusCode Refused = HttpStatusCode.UnprocessableEntity;
+        using var other = new Visitor(server.Url);
+        var (mine, theirs) = (await _visitor.OpenAsync(Place), await other.OpenAsync(Place));
+        theirs = await other.SubmitAsync(theirs.Form(Place), null, HttpStatusCode.OK, ("text", "l:\n- a\n- t\n- c\n"));
+        mine = await _visitor.SubmitAsync(mine.Form(Place), null, Refused, ("text", "l:\n- m\n- b\n- c\n"));
+        Assert.Equal(["l:0", "l:1"], Keys());
+
+        await other.SubmitAsync(theirs.Form(Place), null, HttpStatusCode.OK, ("text", "l:\n- a\n- t\n- u\n"));
+        mine = await _visitor.SubmitAsync(mine.Form(Place), null, Refused);
+        Assert.Equal(["l:0", "l:1", "l:2"], Keys());
+
+        mine = await _visitor.SubmitAsync(mine.Form(Place), null, HttpStatusCode.OK, ("side:l:2", "theirs"));
+        Assert.Equal("l:\n- m\n- b\n- u\n", Text(mine));
+
+        List<string> Keys() => [.. mine.QuerySelectorAll("fieldset td.key").Select(static td => td.TextContent.Trim())];
+    }
+
+    [Fact]
     public async Task A_choice_does_not_hold_for_a_value_that_its_writer_has_not_seen()
     {
         await server.ReleaseAsync("third/dev", "yaml", "a: 1\n");

@@ -23,7 +23,7 @@ internal static class CollisionChoices
             ? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(one.Theirs)).AsSpan(0, 8))
             : "none";
 
-    /// <summary>Puts the choices that are still valid into the request.</summary>
+    /// <summary>Puts the choices into the request, if the writer has seen every collision.</summary>
     public static async Task TakeAsync(Visit visit, PutDraftRequest request)
     {
         var chosen = visit
@@ -47,7 +47,13 @@ internal static class CollisionChoices
             present = detail.Collisions;
         }
 
-        foreach (var one in present.Where(one => visit.Form(Shown + one.Key) == Mark(one)))
+        // A choice for one element of a list would also decide an element that the writer has not seen.
+        if (present.Any(one => visit.Form(Shown + one.Key) != Mark(one)))
+        {
+            return;
+        }
+
+        foreach (var one in present)
         {
             (chosen.GetValueOrDefault(one.Key) == "theirs" ? request.Theirs : request.Mine).Add(one.Key);
         }

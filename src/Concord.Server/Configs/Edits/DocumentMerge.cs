@@ -96,7 +96,10 @@ internal static class DocumentMerge
         var colliding = Colliding(theirChanges, yourChanges);
         if (colliding.Count > 0)
         {
-            return new(null, [], colliding.Select(Collision).ToList());
+            // A choice for one key of a list or branch decides all of it. So the changes of both writers are shown.
+            // The second writer's keys come first, because an error lists only so many and they need a choice.
+            var shown = colliding.Union(Colliding(yourChanges, theirChanges), KeyText.Identity);
+            return new(null, [], shown.Select(Collision).ToList());
         }
 
         var kept = different.Intersect(theirChanges.Concat(GivenUp(settled, different)), KeyText.Identity).ToList();
