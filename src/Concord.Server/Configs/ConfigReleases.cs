@@ -28,7 +28,7 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
         var origin = Origin(request);
         return WriteAsync(
             (state, spelled) =>
-                OwnOnly(Seen(PublishPlanner.Plan(state, spelled, origin), request.IfPlan), request.OwnOnly),
+                OwnOnly(state, Seen(PublishPlanner.Plan(state, spelled, origin), request.IfPlan), request.OwnOnly),
             targets,
             origin,
             request.DryRun,
@@ -285,6 +285,7 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
             Changes = plan
                 .Changes.Where(change => state.Rights.MayRead(change.Path) && state.Rights.MayReadDraft(change.Path))
                 .ToList(),
+            Others = VisibleOthers(state, plan),
             Reaches = plan
                 .Reaches.Where(scope => state.Rights.MayReadSome(scope.Application, scope.Environment))
                 .ToList(),
@@ -309,25 +310,32 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
                 }
             );
 
-    private static ReleasePlan OwnOnly(ReleasePlan plan, bool ownOnly) =>
-        !ownOnly || plan.Others.Count == 0
-            ? plan
-            : throw new ConfigException(
-                new ConfigError(
-                    ConfigErrorCode.Conflict,
-                    "The release would contain drafts of others: "
-                        + string.Join(
-                            "; ",
-                            plan.Others.Take(5).Select(static one => $"{one.Path} by {string.Join(", ", one.Authors)}")
-                        )
-                        + ".",
-                    "own_only",
-                    "Name your own configurations, or publish without this condition once the others agree."
-                )
-                {
-                    Path = plan.Others[0].Path,
-                }
-            );
+    private static List<DraftedByOthers> VisibleOthers(ConfigState state, ReleasePlan plan) =>
+        plan.Others.Where(one => state.Rights.MayReadDraft(one.Path)).ToList();
+
+    /// <summary>A draft that the publisher may not see counts too, but the refusal does not name it.</summary>
+    private static ReleasePlan OwnOnly(ConfigState state, ReleasePlan plan, bool ownOnly)
+    {
+        if (!ownOnly || plan.Others.Count == 0)
+        {
+            return plan;
+        }
+
+        var visible = VisibleOthers(state, plan);
+        var named = visible.Take(5).Select(static one => $"{one.Path} by {string.Join(", ", one.Authors)}");
+        throw new ConfigException(
+            new ConfigError(
+                ConfigErrorCode.Conflict,
+                $"The release would contain drafts of others{(visible.Count > 0 ? ": " : "")}"
+                    + $"{string.Join("; ", named)}.",
+                "own_only",
+                "Name your own configurations, or publish without this condition once the others agree."
+            )
+            {
+                Path = visible.FirstOrDefault()?.Path,
+            }
+        );
+    }
 
     private ReleaseOrigin Origin(ReleaseRequest request)
     {

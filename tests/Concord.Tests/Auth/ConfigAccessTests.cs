@@ -159,6 +159,22 @@ public sealed class ConfigAccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_hidden_draft_of_another_person_is_not_published_as_ones_own()
+    {
+        await PutAsync(Root, "orders/prod/limits", "c=1");
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "orders/");
+        ReleaseTarget[] targets = [new("orders", "prod")];
+
+        var refused = await Assert.ThrowsAsync<ConcordServerException>(() =>
+            Alice.Configs.PublishAsync(targets, new() { Author = "test", OwnOnly = true })
+        );
+
+        Assert.Equal("conflict", refused.Code);
+        Assert.DoesNotContain("limits", refused.Message, StringComparison.Ordinal);
+        Assert.Empty((await Alice.Configs.PublishAsync(targets, new() { Author = "test" })).Others);
+    }
+
+    [Fact]
     public async Task An_unchanged_draft_stays_if_the_publisher_has_no_right_to_it()
     {
         await PublishAsync(Root, "orders/prod/limits", "c=1");

@@ -88,12 +88,9 @@ internal static class PublishPlanner
             : Nothing($"{target} has no draft.", $"Edit it first, such as 'concord config put {target} KEY=VALUE'.");
     }
 
-    /// <summary>
-    /// The configurations with changes that others have drafted, as far as the publisher may see that.
-    /// </summary>
+    /// <summary>The configurations with changes that others have drafted, also those that are hidden.</summary>
     private static List<DraftedByOthers> Others(ConfigState state, IEnumerable<StoredDraft> drafts, string publisher) =>
         drafts
-            .Where(draft => state.Rights.MayReadDraft(draft.Path))
             .Select(draft => new DraftedByOthers(
                 draft.Path,
                 People.Others(state.Rights, [draft.Record.Author, .. draft.Record.Others ?? []], publisher)
