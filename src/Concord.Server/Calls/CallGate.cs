@@ -57,10 +57,15 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         // The target is also kept as path and query.
         var stream = http.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId;
         var target = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        streams.Weigh(stream, HeaderBytes(http.Request) + (2L * sizeof(char) * target.Length));
+        streams.Weigh(stream, HeaderBytes(http.Request.Headers) + (2L * sizeof(char) * target.Length));
         await next(http).ConfigureAwait(false);
         switch (http.Response.BodyWriter)
         {
+            // An error of gRPC has only headers. They wait like a body if the client does not read.
+            case CountedAnswer { WrittenBytes: 0 }:
+                var headerBytes = HeaderBytes(http.Response.Headers);
+                streams.WeighAnswer(stream, headerBytes, headerBytes);
+                break;
             case CountedAnswer answer:
                 streams.WeighAnswer(stream, answer.WrittenBytes, answer.LastPartBytes);
                 break;
@@ -108,7 +113,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         var isGrpc = GrpcRefusal.IsGrpc(http.Request);
         var share = ShareOf(http, room);
         var address = share.Address;
-        if (!share.TryBegin(HeaderBytes(http.Request)))
+        if (!share.TryBegin(HeaderBytes(http.Request.Headers)))
         {
             _log.CallRefused(address, room.Taken, room.Most);
             await RefuseAsync(http, () => RefuseAsync(http, isGrpc)).ConfigureAwait(false);
@@ -257,10 +262,10 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         new(room, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http));
 
     /// <summary>The size of the headers in memory: two bytes for each character.</summary>
-    private static long HeaderBytes(HttpRequest request)
+    private static long HeaderBytes(IHeaderDictionary headers)
     {
         var characters = 0L;
-        foreach (var (name, values) in request.Headers)
+        foreach (var (name, values) in headers)
         {
             characters += name.Length;
             foreach (var value in values)

@@ -109,13 +109,19 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
 
         var most = limit == 0 ? 50 : limit;
         var numbers = Numbers(state, application, environment, before == 0 ? long.MaxValue : before, most + 1);
+        var (count, bytes) = (0, 0);
+        while (count < Math.Min(most, numbers.Count) && bytes < ConfigLimits.HistoryPageBytes)
+        {
+            bytes += state.Store.Get(ConfigKeys.Release(numbers[count++]).Span)?.Value.Length ?? 0;
+        }
+
         var page = numbers
-            .Take(most)
+            .Take(count)
             .Select(state.Release)
             .OfType<(ReleaseRecord Record, long Revision)>()
             .Select(release => (Record: Visible(state, release.Record), release.Revision))
             .ToList();
-        return (page, numbers.Count > most);
+        return (page, numbers.Count > count);
     }
 
     public async Task<(ReleaseRecord Record, long Revision, IReadOnlyList<KeyDifference> Changes)> GetAsync(

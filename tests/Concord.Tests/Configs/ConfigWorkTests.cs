@@ -2,6 +2,7 @@ using Concord.Server.Configs;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Editing;
 using Concord.Server.Configs.Model;
+using Concord.Server.Configs.Releases;
 using Concord.Store;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
@@ -68,6 +69,21 @@ public sealed class ConfigWorkTests
         }
 
         await RequireRefusalAsync(() => centre.Releases.RollbackAsync(1, [], new("ann", ""), Cancellation));
+        await RequireRefusalAsync(() =>
+            centre.Releases.AdoptAsync(
+                ConfigCentre.Target("shop/prod"),
+                static _ => new Dictionary<ConfigPath, ConfigDocument>(),
+                new("ann", ""),
+                Cancellation
+            )
+        );
+
+        foreach (var name in names)
+        {
+            await centre.Drafts.PutAsync(ConfigCentre.Path(name), null, "ann", Cancellation);
+        }
+
+        await RequireRefusalAsync(() => centre.PublishAsync("shop/prod"));
 
         static async Task RequireRefusalAsync(Func<Task> call)
         {
@@ -88,6 +104,49 @@ public sealed class ConfigWorkTests
 
         var error = await ConfigErrors.Of(() => centre.PublishAsync(environments), ConfigErrorCode.TooLarge, "targets");
         Assert.Contains("differences", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Differences_count_the_labels_that_each_change_repeats()
+    {
+        await using var centre = new ConfigCentre();
+        var labels = string.Join(',', Enumerable.Range(0, ConfigLimits.Labels).Select(static i => $"l{i}=1"));
+        ReleaseTarget[] targets = [ConfigCentre.Target("shop/prod")];
+        await centre.PutAsync($"shop/prod/one@{labels}", Keys("k", ConfigLimits.KeysPerDocument));
+        await centre.Releases.DiffAsync(targets, 0, 0, Cancellation);
+
+        await centre.PutAsync($"shop/prod/two@{labels}", Keys("k", ConfigLimits.KeysPerDocument));
+
+        await ConfigErrors.Of(
+            () => centre.Releases.DiffAsync(targets, 0, 0, Cancellation),
+            ConfigErrorCode.TooLarge,
+            "targets"
+        );
+    }
+
+    [Fact]
+    public async Task A_page_of_the_history_ends_early_if_its_releases_are_large()
+    {
+        await using var centre = new ConfigCentre();
+        var message = new string('x', ConfigLimits.MessageCharacters);
+        for (var i = 0; i < 300; i++)
+        {
+            await centre.PutAsync($"app{i}/prod", "a=1");
+            await centre.Releases.PublishAsync(
+                [ConfigCentre.Target($"app{i}/prod")],
+                new("ann", message),
+                Cancellation
+            );
+        }
+
+        var first = await centre.Releases.ListAsync("", "", 500, 0, Cancellation);
+        var second = await centre.Releases.ListAsync("", "", 500, first.Releases[^1].Record.Number, Cancellation);
+
+        Assert.Equal((true, false), (first.More, second.More));
+        Assert.Equal(
+            Enumerable.Range(1, 300).Reverse(),
+            first.Releases.Concat(second.Releases).Select(static one => (int)one.Record.Number)
+        );
     }
 
     [Fact]

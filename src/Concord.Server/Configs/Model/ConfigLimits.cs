@@ -1,3 +1,5 @@
+using Concord.Server.Settings;
+
 namespace Concord.Server.Configs.Model;
 
 /// <summary>The limits of the configuration centre. Each comment gives the reason for the number.</summary>
@@ -100,9 +102,9 @@ internal static class ConfigLimits
 
     /// <summary>
     /// Characters in a list of differences. An environment may have any number of drafts, and the answer is made as a
-    /// whole.
+    /// whole. A character takes up to eight bytes until it is sent, so the limit is lower where memory is small.
     /// </summary>
-    public const int DifferenceCharacters = 32 * 1024 * 1024;
+    public static readonly long DifferenceCharacters = Math.Min(32 * 1024 * 1024, ProcessLimits.MemoryBytes / 32);
 
     /// <summary>Characters of the documents that one call keeps at once. They take 16 MB.</summary>
     public const int HeldCharacters = 8 * ReleaseBytes;
@@ -131,6 +133,12 @@ internal static class ConfigLimits
     public const int ReasonCharacters = 2_000;
 
     public const int ReleasesPerPage = 500;
+
+    /// <summary>
+    /// A page of the history ends when its stored records have this size. A rollback may list thousands of
+    /// configurations, and an answer takes up to thirty times the size of its records.
+    /// </summary>
+    public const int HistoryPageBytes = 1024 * 1024;
 
     /// <summary>A sentence has about this many words. Each word is searched in every setting.</summary>
     public const int SearchWords = 16;

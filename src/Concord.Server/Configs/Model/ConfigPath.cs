@@ -87,5 +87,12 @@ internal sealed record ConfigPath(string Application, string Environment, string
 
     public override int GetHashCode() => HashCode.Combine(Application, Environment, Name, Selector);
 
+    /// <summary>
+    /// The memory that it adds to an answer each time it is named. In a message, each label is several objects.
+    /// </summary>
+    public int AnswerBytes =>
+        (sizeof(char) * (Application.Length + Environment.Length + Name.Length + Selector.Text.Length))
+        + (256 * Selector.Count);
+
     public override string ToString() => Text;
 }

@@ -8,6 +8,9 @@ internal sealed record KeyCollision(string Key, string? Before, string? Theirs, 
     /// <summary>The change that a merge of the texts would lose, for people.</summary>
     public string? Loss { get; init; }
 
+    /// <summary>The length of the key and of all its values.</summary>
+    public long Characters => Key.Length + (Before?.Length ?? 0) + (Theirs?.Length ?? 0) + (Yours?.Length ?? 0);
+
     public override string ToString() =>
         Key.Length > 0 ? $"'{Key}' is {Shown(Theirs)} there and {Shown(Yours)} in yours"
         : Loss is not null ? $"the two texts cannot be merged without losing {Loss}"

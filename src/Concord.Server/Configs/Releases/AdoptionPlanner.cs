@@ -39,6 +39,10 @@ internal static class AdoptionPlanner
             ))
             .Where(static step => step.Before.Document != step.After)
             .Concat(gone)
+            .ToBoundedList(
+                static step => step.Before.Document?.Content.Length,
+                "Remove some of the configurations in this region first."
+            )
             .OrderBy(static step => step.Path.Text, StringComparer.Ordinal)
             .ToList();
         if (steps.Count == 0)

@@ -24,8 +24,9 @@ internal sealed record KeyDifference(ConfigPath Path, string Key, KeyChangeKind 
 
     public bool NewIsNull { get; init; }
 
-    /// <summary>The characters that it adds to an answer, including the field names.</summary>
-    public long Characters => 100L + Key.Length + (Old?.Length ?? 0) + (New?.Length ?? 0);
+    /// <summary>The characters that it adds to an answer, including the field names and the path.</summary>
+    public long Characters =>
+        100L + (Path.AnswerBytes / sizeof(char)) + Key.Length + (Old?.Length ?? 0) + (New?.Length ?? 0);
 }
 
 /// <summary>

@@ -28,10 +28,14 @@ internal static class PublishPlanner
         CheckSize(drafts);
         var steps = new List<ReleaseStep>();
         var unchanged = new List<StoredDraft>();
-        foreach (var draft in drafts)
+
+        // A short draft, or one that removes, may replace a long document.
+        var replaced = drafts
+            .Select(draft => (Draft: draft, Head: state.Head(draft.Path)))
+            .Select(one => (one.Draft, one.Head, Before: one.Head is null ? null : state.Document(one.Head)))
+            .ToBoundedList(static one => one.Before?.Content.Length);
+        foreach (var (draft, head, before) in replaced)
         {
-            var head = state.Head(draft.Path);
-            var before = head is null ? null : state.Document(head);
             var after = Rebase(state, draft, head);
             if (before == after)
             {

@@ -1,3 +1,4 @@
+using Concord.Server.Calls;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
 using Concord.Server.Errors;
@@ -20,7 +21,13 @@ internal static class RestErrors
         }
         catch (ConfigException e)
         {
-            return Of(e.Error);
+            // The values of a conflict may have megabytes, and they stay in memory until the client has read them.
+            var characters = e.Error.Collisions.Take(ConfigLimits.ProblemsListed).Sum(static one => one.Characters);
+            return
+                characters > 0
+                && context.HttpContext.Features.Get<CallReservation>()?.TryHoldList(sizeof(char) * characters) == false
+                ? Of(new StoreException(StoreFailure.TooManyRequests, CallGate.Message))
+                : Of(e.Error);
         }
         catch (StoreException e)
         {

@@ -6,6 +6,7 @@ using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Views;
+using Concord.Server.Http.Grpc;
 using Concord.Store;
 using Grpc.Core;
 
@@ -91,6 +92,7 @@ internal sealed class ConfigsService(
                 context.CancellationToken,
                 request.Release
             );
+        CountIds(context, entries.Select(static entry => entry.Path));
         return new()
         {
             Next = next,
@@ -183,6 +185,7 @@ internal sealed class ConfigsService(
                 request.ToRelease,
                 context.CancellationToken
             );
+        CountIds(context, changes.Select(static change => change.Path));
         return new() { Changes = { changes.Select(Messages.Change) }, TextOnly = { textOnly.Select(Messages.Id) } };
     }
 
@@ -231,6 +234,7 @@ internal sealed class ConfigsService(
         var (record, revision, changes) = await access
             .Releases(context.GetHttpContext())
             .GetAsync(request.Number, context.CancellationToken);
+        CountIds(context, changes.Select(static change => change.Path));
         return new() { Release = Messages.Release(record, revision), Changes = { changes.Select(Messages.Change) } };
     }
 
@@ -254,6 +258,10 @@ internal sealed class ConfigsService(
         var (view, explained, found) = await access
             .Views(context.GetHttpContext())
             .ExplainAsync(Requests.View(request.View, "view"), request.Key, page, context.CancellationToken);
+        CountIds(
+            context,
+            explained.SelectMany(static one => one.Hidden.Append(one.Source)).Select(static one => one.Layer.Head.Path)
+        );
         return new()
         {
             Entries = { explained.Select(Messages.Explained) },
@@ -333,6 +341,19 @@ internal sealed class ConfigsService(
             throw connection.LacksMemory
                 ? GrpcWatchConnection.NoMemory()
                 : new RpcException(new Status(StatusCode.Unavailable, "The server is stopping; use another member."));
+        }
+    }
+
+    /// <summary>Counts the ids of overlays before they are made, because their labels take much memory.</summary>
+    private static void CountIds(ServerCallContext context, IEnumerable<ConfigPath> paths)
+    {
+        var bytes = paths.Where(static path => path.IsOverlay).Sum(static path => (long)path.AnswerBytes);
+        if (
+            bytes > LeanCall.SmallBytes
+            && context.GetHttpContext().Features.Get<CallReservation>()?.TryHoldList(bytes) == false
+        )
+        {
+            throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
         }
     }
 

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Concord.Protocol.V1;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
@@ -10,6 +12,11 @@ namespace Concord.Server.Configs.Rpc;
 /// <summary>Makes messages from the values of the slice.</summary>
 internal static class Messages
 {
+    /// <summary>An error travels in Base64 in a trailer, and .NET accepts 64 KiB for all headers.</summary>
+    private const int CollisionBytesMax = 32 * 1024;
+
+    private const int CutCharacters = 40;
+
     public static ConfigurationId Id(ConfigPath path) =>
         new()
         {
@@ -162,8 +169,30 @@ internal static class Messages
             ExpectedRelease = error.ExpectedRelease,
             ActualRelease = error.ActualRelease,
             Id = error.Path is null ? null : Id(error.Path),
-            Collisions = { error.Collisions.Take(ConfigLimits.ProblemsListed).Select(Collision) },
+            Collisions = { Collisions([.. error.Collisions.Take(ConfigLimits.ProblemsListed)]) },
         };
+
+    /// <summary>The first collisions that fit into a trailer. Long values are cut if not all of them fit.</summary>
+    private static IEnumerable<ErrorDetail.Types.Collision> Collisions(List<KeyCollision> collisions)
+    {
+        var messages = collisions.ConvertAll(Collision);
+        if (messages.Sum(static one => one.CalculateSize()) > CollisionBytesMax)
+        {
+            messages = collisions.ConvertAll(static one =>
+                Collision(new(one.Key, Cut(one.Before), Cut(one.Theirs), Cut(one.Yours)))
+            );
+        }
+
+        var bytes = 0;
+        return messages.TakeWhile(one => (bytes += one.CalculateSize()) <= CollisionBytesMax);
+    }
+
+    /// <summary>The hash keeps values apart that begin alike. The console needs that for its choices.</summary>
+    private static string? Cut(string? value) =>
+        value is not { Length: > 2 * CutCharacters }
+            ? value
+            : value[..(char.IsLowSurrogate(value[CutCharacters]) ? CutCharacters + 1 : CutCharacters)]
+                + $"… (cut, hash {Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)), 0, 8)})";
 
     private static ErrorDetail.Types.Collision Collision(KeyCollision collision)
     {
