@@ -2,6 +2,7 @@ using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
 using Concord.Server.Auth;
+using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Concord.Server.Http;
 using Concord.Store;
@@ -10,7 +11,7 @@ using Grpc.Core;
 namespace Concord.Server.Etcd;
 
 /// <summary>The store for the services of etcd's API, with etcd's headers and errors.</summary>
-internal sealed class EtcdStore(IStore store, EtcdLimits limits)
+internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? checkPut = null)
 {
     /// <summary>The indexes into <see cref="_reads"/>.</summary>
     private const int Ranges = 0,
@@ -156,6 +157,11 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits)
         CommandResult result;
         try
         {
+            if (command is WriteCommand write)
+            {
+                CheckPuts(write.Operation);
+            }
+
             var proposal = KeptValues.AreIn(command)
                 ? _kept.ProposeAsync(command, cancellation)
                 : store.ProposeAsync(command, isBrief, cancellation);
@@ -178,5 +184,26 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits)
         var result = await ProposeAsync(new WriteCommand(transaction) { Caller = caller }, cancellation)
             .ConfigureAwait(false);
         return ((TransactionResult)result.Result!, result.Revision);
+    }
+
+    private void CheckPuts(Operation operation)
+    {
+        if (operation is PutOperation put)
+        {
+            checkPut?.Invoke(put);
+        }
+        else if (operation is TransactionOperation transaction)
+        {
+            CheckPuts(transaction.Success);
+            CheckPuts(transaction.Failure);
+        }
+    }
+
+    private void CheckPuts(IReadOnlyList<Operation> branch)
+    {
+        for (var i = 0; i < branch.Count; i++)
+        {
+            CheckPuts(branch[i]);
+        }
     }
 }

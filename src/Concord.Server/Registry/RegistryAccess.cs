@@ -3,7 +3,6 @@ using Concord.Server.Auth;
 using Concord.Server.Calls;
 using Concord.Server.Http.InProcess;
 using Concord.Server.Registry.Planning;
-using Concord.Server.Settings;
 
 namespace Concord.Server.Registry;
 
@@ -11,15 +10,13 @@ namespace Concord.Server.Registry;
 /// The registry with the permissions of a request's caller. The APIs have no other access to it, so they cannot skip
 /// the check.
 /// </summary>
-internal sealed class RegistryAccess(RegistryStore store, TimeProvider time)
+internal sealed class RegistryAccess(RegistryStore store, RegistryRoom room, TimeProvider time)
 {
-    private readonly RegistryRoom _room = new(MemoryShare.RecordBytes(ProcessLimits.MemoryBytes), time);
-
     public RegistryStore Store(HttpContext http) =>
         store.For(http.Caller(), http.Features.Get<CallReservation>(), ForwardedClient.IsForPage(http));
 
     /// <exception cref="Model.RegistryException">The agent name is invalid.</exception>
-    public RegistryWriter Writer(HttpContext http) => new(Store(http), time) { Node = NodeOf(http), Room = _room };
+    public RegistryWriter Writer(HttpContext http) => new(Store(http), time) { Node = NodeOf(http), Room = room };
 
     /// <summary>The agent that calls.</summary>
     /// <exception cref="Model.RegistryException">The caller is not an agent, or its name is invalid.</exception>

@@ -1,6 +1,8 @@
 using Concord.Checks;
+using Concord.Server.Calls;
 using Concord.Server.Registry.Checks;
 using Concord.Server.Registry.Expiry;
+using Concord.Server.Registry.Planning;
 using Concord.Server.Registry.Push;
 using Concord.Server.Registry.Rest;
 using Concord.Server.Registry.Rpc;
@@ -24,6 +26,15 @@ internal static class RegistrySlice
             provider.GetService<OtherGossip>()
         ));
         services.AddSingleton(new ExpiryRules(options.RegistryExpiryShare));
+        services.AddSingleton(static provider => new RegistryRoom(
+            MemoryShare.RecordBytes(ProcessLimits.MemoryBytes),
+            provider.GetRequiredService<TimeProvider>()
+        ));
+        services.AddSingleton<PutCheck>(static provider =>
+        {
+            var (room, store) = (provider.GetRequiredService<RegistryRoom>(), provider.GetRequiredService<IStore>());
+            return put => room.Require(store, put);
+        });
         services.AddSingleton<RegistryAccess>();
         services.AddSingleton<RegistryHub>();
         services.AddSingleton<RegistryMetrics>();

@@ -1,8 +1,18 @@
+using Concord.Mvcc;
+using Concord.Protocol.Etcd;
+using Concord.Server.Calls;
 using Concord.Server.Registry;
+using Concord.Server.Registry.Model;
+using Concord.Server.Registry.Planning;
+using Concord.Server.Registry.Push;
 using Concord.Server.Registry.Records;
 using Concord.Server.Registry.Views;
 using Concord.Store;
+using Concord.Tests.Auth;
 using Concord.Tests.Client;
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Registry;
 
@@ -53,6 +63,115 @@ public sealed class RegistryRoomTests : IAsyncDisposable
             "the record is decoded for each use"
         );
     }
+
+    [Fact]
+    public async Task A_client_that_writes_the_keys_itself_has_the_same_limit()
+    {
+        await using var server = await AuthServer.StartAsync();
+        server.Server.Services.GetRequiredService<RegistryRoom>().Most = 0;
+        var kv = server.Kv(server.Anonymous);
+        var cancellation = TestContext.Current.CancellationToken;
+        await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("other") }, cancellationToken: cancellation);
+        var put = Put("web", "a");
+        var inner = new TxnRequest { Failure = { new RequestOp { RequestPut = put } } };
+        var outer = new TxnRequest { Success = { new RequestOp { RequestTxn = inner } } };
+
+        RpcException[] refusals =
+        [
+            await Assert.ThrowsAsync<RpcException>(() =>
+                kv.PutAsync(put, cancellationToken: cancellation).ResponseAsync
+            ),
+            await Assert.ThrowsAsync<RpcException>(() =>
+                kv.TxnAsync(outer, cancellationToken: cancellation).ResponseAsync
+            ),
+        ];
+
+        Assert.All(refusals, static one => Assert.Equal(StatusCode.ResourceExhausted, one.StatusCode));
+        await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("another") }, cancellationToken: cancellation);
+    }
+
+    [Fact]
+    public async Task An_instance_cannot_grow_without_end_in_small_steps()
+    {
+        var writer = new RegistryWriter(_centre.Store, _centre.Time) { Room = new(2_000, _centre.Time) };
+
+        var refusal = await Assert.ThrowsAsync<StoreException>(async () =>
+        {
+            for (var i = 0; i < 100; i++)
+            {
+                var instance = RegistryCentre.Instance("web", "a", persistent: true, tags: new string('t', 50 * i));
+                await writer.RegisterAsync(instance, 0, 0, default);
+            }
+        });
+
+        Assert.Equal(StoreFailure.TooManyRequests, refusal.Failure);
+    }
+
+    [Theory]
+    [InlineData(32, true)]
+    [InlineData(33, false)]
+    public void A_record_has_no_more_tags_than_a_registration(int tags, bool isInstance) =>
+        Assert.Equal(isInstance, RegistryRecords.DecodeInstance(Record([.. Enumerable.Repeat("t", tags)])) is not null);
+
+    [Fact]
+    public async Task Earlier_versions_of_a_view_count_with_their_long_records()
+    {
+        var memory = new CallMemory(400_000);
+        var first = PublishedInstances.First(await WriteAsync('a'));
+
+        first.Follow(await WriteAsync('b'), new(memory, "here"));
+
+        Assert.False(memory.TryChangeSpare(50_000));
+
+        async Task<ResolvedInstances> WriteAsync(char letter)
+        {
+            var put = new PutOperation(RegistryKeys.Instance("web", "a"), Record(new string(letter, 30_000)));
+            await _centre.Bare.ProposeAsync(new WriteCommand(put), default);
+            return ResolvedInstances.Of(_centre.Store.State(), RegistryCentre.Query("web"));
+        }
+    }
+
+    [Theory]
+    [InlineData(512, 512)]
+    [InlineData(513, 11)]
+    public void A_reason_that_is_too_long_is_replaced(int written, int read) =>
+        Assert.Equal(
+            read,
+            RegistryRecords
+                .DecodeMaintenance(RegistryRecords.Encode(new MaintenanceRecord(new('r', written), "", 1)))
+                .Length
+        );
+
+    [Fact]
+    public async Task The_number_of_zones_in_maintenance_is_limited()
+    {
+        for (var i = 0; i < RegistryLimits.ZonesOut; i++)
+        {
+            await MaintainAsync($"z{i}", "");
+        }
+
+        var refusal = await Assert.ThrowsAsync<RegistryException>(() => MaintainAsync("more", ""));
+
+        Assert.Equal(RegistryErrorCode.TooMany, refusal.Error.Code);
+        var put = new PutOperation(RegistryKeys.Zone("more"), default);
+        Assert.Throws<StoreException>(() => new RegistryRoom(long.MaxValue, _centre.Time).Require(_centre.Bare, put));
+        Assert.NotNull(await MaintainAsync("z0", "another reason"));
+
+        Task<long?> MaintainAsync(string zone, string reason) =>
+            _centre.Writer.MaintainZoneAsync(zone, true, reason, "", default);
+    }
+
+    private static PutRequest Put(string service, string id) =>
+        new()
+        {
+            Key = ByteString.CopyFrom(RegistryKeys.Instance(service, id).Span),
+            Value = ByteString.CopyFrom(Record()),
+        };
+
+    private static byte[] Record(params string[] tags) =>
+        RegistryRecords.Encode(
+            InstanceRecord.Of(RegistryCentre.Instance("web", "a", persistent: true, tags: tags), 1, 1)
+        );
 
     private static Task<Registered> RegisterAsync(RegistryWriter writer, string id) =>
         writer.RegisterAsync(RegistryCentre.Instance("web", id, persistent: true), 0, 0, default);

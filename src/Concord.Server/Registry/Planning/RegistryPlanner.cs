@@ -475,6 +475,16 @@ internal static class RegistryPlanner
     public static RegistryPlan? MaintainZone(RegistryState state, string zone, MaintenanceRecord? record)
     {
         state.Rights.RequireMaintainZone(zone);
+        if (record is not null && !RegistryRoom.HasPlaceForZone(state.Store, RegistryKeys.Zone(zone).Span))
+        {
+            throw new RegistryException(
+                RegistryErrorCode.TooMany,
+                $"{RegistryLimits.ZonesOut} zones are in maintenance; more are not allowed.",
+                "zone",
+                "End the maintenance of zones that no longer exist."
+            );
+        }
+
         return Maintain(
             RegistryKeys.Zone(zone),
             state.Get(RegistryKeys.Zone(zone)),

@@ -1,4 +1,6 @@
+using System.Text;
 using Concord.Mvcc;
+using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Records;
 using Concord.Store;
 
@@ -19,22 +21,53 @@ internal sealed class RegistryRoom(long mostBytes, TimeProvider time)
     /// <summary>No record grows more when it is decoded. So a small store needs no measurement.</summary>
     private const int FactorMax = 12;
 
-    /// <summary>A known instance may always grow so much, because its times and its state change.</summary>
+    /// <summary>
+    /// A known instance may grow so much in a full registry, because its times and its state change. All such steps
+    /// together may go beyond the limit by a quarter.
+    /// </summary>
     private const long UsualGrowthBytes = 256;
 
     /// <summary>A measurement reads all instances. It also finds those that other members have registered.</summary>
     private static readonly TimeSpan MeasurementAge = TimeSpan.FromSeconds(1);
 
+    private static readonly byte[] InstancesPrefix = Encoding.UTF8.GetBytes(RegistryKeys.InstancesPrefix);
+
+    private static readonly byte[] ZonesPrefix = Encoding.UTF8.GetBytes(RegistryKeys.ZoneMaintenancePrefix);
+
     private readonly Lock _lock = new();
     private long? _measuredAt;
     private long _bytes;
+
+    /// <summary>The limit in bytes. Only tests change it.</summary>
+    public long Most { get; set; } = mostBytes;
+
+    /// <summary>Whoever may register an instance or maintain a zone may also write its key.</summary>
+    /// <exception cref="StoreException">The put is that of an instance or a zone, and there is no room.</exception>
+    public void Require(IStore store, PutOperation put)
+    {
+        if (put.Key.Span.StartsWith(InstancesPrefix))
+        {
+            var view = store.View;
+            Require(view, put.Value.Span, view.Get(put.Key.Span));
+        }
+        else if (put.Key.Span.StartsWith(ZonesPrefix) && !HasPlaceForZone(store.View, put.Key.Span))
+        {
+            throw new StoreException(StoreFailure.TooManyRequests, "Too many zones are in maintenance.");
+        }
+    }
+
+    public static bool HasPlaceForZone(KeySpaceView view, ReadOnlySpan<byte> key)
+    {
+        view.Range(new(RegistryKeys.Zones) { CountOnly = true }, out var zones);
+        return zones!.Count < RegistryLimits.ZonesOut || view.Get(key) is not null;
+    }
 
     /// <param name="present">The record that is replaced, if there is one.</param>
     /// <exception cref="StoreException">There is no room.</exception>
     public void Require(KeySpaceView view, ReadOnlySpan<byte> record, KeyVersion? present)
     {
         var growth = BytesOf(record) - (present is null ? 0 : BytesOf(present.ValueSpan));
-        if (growth <= UsualGrowthBytes || FactorMax * view.SizeBytes < mostBytes)
+        if (growth <= 0 || FactorMax * view.SizeBytes < Most)
         {
             return;
         }
@@ -48,12 +81,12 @@ internal sealed class RegistryRoom(long mostBytes, TimeProvider time)
                 _measuredAt = time.GetTimestamp();
             }
 
-            if (_bytes + growth > mostBytes)
+            if (_bytes + growth > (present is not null && growth <= UsualGrowthBytes ? Most + (Most / 4) : Most))
             {
                 // Clients try again after this failure, so their instances appear when there is room.
                 throw new StoreException(
                     StoreFailure.TooManyRequests,
-                    $"The instances take {_bytes} of {mostBytes} bytes, so this server has no memory for more. "
+                    $"The instances take {_bytes} of {Most} bytes, so this server has no memory for more. "
                         + "Remove instances, use less metadata, or give the servers more memory."
                 );
             }

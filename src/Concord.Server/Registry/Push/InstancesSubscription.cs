@@ -283,7 +283,7 @@ internal sealed class PublishedInstances
     /// <summary>How many differences are kept for distinct revisions, while this version is the newest.</summary>
     private const int DeltasMax = 64;
 
-    /// <summary>An instance in a recent version. Its record is shared with the other versions.</summary>
+    /// <summary>An instance in a recent version. Its record is usually shared with other versions.</summary>
     private const long RecentInstanceBytes = 256;
 
     private readonly Lock _lock = new();
@@ -321,10 +321,7 @@ internal sealed class PublishedInstances
         }
 
         IReadOnlyList<ResolvedInstances> recent = [.. _recent.TakeLast(RecentMax - 1), View];
-        return new(
-            view,
-            memory?.KeepSpare(recent, static one => RecentInstanceBytes * (1 + one.Instances.Count)) ?? recent
-        );
+        return new(view, memory?.KeepSpare(recent, RecentBytesOf) ?? recent);
     }
 
     /// <summary>
@@ -373,6 +370,13 @@ internal sealed class PublishedInstances
     /// <param name="fingerprint">The follower's value of <see cref="ResolvedInstances.Fingerprint"/>.</param>
     public bool IsOurs(long revision, ulong fingerprint, Func<long, RegistryState?> history) =>
         (revision >= Revision ? View : KnownAt(revision, history))?.Fingerprint == fingerprint;
+
+    /// <summary>A long record counts in each version, because each of them may have another one.</summary>
+    private static long RecentBytesOf(ResolvedInstances version) =>
+        RecentInstanceBytes
+        + version.Instances.Sum(static one =>
+            Math.Max(RecentInstanceBytes, 2 * (one.StoredBytes - RecentInstanceBytes))
+        );
 
     /// <summary>The view of a follower with this revision; null if the history is compacted.</summary>
     private ResolvedInstances? KnownAt(long revision, Func<long, RegistryState?> history)

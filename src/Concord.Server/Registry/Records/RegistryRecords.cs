@@ -18,6 +18,9 @@ internal sealed partial class RegistryRecordsJson : JsonSerializerContext;
 
 internal static class RegistryRecords
 {
+    /// <summary>More than the longest reason and author take, even if each character is escaped.</summary>
+    private const int MaintenanceBytesMax = 16 << 10;
+
     /// <summary>Writes no escapes for HTML, because the store is not a web page.</summary>
     private static readonly RegistryRecordsJson Json = new(
         new JsonSerializerOptions(RegistryRecordsJson.Default.Options)
@@ -42,28 +45,37 @@ internal static class RegistryRecords
     public static InstanceRecord? DecodeInstance(ReadOnlySpan<byte> value) =>
         Read(value, Json.InstanceRecord) is { } record && IsWhole(record) ? record : null;
 
-    /// <summary>The reason for the maintenance. An unreadable record still means maintenance.</summary>
+    /// <summary>The reason for the maintenance. An unreadable or too long record still means maintenance.</summary>
     public static string DecodeMaintenance(ReadOnlySpan<byte> value) =>
-        Read(value, Json.MaintenanceRecord)?.Reason ?? "maintenance";
+        value.Length <= MaintenanceBytesMax
+        && Read(value, Json.MaintenanceRecord)?.Reason is { Length: <= RegistryLimits.ReasonCharacters } reason
+            ? reason
+            : "maintenance";
 
     /// <summary>Null if the value is not a record of a service.</summary>
     public static ServiceRecord? DecodeService(ReadOnlySpan<byte> value) => Read(value, Json.ServiceRecord);
 
-    /// <summary>True if the record has every value that the code uses without a check.</summary>
+    /// <summary>
+    /// True if the record has every value that the code uses without a check. Its lists must be no longer than those of
+    /// a registration, because their elements take many times more memory than their text.
+    /// </summary>
     private static bool IsWhole(InstanceRecord record) =>
         Enum.IsDefined(record.State)
         && record.State != InstanceState.Maintenance
         && record
             is {
+                Endpoints.Count: <= RegistryLimits.Endpoints,
+                Tags.Count: <= RegistryLimits.Tags,
+                Metadata.Count: <= RegistryLimits.Metadata,
                 Reason: not null,
                 Zone: not null,
                 Region: not null,
                 Version: not null,
                 Check: null or { Target: not null, GrpcService: not null }
             }
-        && record.Endpoints?.All(static one => one is { Name: not null, Scheme: not null, Host: not null }) == true
-        && record.Tags?.Contains(null!) == false
-        && record.Metadata?.Values.Contains(null) == false;
+        && record.Endpoints.All(static one => one is { Name: not null, Scheme: not null, Host: not null })
+        && !record.Tags.Contains(null!)
+        && !record.Metadata.Values.Contains(null);
 
     private static T? Read<T>(ReadOnlySpan<byte> value, JsonTypeInfo<T> type)
         where T : class
