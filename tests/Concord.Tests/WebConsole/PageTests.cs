@@ -131,6 +131,26 @@ public sealed class PageTests(RestServer server) : IClassFixture<RestServer>, ID
     }
 
     [Fact]
+    public async Task Texts_that_cannot_be_merged_are_both_shown_before_one_is_replaced()
+    {
+        await server.ReleaseAsync("unmerged/dev", "yaml", "a: x\nb: 1\nc: 1\n");
+        const string Place = "apps/unmerged/dev/documents/application/edit";
+        const string Mine = "a: 'x'\nb: 1\nc: 5\n";
+        const string Both = "a: 'x'\nb: 2\nc: 5\n";
+        using var other = new Visitor(server.Url);
+        var (mine, theirs) = (await _visitor.OpenAsync(Place), await other.OpenAsync(Place));
+        await other.SubmitAsync(theirs.Form(Place), null, HttpStatusCode.OK, ("text", "a: \"x\"\nb: 2\nc: 1\n"));
+
+        mine = await _visitor.SubmitAsync(mine.Form(Place), null, HttpStatusCode.UnprocessableEntity, ("text", Mine));
+
+        Assert.Empty(mine.QuerySelectorAll("fieldset td.key"));
+        Assert.Contains("b: 2", mine.QuerySelector(".beside > div")!.TextContent, StringComparison.Ordinal);
+        Assert.Equal(Mine, Text(mine));
+        mine = await _visitor.SubmitAsync(mine.Form(Place), null, HttpStatusCode.OK, ("text", Both));
+        Assert.Equal(Both, Text(mine));
+    }
+
+    [Fact]
     public async Task A_choice_does_not_hold_for_a_value_that_its_writer_has_not_seen()
     {
         await server.ReleaseAsync("third/dev", "yaml", "a: 1\n");

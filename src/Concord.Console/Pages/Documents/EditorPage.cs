@@ -153,13 +153,14 @@ internal static class EditorPage
             return model;
         }
 
-        if (detail.Collisions.Count > 0)
+        // A choice between two whole texts would drop every change of one person, and its row shows none of them.
+        if (detail.Collisions is not ([] or [{ Key: "", HasTheirs: true, HasYours: true }]))
         {
             return model with { Collisions = detail.Collisions };
         }
 
-        // The server no longer has the text that was read, so it cannot merge. The writer sees both texts and saves
-        // again.
+        // The server cannot merge the texts, or no longer has the one that was read. The writer sees both texts and
+        // saves again.
         var found = await FindAsync(visit, model.Id);
         return model with { Theirs = Written(found)?.Content ?? "", Etag = found.Etag };
     }
