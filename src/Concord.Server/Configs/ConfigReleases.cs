@@ -194,12 +194,14 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
                 var count = changes.Count;
                 changes.AddRange(KeyDiff.Of(path, before, after));
                 characters += changes.Skip(count).Sum(static change => change.Characters);
-                KeyDiff.CheckSize(characters);
 
                 if (changes.Count == count)
                 {
                     textOnly.Add(path);
+                    characters += path.AnswerBytes / sizeof(char);
                 }
+
+                KeyDiff.CheckSize(characters);
             }
         }
 
@@ -405,7 +407,6 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
         state
             .DraftPaths(target.Application, target.Environment)
             .Where(target.Includes)
-            .OrderBy(static path => path.Text, StringComparer.Ordinal)
             .Select(path => state.Draft(path)!)
             .Select(draft =>
                 (

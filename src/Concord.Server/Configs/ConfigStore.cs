@@ -56,6 +56,20 @@ internal sealed class ConfigStore : CallerStore
         : rights is null ? ConfigRights.Everything
         : new(rights, User);
 
+    /// <summary>Counts the items of a list for the call, one by one while the list is made.</summary>
+    /// <exception cref="StoreException">There is no room for the next item.</exception>
+    public IEnumerable<T> Counted<T>(IEnumerable<T> items, Func<T, long> bytes)
+    {
+        var sum = 0L;
+        foreach (var item in items)
+        {
+            sum += bytes(item);
+            yield return Call?.TryHoldList(sum) == false
+                ? throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message)
+                : item;
+        }
+    }
+
     public ConfigState State() => State(View());
 
     public ConfigState State(KeySpaceView view) => new(view, _caches, Rights(view));

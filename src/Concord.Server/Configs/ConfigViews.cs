@@ -31,6 +31,9 @@ internal sealed record FoundSetting(PublishedHead Head, string Key, string Value
 /// <summary>Reads configurations: as written, and as services see them.</summary>
 internal sealed class ConfigViews(ConfigStore store)
 {
+    /// <summary>The objects of one entry in a list of configurations, without its names and labels.</summary>
+    private const int EntryBytes = 512;
+
     public async Task<(IReadOnlyList<ApplicationEntry> Applications, string Next)> ApplicationsAsync(
         Page page,
         CancellationToken cancellation
@@ -78,9 +81,12 @@ internal sealed class ConfigViews(ConfigStore store)
         var heads = environment is null
             ? state.Environments(application).SelectMany(one => state.Heads(application, one))
             : state.Heads(application, environment);
-        var drafts = (release != 0 ? [] : state.DraftPaths(application, environment))
-            .Where(state.Rights.MayReadDraft)
-            .ToHashSet();
+
+        // Drafts come in the order of the page. A path with labels takes far more memory than its key in the store.
+        var drafted = (release != 0 ? [] : state.DraftPaths(application, environment))
+            .Where(path => string.CompareOrdinal(path.Text, page.After) > 0 && state.Rights.MayReadDraft(path))
+            .Take(page.Needed);
+        var drafts = store.Counted(drafted, static path => EntryBytes + path.AnswerBytes).ToHashSet();
         var published = heads
             .Where(head => !head.Removed && state.Rights.MayRead(head.Path))
             .ToDictionary(static head => head.Path);
@@ -152,6 +158,7 @@ internal sealed class ConfigViews(ConfigStore store)
     )
     {
         var found = new List<FoundSetting>();
+        var characters = 0L;
         foreach (
             var head in state
                 .AllHeads()
@@ -172,11 +179,12 @@ internal sealed class ConfigViews(ConfigStore store)
                     continue;
                 }
 
-                if (found.Count == most)
+                if (found.Count == most || characters > ConfigLimits.HeldCharacters)
                 {
                     return (found, true);
                 }
 
+                characters += setting.Value.Text.Length;
                 found.Add(new(head, setting.Key, asWritten(setting.Value.Text)));
             }
         }
@@ -287,7 +295,7 @@ internal sealed class ConfigViews(ConfigStore store)
         var authors = new Dictionary<long, string>();
         var sources = new ValueOrigin[asked.Count];
         var hidden = asked.ConvertAll(static _ => new List<ValueOrigin>());
-        var hiddenCount = 0;
+        var (hiddenCount, characters) = (0, 0L);
         for (var number = view.Layers.Layers.Count - 1; number >= 0; number--)
         {
             var layer = view.Layers.Layers[number];
@@ -305,17 +313,19 @@ internal sealed class ConfigViews(ConfigStore store)
                 {
                     hidden[i].Add(Origin(layer, changes, key, asWritten(value)));
                     hiddenCount++;
+                    characters += value.Length;
                 }
             }
 
-            if (hiddenCount > ConfigLimits.HiddenValues)
+            if (hiddenCount > ConfigLimits.HiddenValues || characters > ConfigLimits.DifferenceCharacters)
             {
                 throw new ConfigException(
                     new ConfigError(
                         ConfigErrorCode.TooLarge,
-                        $"These keys hide more than {ConfigLimits.HiddenValues} values of lower layers.",
+                        $"These keys hide more than {ConfigLimits.HiddenValues} values of lower layers, "
+                            + $"or more than {ConfigLimits.DifferenceCharacters} characters.",
                         "key",
-                        "Ask for one key, or for a group of keys."
+                        "Ask for fewer keys, or for a view with fewer configurations and labels."
                     )
                 );
             }
@@ -368,18 +378,22 @@ internal sealed class ConfigViews(ConfigStore store)
             .AllHeads(name)
             .Where(head => state.Rights.MayRead(head.Path))
             .ToLookup(static head => head.Path.Environment);
-        var drafts = state.DraftPaths(name).Where(state.Rights.MayReadDraft).ToLookup(static path => path.Environment);
+        var drafts = state
+            .DraftPaths(name)
+            .Where(state.Rights.MayReadDraft)
+            .CountBy(static path => path.Environment)
+            .ToDictionary();
         return new(
             name,
             heads
                 .Select(static group => group.Key)
-                .Union(drafts.Select(static group => group.Key))
+                .Union(drafts.Keys)
                 .Order(StringComparer.Ordinal)
                 .Select(environment => new EnvironmentEntry(
                     environment,
                     heads[environment].Select(static head => head.Release).DefaultIfEmpty().Max(),
                     heads[environment].Count(static head => !head.Removed),
-                    drafts[environment].Count()
+                    drafts.GetValueOrDefault(environment)
                 ))
                 .ToList()
         );

@@ -128,6 +128,44 @@ public sealed class ConfigHubTests
             centre.Hub.Subscribe(connection, store, number, ConfigCentre.Key("orders", "prod", "", names), "", null);
     }
 
+    [Fact]
+    public async Task A_list_of_instances_counts_while_it_is_made()
+    {
+        await using var centre = await StartAsync("a=1\n");
+        var connection = new Recorder();
+        centre.Hub.Add(connection);
+        for (var i = 0; i < 60; i++)
+        {
+            centre.Hub.Subscribe(
+                connection,
+                centre.Store,
+                i,
+                ConfigCentre.Key("orders", "prod"),
+                "",
+                new("id", "host", i, "")
+            );
+        }
+
+        var nobody = new OtherServers(
+            static _ => Task.FromResult<IReadOnlyList<(string, ReadOnlyMemory<byte>?)>>([]),
+            static _ => { },
+            static () => 0
+        );
+        var fleet = new FleetInstances(centre.Hub, centre.Store, nobody, centre.Time);
+
+        Assert.Equal(60, await CountAsync(500_000));
+        Assert.Equal(
+            StoreFailure.TooManyRequests,
+            (await Assert.ThrowsAsync<StoreException>(() => CountAsync(50_000))).Failure
+        );
+
+        async Task<int> CountAsync(long room)
+        {
+            using var call = new CallReservation(new(room), "here");
+            return (await fleet.ListAsync(centre.Store.For(null, call), "orders", "prod")).Instances.Count;
+        }
+    }
+
     /// <summary>Clients may ask for any number of views, and all others need the hub.</summary>
     [Fact]
     public async Task Others_can_use_the_hub_while_a_view_is_resolved()

@@ -1,3 +1,4 @@
+using Concord.Server.Calls;
 using Concord.Server.Configs;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Editing;
@@ -46,6 +47,115 @@ public sealed class ConfigWorkTests
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 30 << 20);
         Assert.Equal((ConfigErrorCode.MalformedDocument, 2), (error.Code, error.Line));
+    }
+
+    [Fact]
+    public async Task Overlays_with_long_values_fill_neither_a_view_nor_a_search()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod", "a=1");
+        var labels = Enumerable.Range(0, 10).Select(static i => $"l{i}=1").ToList();
+        foreach (var label in labels)
+        {
+            await centre.ReleaseAsync($"shop/prod/one@{label}", $"one.{label}{new string('x', 500_000)}");
+            await centre.ReleaseAsync($"shop/prod/two@{label}", $"two.{label}{new string('x', 500_000)}");
+        }
+
+        ConfigErrors.Of(
+            () => centre.View("shop", "prod", string.Join(',', labels), "one", "two"),
+            ConfigErrorCode.TooLarge,
+            "view"
+        );
+        var (found, more) = await centre.Views.SearchAsync("xxx", 0, Cancellation);
+        Assert.Equal((17, true), (found.Count, more));
+    }
+
+    [Fact]
+    public async Task The_history_of_long_keys_is_not_remembered_without_a_limit()
+    {
+        await using var centre = new ConfigCentre();
+        var paths = Enumerable.Range(0, 7).Select(static i => $"shop{i}/prod").ToList();
+        foreach (var path in paths)
+        {
+            await centre.PutAsync(path, ConfigFormat.Ini, $"[{new string('s', 490)}]\n{Keys("k", 5000)}");
+            await centre.PublishAsync(path);
+        }
+
+        var state = centre.Store.State();
+        var first = ChangesOf(paths[0]);
+        Assert.Same(first, ChangesOf(paths[0]));
+
+        paths.ForEach(path => ChangesOf(path));
+
+        Assert.NotSame(first, ChangesOf(paths[0]));
+
+        IReadOnlyDictionary<string, long> ChangesOf(string path) =>
+            state.LastChanges(state.Head(ConfigCentre.Path(path))!);
+    }
+
+    [Fact]
+    public async Task Drafts_that_do_not_fit_into_one_list_can_be_read_in_pages()
+    {
+        await using var centre = new ConfigCentre();
+        for (var i = 0; i < 100; i++)
+        {
+            await centre.PutAsync($"shop/prod/n{i}", "a=1");
+        }
+
+        using var call = new CallReservation(new(50_000), "here");
+        var views = new ConfigViews(centre.Store.For(null, call));
+
+        Assert.Equal(
+            10,
+            (await views.ConfigurationsAsync("shop", null, new(10, ""), Cancellation)).Configurations.Count
+        );
+        await Assert.ThrowsAsync<StoreException>(() => views.ConfigurationsAsync("shop", null, Page.All, Cancellation));
+    }
+
+    [Fact]
+    public async Task The_authors_of_drafts_count_for_a_release()
+    {
+        await using var centre = new ConfigCentre();
+        var draft = new DraftRecord(ConfigFormat.Properties, "a=1", false, "ann", 0, 0)
+        {
+            Others = [.. Enumerable.Repeat("b", 250_000)],
+        };
+        foreach (var path in (string[])["shop/prod/one", "shop/prod/two"])
+        {
+            await centre.WriteAsync(ConfigKeys.Draft(ConfigCentre.Path(path)), Records.Encode(draft));
+        }
+
+        await ConfigErrors.Of(() => centre.PublishAsync("shop/prod"), ConfigErrorCode.TooLarge, "targets");
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(int.MaxValue)]
+    public async Task Pages_of_configurations_have_every_draft(int limit)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod/b", "a=1");
+        await centre.ReleaseAsync("shop/prod/c", "a=1");
+        foreach (var name in (string[])["a", "a@zone=eu", "a.b", "c", "d"])
+        {
+            await centre.PutAsync($"shop/prod/{name}", "a=2");
+        }
+
+        var (listed, after) = (new List<ConfigurationEntry>(), "");
+        do
+        {
+            (var entries, after) = await centre.Views.ConfigurationsAsync(
+                "shop",
+                null,
+                new(limit, after),
+                Cancellation
+            );
+            listed.AddRange(entries);
+        } while (after.Length > 0);
+
+        Assert.Equal(["a", "a.b", "a", "b", "c", "d"], listed.Select(static one => one.Path.Name));
+        Assert.Equal("b", Assert.Single(listed, static one => !one.HasDraft).Path.Name);
     }
 
     [Fact]

@@ -93,6 +93,36 @@ public sealed class OperationsPageTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
+    public async Task The_levels_of_a_very_long_key_have_no_links()
+    {
+        var key = $"huge/{new string('k', 10_000)}/a/b";
+        await PutAsync(key, "x");
+        await PutAsync("short", "x");
+        var form = (await _visitor.OpenAsync("keys/key?key=short")).Form("keys/key", "#confirm");
+
+        var page = await _visitor.SubmitAsync(form, null, HttpStatusCode.UnprocessableEntity, ("key", key));
+
+        Assert.Equal(["Keys", "huge/"], page.QuerySelectorAll("nav.crumbs a").Select(static link => link.TextContent));
+    }
+
+    [Fact]
+    public async Task A_form_that_is_given_back_shows_a_repeated_field_once()
+    {
+        var form = (await _visitor.OpenAsync("new")).Form("theme");
+
+        var page = await _visitor.SubmitAsync(
+            form,
+            null,
+            HttpStatusCode.Conflict,
+            ("_form", "old"),
+            ("key", "a"),
+            ("key", "b")
+        );
+
+        Assert.Single(page.QuerySelectorAll(".source"));
+    }
+
+    [Fact]
     public async Task A_long_level_has_pages()
     {
         for (var i = 0; i < 201; i++)

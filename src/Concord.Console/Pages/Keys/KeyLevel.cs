@@ -21,6 +21,9 @@ public sealed record KeyLevel(IReadOnlyList<KeyEntry> Entries, string Next)
     /// <summary>Nobody looks through more entries, and the page stays quick.</summary>
     private const int Most = 200;
 
+    /// <summary>A key is in memory as its name, as a whole and as a link. Escapes make each longer.</summary>
+    private const int CopiesOfKey = 12;
+
     private static readonly ByteString First = ByteString.CopyFrom(0);
 
     public static async Task<KeyLevel> ReadAsync(Visit visit, ByteString prefix, ByteString from)
@@ -59,6 +62,7 @@ public sealed record KeyLevel(IReadOnlyList<KeyEntry> Entries, string Next)
                 return new(entries, KeyText.Of(key));
             }
 
+            visit.CountWhileRendering((long)CopiesOfKey * key.Length);
             var slash = key.Span[prefix.Length..].IndexOf((byte)'/');
             if (slash < 0)
             {

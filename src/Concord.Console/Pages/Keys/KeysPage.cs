@@ -24,6 +24,9 @@ internal static class KeysPage
     /// <summary>Each level has a link with its whole prefix, so thousands of them would fill the memory.</summary>
     private const int LevelsMax = 32;
 
+    /// <summary>The server accepts no address with a longer prefix, so such a level gets no link.</summary>
+    private const int LinkedBytesMax = 8 * 1024;
+
     public static void Map(PageRoutes pages) => pages.Get("keys", ShowAsync);
 
     private static async Task ShowAsync(Visit visit)
@@ -66,14 +69,17 @@ internal static class KeysPage
         }
     }
 
-    /// <summary>A prefix, split at its slashes. The last level of a very deep one has all the rest.</summary>
+    /// <summary>A prefix, split at its slashes. The last level of a very deep or long one has all the rest.</summary>
     public static IReadOnlyList<(string Name, string Prefix)> Levels(ByteString prefix)
     {
         var levels = new List<(string, string)>();
         for (var begin = 0; begin < prefix.Length; )
         {
             var slash = prefix.Span[begin..].IndexOf((byte)'/');
-            var end = slash < 0 || levels.Count == LevelsMax - 1 ? prefix.Length : begin + slash + 1;
+            var end =
+                slash < 0 || levels.Count == LevelsMax - 1 || begin + slash >= LinkedBytesMax
+                    ? prefix.Length
+                    : begin + slash + 1;
             levels.Add(
                 (
                     KeyText.Of(ByteString.CopyFrom(prefix.Span[begin..end])),

@@ -25,6 +25,7 @@ public sealed record KeptForm(
     /// <summary>The fields that people fill in. The others are for the server.</summary>
     private static readonly string[] Typed = ["key", "value", "text", "message", "reason"];
 
+    /// <summary>A real form has each of them once. Thousands of them would fill the memory.</summary>
     public IEnumerable<KeyValuePair<string, string>> Written =>
-        Fields.Where(static one => one.Value.Length > 0 && Typed.Contains(one.Key));
+        Fields.Where(static one => one.Value.Length > 0 && Typed.Contains(one.Key)).DistinctBy(static one => one.Key);
 }

@@ -174,7 +174,7 @@ internal static partial class DraftReferences
             .Select(static draft => new PlannedChange(draft.Path, draft.Record.Document))
             .Append(new(path, document))
             .ToBoundedList(
-                static change => change.Document?.Content.Length,
+                static change => 100 + change.Path.AnswerBytes + (change.Document?.Content.Length ?? 0),
                 "Publish or discard drafts of the application, or say what '${…}' means (--references keep or fill)."
             );
         var drafted = planned.Select(static change => change.Path).ToHashSet();

@@ -7,6 +7,9 @@ internal readonly record struct Page(int Limit, string After)
 {
     public static Page All => new(0, "");
 
+    /// <summary>How many items are read for the page. The one after it shows that more follow.</summary>
+    public int Needed => Limit is 0 or int.MaxValue ? int.MaxValue : Limit + 1;
+
     /// <exception cref="ConfigException">The limit is not a number of items.</exception>
     public static Page From(int limit, string after) =>
         limit >= 0
@@ -32,7 +35,7 @@ internal readonly record struct Page(int Limit, string After)
             return (rest.ToList(), "");
         }
 
-        var page = rest.Take(Limit + 1).ToList();
+        var page = rest.Take(Needed).ToList();
         if (page.Count <= Limit)
         {
             return (page, "");

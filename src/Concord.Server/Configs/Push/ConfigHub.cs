@@ -374,7 +374,9 @@ internal sealed class ConfigHub : IDisposable
                         || subscription.Entry.Key.Environment == EnvironmentNames.Twin(environment)
                     )
                 )
-                .OrderBy(static subscription => subscription.Place, StringComparer.Ordinal)
+                .OrderBy(static subscription => subscription.Entry.Key.Text, StringComparer.Ordinal)
+                .ThenBy(static subscription => subscription.Instance!.Id, StringComparer.Ordinal)
+                .ThenBy(static subscription => (subscription.ConnectedUnixMs, subscription.Number))
                 .ToList();
         }
     }

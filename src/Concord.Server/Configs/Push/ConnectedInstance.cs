@@ -16,6 +16,12 @@ internal sealed record ConnectedInstance(
     /// <summary>The place in the list of all instances. It is the same on every member.</summary>
     public string Place { get; } = $"{Status.View.Text} {Status.Instance.Id} {ConnectedUnixMs:D15} {Number}";
 
+    /// <summary>
+    /// Its memory in a list and in the message for that list. Many instances share a view, but each entry repeats its
+    /// name.
+    /// </summary>
+    public long AnswerBytes => 1024L + (2 * sizeof(char) * Place.Length) + (256 * Labels.Count) + Status.Reason.Length;
+
     /// <param name="rights">As in <see cref="InstanceStatus.Of"/>.</param>
     public static ConnectedInstance Of(ViewSubscription subscription, string server, ConfigRights? rights) =>
         new(

@@ -2,6 +2,7 @@ using Concord.Protocol.V1;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Rpc;
 using Concord.Server.Configs.Views;
+using Concord.Server.Settings;
 using Google.Protobuf;
 
 namespace Concord.Server.Configs.Push;
@@ -20,6 +21,7 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
 
     /// <summary>
     /// This many instances fit into one answer between members. A member with more connections sends only these.
+    /// It sends fewer if they would take more than an eighth of its memory.
     /// </summary>
     private const int ToldMax = 30_000;
 
@@ -35,9 +37,12 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
     /// <summary>What this member answers to the others.</summary>
     public ReadOnlyMemory<byte> Tell()
     {
+        var room = ProcessLimits.MemoryBytes / 8;
         var own = hub.Instances(store, null, null)
             .Take(ToldMax)
-            .Select(one => Messages.Instance(ConnectedInstance.Of(one, store.MemberName(), null)));
+            .Select(one => ConnectedInstance.Of(one, store.MemberName(), null))
+            .TakeWhile(one => (room -= one.AnswerBytes) >= 0)
+            .Select(Messages.Instance);
         return new ListInstancesResponse { Entries = { own } }.ToByteArray();
     }
 
@@ -53,7 +58,7 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
         var others = await OthersAsync();
         var state = asker.State();
         var wanted = application is null || environment is null ? environment : state.Spelled(application, environment);
-        var elsewhere = others
+        var told = others
             .Instances.Where(one =>
                 IsOf(one.Status.View, application, wanted)
                 && state.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
@@ -70,14 +75,15 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
                         one.Number,
                         one.Server
                     ))
-            )
-            .ToList();
+            );
+        var elsewhere = asker.Counted(told, static one => one.AnswerBytes).ToList();
         var own = (
             elsewhere.Count > 0
                 ? hub.Connected(state, application, wanted)
                 : hub.Instances(asker, application, environment)
         ).Select(one => ConnectedInstance.Of(one, store.MemberName(), state.Rights));
-        return (own.Concat(elsewhere).OrderBy(static one => one.Place, StringComparer.Ordinal).ToList(), others.Silent);
+        var all = asker.Counted(elsewhere.Concat(own), static one => one.AnswerBytes);
+        return (all.OrderBy(static one => one.Place, StringComparer.Ordinal).ToList(), others.Silent);
     }
 
     /// <summary>

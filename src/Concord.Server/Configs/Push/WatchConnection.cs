@@ -242,9 +242,6 @@ internal sealed class ViewSubscription(
 
     public InstanceIdentity? Instance => instance;
 
-    /// <summary>Its place in the list of instances.</summary>
-    public string Place => $"{Entry.Key.Text} {instance?.Id} {connectedUnixMs:D15} {number}";
-
     /// <summary>The memory of the subscription without its view, roughly. The client chooses its texts.</summary>
     public long HeldBytes =>
         EmptyBytes

@@ -18,7 +18,7 @@ internal static class PublishPlanner
         var drafts = targets
             .SelectMany(target => DraftsOf(state, target))
             .DistinctBy(static draft => draft.Path)
-            .ToBoundedList(static draft => draft.Record.Content?.Length)
+            .ToBoundedList(static draft => draft.Characters)
             .OrderBy(static draft => draft.Path.Text, StringComparer.Ordinal)
             .ToList();
 
@@ -78,7 +78,7 @@ internal static class PublishPlanner
         var drafts = state
             .Drafts(target.Application, target.Environment)
             .Where(draft => target.Includes(draft.Path))
-            .ToBoundedList(static draft => draft.Record.Content?.Length);
+            .ToBoundedList(static draft => draft.Characters);
         if (drafts.Count > 0)
         {
             return drafts;

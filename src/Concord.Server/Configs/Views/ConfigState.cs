@@ -28,6 +28,14 @@ internal sealed record StoredDraft(ConfigPath Path, DraftRecord Record, long Rev
 
     /// <summary>Notes for the person who has just written it.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
+
+    /// <summary>Its memory, in characters. Even a draft without a text has objects, labels and authors.</summary>
+    public int Characters =>
+        100
+        + (Path.AnswerBytes / sizeof(char))
+        + (Record.Content?.Length ?? 0)
+        + Record.Author.Length
+        + (Record.Others?.Sum(static author => 16 + author.Length) ?? 0);
 }
 
 /// <summary>

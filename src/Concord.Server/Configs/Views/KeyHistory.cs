@@ -19,17 +19,23 @@ internal sealed class KeyHistory
     private const long CharactersMax = 64L * 1024 * 1024;
 
     /// <summary>
-    /// Keys that are remembered, with about 50 bytes each in addition to their texts. Above this limit all are dropped,
-    /// as in <see cref="DocumentCache"/>.
+    /// The memory of the keys that are remembered. It is enough for 200,000 usual ones. Above this limit all are
+    /// dropped, as in <see cref="DocumentCache"/>.
     /// </summary>
-    private const int KeysMax = 200_000;
+    private const long BytesMax = 24 << 20;
+
+    /// <summary>The memory of a key in addition to its text.</summary>
+    private const int KeyBytes = 60;
 
     private readonly ConcurrentDictionary<ConfigPath, Answer> _known = new();
 
     /// <param name="Release">The release of the configuration that the answer is for.</param>
     /// <param name="Revision">The revision that wrote this release. After everything was deleted, another release gets
     /// the same number.</param>
-    private sealed record Answer(long Release, long Revision, Dictionary<string, long> Changes);
+    private sealed record Answer(long Release, long Revision, Dictionary<string, long> Changes)
+    {
+        public long Bytes { get; } = Changes.Keys.Sum(static key => KeyBytes + ((long)sizeof(char) * key.Length));
+    }
 
     /// <summary>
     /// The release for each key. If there are too many earlier releases, it is the oldest one that was read; the value
@@ -54,7 +60,7 @@ internal sealed class KeyHistory
         );
         if ((known?.Revision ?? 0) < head.Revision)
         {
-            if (_known.Values.Sum(static one => one.Changes.Count) > KeysMax)
+            if (_known.Values.Sum(static one => one.Bytes) > BytesMax)
             {
                 _known.Clear();
             }

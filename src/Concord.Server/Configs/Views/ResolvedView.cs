@@ -225,15 +225,21 @@ internal sealed class ResolvedView
 
     private static void CheckSize(ConfigNode tree)
     {
-        if (Keys(tree) > ConfigLimits.MergedKeys || tree.Nodes > ConfigLimits.NodesPerRelease)
+        if (
+            Keys(tree) > ConfigLimits.MergedKeys
+            || tree.Nodes > ConfigLimits.NodesPerRelease
+            || Characters(tree, 0) > ConfigLimits.HeldCharacters
+        )
         {
             throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.TooLarge,
                     $"The configurations of a view together have more than {ConfigLimits.MergedKeys} keys, "
+                        + $"more than {ConfigLimits.HeldCharacters} characters, "
                         + $"or more than {ConfigLimits.NodesPerRelease} groups and values.",
                     "view",
-                    $"Use fewer or smaller configurations. A view may have {ConfigLimits.KeysPerView} keys."
+                    $"Use fewer or smaller configurations. A view may have {ConfigLimits.KeysPerView} keys "
+                        + $"and {ConfigLimits.ViewBytes} bytes."
                 )
             );
         }
@@ -241,7 +247,24 @@ internal sealed class ResolvedView
         static int Keys(ConfigNode node) => (node.Value is null ? 0 : 1) + node.Children.Sum(Keys);
     }
 
-    /// <returns>The number of groups and values in the layer.</returns>
+    /// <summary>The length of all values and of their whole keys.</summary>
+    /// <param name="above">The length of the key above the node.</param>
+    private static long Characters(ConfigNode node, int above)
+    {
+        var key = above + node.Name.Length;
+        long sum =
+            node.Value is { } value ? key + value.Text.Length
+            : node.IsEmpty ? key
+            : 0;
+        foreach (var child in node.Children)
+        {
+            sum += Characters(child, key);
+        }
+
+        return sum;
+    }
+
+    /// <returns>The size of the layer: its groups and values, and one more for each hundred characters.</returns>
     private static int Apply(
         ConfigState state,
         PublishedHead head,
@@ -254,7 +277,7 @@ internal sealed class ResolvedView
         {
             var upper = state.Tree(head);
             LayerMerge.Apply(tree, upper, layer);
-            return upper.Nodes;
+            return upper.Nodes + (int)(Characters(upper, 0) / 100);
         }
         catch (ConfigException e)
         {

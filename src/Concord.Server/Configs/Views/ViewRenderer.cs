@@ -22,7 +22,17 @@ internal sealed class ViewRenderer
         _settings = settings.ToDictionary(static setting => setting.Key, KeyText.Identity);
 
     /// <exception cref="ConfigException">The format cannot be rendered.</exception>
-    public static string Render(ResolvedView view, ConfigFormat format) => Render(view.Tree, view.Settings, format);
+    public static string Render(ResolvedView view, ConfigFormat format) =>
+        view.Settings.Sum(static one => Escaped(one.Key) + Escaped(one.Value)) <= ConfigLimits.DifferenceCharacters
+            ? Render(view.Tree, view.Settings, format)
+            : throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.TooLarge,
+                    $"As a document, the view could have more than {ConfigLimits.DifferenceCharacters} characters.",
+                    "render",
+                    "Ask for its keys instead of a document."
+                )
+            );
 
     /// <param name="tree">The structure of the document. It shows which settings are in lists.</param>
     public static string Render(ConfigNode tree, IEnumerable<ResolvedSetting> settings, ConfigFormat format)
@@ -45,6 +55,10 @@ internal sealed class ViewRenderer
             }
         );
     }
+
+    /// <summary>The length of a text if each character that may need an escape gets one.</summary>
+    private static long Escaped(string text) =>
+        text.Length + (5L * text.Count(static one => one is (< ' ' and not ('\n' or '\r' or '\t')) or > '~'));
 
     private string Json(ConfigNode root)
     {
