@@ -11,7 +11,8 @@ internal sealed class AdministrationService(
     IStore store,
     IStoreMaintenance maintenance,
     ICluster cluster,
-    MemberEditor editor
+    MemberEditor editor,
+    BackupLimit backups
 ) : Protocol.V1.Cluster.ClusterBase
 {
     public override async Task<ListMembersResponse> ListMembers(ListMembersRequest request, ServerCallContext context)
@@ -63,8 +64,8 @@ internal sealed class AdministrationService(
             newest.RequireRoot(context);
         }
 
-        await SnapshotStream
-            .SendAsync(store, maintenance, responseStream, context.CancellationToken)
+        await backups
+            .RunAsync(() => SnapshotStream.SendAsync(store, maintenance, responseStream, context.CancellationToken))
             .ConfigureAwait(false);
     }
 

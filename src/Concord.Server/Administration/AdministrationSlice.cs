@@ -9,6 +9,7 @@ internal static class AdministrationSlice
     public static IServiceCollection AddAdministration(this IServiceCollection services)
     {
         services.AddSingleton<MemberEditor>();
+        services.AddSingleton<BackupLimit>();
         services.AddSingleton<AdministrationService>();
         services.AddSingleton<EngineKeeper>();
         services.AddHostedService(static provider => provider.GetRequiredService<EngineKeeper>());

@@ -3,6 +3,7 @@ using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
 using Concord.Protocol.V1;
+using Concord.Server.Administration;
 using Concord.Server.Errors;
 using Concord.Server.Etcd.Alarms;
 using Concord.Server.Http;
@@ -19,6 +20,7 @@ internal sealed class MaintenanceService(
     ICluster cluster,
     Downgrades downgrades,
     ManualAlarms alarms,
+    BackupLimit backups,
     ServerOptions options
 ) : Maintenance.MaintenanceBase
 {
@@ -203,7 +205,10 @@ internal sealed class MaintenanceService(
         SnapshotRequest request,
         IServerStreamWriter<SnapshotResponse> responseStream,
         ServerCallContext context
-    ) => BackendStream.SendAsync(maintenance, cluster, store.Raw.Time, responseStream, context.CancellationToken);
+    ) =>
+        backups.RunAsync(() =>
+            BackendStream.SendAsync(maintenance, cluster, store.Raw.Time, responseStream, context.CancellationToken)
+        );
 
     public override Task<DowngradeResponse> Downgrade(DowngradeRequest request, ServerCallContext context)
     {
