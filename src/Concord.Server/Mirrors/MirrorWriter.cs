@@ -18,6 +18,9 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
     /// <summary>If another program writes there all the time, a person has to decide.</summary>
     private const int AttemptsMax = 8;
 
+    /// <summary>Each name repeats the separator, so a long one would multiply the size of the settings.</summary>
+    private const int SeparatorCharactersMax = 16;
+
     /// <summary>A write was refused because the place in the store belongs to another Concord.</summary>
     public bool HasYielded { get; private set; }
 
@@ -81,6 +84,14 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
                 {
                     [""] = ViewRenderer.Render(view, ConfigFormats.Parse(format, "document")),
                 }
+            );
+        }
+
+        if (record.Separator.Length > SeparatorCharactersMax)
+        {
+            throw new MirrorException(
+                $"The separator has more than {SeparatorCharactersMax} characters; the mirror is not changed.",
+                "Add the mirror again with a shorter --separator."
             );
         }
 

@@ -10,7 +10,13 @@ public sealed class MirrorContentTests
     [Theory]
     [InlineData("other/prod", "a=1", "Nothing is published for orders/prod")]
     [InlineData("orders/prod", "a.b=1\na_b=2", "Two settings would both be 'a_b'")]
-    public async Task A_mirror_keeps_its_settings_if_it_would_lose_some(string place, string settings, string reason)
+    [InlineData("orders/prod", "a.b=1", "The separator has more than 16 characters", 17)]
+    public async Task A_mirror_keeps_its_settings_if_it_would_lose_some(
+        string place,
+        string settings,
+        string reason,
+        int separatorLength = 1
+    )
     {
         await using var redis = await RealStore.StartAsync("redis");
         await using var mirror = MirrorStores.Open(redis.Url, "orders");
@@ -20,7 +26,7 @@ public sealed class MirrorContentTests
         var writer = new MirrorWriter(
             centre.Store,
             "here",
-            new(redis.Url, "orders", "prod", "orders", "_", Replaces: false),
+            new(redis.Url, "orders", "prod", "orders", new string('_', separatorLength), Replaces: false),
             mirror
         );
 

@@ -161,6 +161,34 @@ public sealed class RegistryRoomTests : IAsyncDisposable
             _centre.Writer.MaintainZoneAsync(zone, true, reason, "", default);
     }
 
+    [Fact]
+    public async Task Keys_that_are_longer_than_any_name_are_ignored()
+    {
+        var (service, id) = (
+            new string('s', RegistryLimits.ServiceCharacters),
+            new string('i', RegistryLimits.IdCharacters)
+        );
+        var tooLong = new string('x', 1_000);
+        ReadOnlyMemory<byte>[] keys =
+        [
+            RegistryKeys.Instance(service, id),
+            RegistryKeys.Maintenance(service, id),
+            RegistryKeys.Instance(service, tooLong),
+            RegistryKeys.Zone(tooLong),
+            RegistryKeys.Checker(tooLong),
+        ];
+        foreach (var key in keys)
+        {
+            await _centre.Bare.ProposeAsync(new WriteCommand(new PutOperation(key, Record())), default);
+        }
+
+        var state = _centre.Store.State();
+
+        Assert.NotNull(Assert.Single(state.InstancesFrom("")).Maintenance);
+        Assert.Empty(state.ZonesOut);
+        Assert.Empty(state.Checkers());
+    }
+
     private static PutRequest Put(string service, string id) =>
         new()
         {

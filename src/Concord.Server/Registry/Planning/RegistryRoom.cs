@@ -41,7 +41,7 @@ internal sealed class RegistryRoom(long mostBytes, TimeProvider time)
     /// <summary>The limit in bytes. Only tests change it.</summary>
     public long Most { get; set; } = mostBytes;
 
-    /// <summary>Whoever may register an instance or maintain a zone may also write its key.</summary>
+    /// <summary>Root may write these keys directly, and so may everybody while access control is off.</summary>
     /// <exception cref="StoreException">The put is that of an instance or a zone, and there is no room.</exception>
     public void Require(IStore store, PutOperation put)
     {

@@ -402,7 +402,7 @@ internal sealed class RegistryFollower(
     private void Take(IReadOnlyList<KeyVersion> changes)
     {
         HashSet<string>? services = [];
-        foreach (var change in changes)
+        foreach (var change in changes.Where(static one => !RegistryKeys.IsTooLong(one)))
         {
             if (RegistryKeys.IsUnder(change, RegistryKeys.BeatsPrefix))
             {

@@ -27,6 +27,9 @@ internal static class RegistryKeys
     public const string CheckersPrefix = Prefix + "checkers/";
     public const string AgentsPrefix = Prefix + "agents/";
 
+    /// <summary>More than the longest prefix, service name and id have together.</summary>
+    private const int KeyBytesMax = 400;
+
     public static KeyRange All { get; } = Under(Prefix);
 
     public static KeyRange Zones { get; } = Under(ZoneMaintenancePrefix);
@@ -73,6 +76,12 @@ internal static class RegistryKeys
     }
 
     public static string Tail(KeyVersion item, string prefix) => Encoding.UTF8.GetString(item.KeySpan[prefix.Length..]);
+
+    /// <summary>
+    /// True if only a plain put can have made the key. The registry ignores it, because each list would make a text of
+    /// twice its size. The keys of agents have longer names, and no list keeps them.
+    /// </summary>
+    public static bool IsTooLong(KeyVersion item) => item.KeySpan.Length > KeyBytesMax && !IsUnder(item, AgentsPrefix);
 
     public static bool IsUnder(KeyVersion item, string prefix) =>
         item.KeySpan.Length >= prefix.Length && Ascii.Equals(item.KeySpan[..prefix.Length], prefix);

@@ -112,7 +112,8 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
     private IReadOnlyList<KeyVersion> Range(KeyRange range)
     {
         var error = store.Range(new RangeOperation(range) { Revision = revision }, out var result);
-        return error == StoreError.None ? result!.Items : throw new HistoryCompactedException();
+        var items = error == StoreError.None ? result!.Items : throw new HistoryCompactedException();
+        return items.Any(RegistryKeys.IsTooLong) ? [.. items.Where(static one => !RegistryKeys.IsTooLong(one))] : items;
     }
 
     /// <summary>Walks three sorted lists side by side.</summary>
