@@ -1066,6 +1066,42 @@ public sealed class DraftWritingTests
         );
     }
 
+    [Theory]
+    [InlineData("shard.0.host=prod\n")]
+    [InlineData("shard[0].host=prod\nother.0=x\n")]
+    public async Task A_merge_of_properties_keeps_groups_and_lists_apart(string added)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
+        var mark = await MarkAsync(centre);
+        await ReleaseAsync(centre, "ann", "a=2\nb=1\n" + added);
+
+        var draft = await PutAsync(centre, "bob", "a=2\nb=2\n", mark);
+
+        Assert.Equal(
+            ("a=2\nb=2\n" + added).Split('\n').Order(StringComparer.Ordinal),
+            draft.Record.Content!.Split('\n').Order(StringComparer.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task A_note_warns_when_a_key_begins_a_list_that_hides_a_group_of_the_defaults()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/default", "shard.0.host=a\nshard.0.port=1\n");
+
+        var draft = await centre.Drafts.EditAsync(
+            Orders,
+            [KeyValuePair.Create("shard.0.host", "prod")],
+            [],
+            null,
+            "ann",
+            TestContext.Current.CancellationToken
+        );
+
+        Assert.Contains(draft.Notes, static note => note.Contains("'shard:0:port'", StringComparison.Ordinal));
+    }
+
     /// <summary>A YAML key whose settings are all commented out is null, and null replaces what is below it.</summary>
     [Theory]
     [InlineData("orders/prod", "logging:\n#  level: debug\n", "'logging' is a single value here", "'logging:format'")]
@@ -1167,7 +1203,7 @@ public sealed class DraftWritingTests
             default
         );
 
-        var named = $"whole list of {ConfigCentre.Path(lower)}.";
+        var named = $"whole list or group of {ConfigCentre.Path(lower)}.";
         Assert.Contains(draft.Notes, note => note.Contains(named, StringComparison.Ordinal));
     }
 

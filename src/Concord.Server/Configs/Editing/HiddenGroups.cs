@@ -38,9 +38,9 @@ internal static class HiddenGroups
             foreach (var (key, hidden, isList) in Find(tree, below, null, keys).Take(NotesMax))
             {
                 yield return isList
-                    ? $"The keys below '{ConfigNames.Shorten(key)}' replace the whole list of {lower}. "
+                    ? $"The keys below '{ConfigNames.Shorten(key)}' replace the whole list or group of {lower}. "
                         + $"Services will lose the rest of it, such as '{ConfigNames.Shorten(hidden)}'. "
-                        + "To keep it, write the whole list here."
+                        + "To keep it, write all of it here."
                     : $"'{ConfigNames.Shorten(key)}' is a single value here, and a group in {lower}. "
                         + $"Services will lose the group, such as '{ConfigNames.Shorten(hidden)}'. "
                         + $"To keep it, leave '{ConfigNames.Shorten(key)}' out.";
@@ -107,7 +107,7 @@ internal static class HiddenGroups
             }
 
             var place = KeyText.Join(key, child.Name);
-            if (below.IsList)
+            if (below.IsList || child is { IsList: true, Children.Count: > 0 })
             {
                 if (
                     child.Children.Count > 0

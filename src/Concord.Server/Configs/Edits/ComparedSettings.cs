@@ -8,12 +8,17 @@ namespace Concord.Server.Configs.Edits;
 /// <summary>
 /// Reads the documents of a merge. Equal texts can mean different things: <c>null</c> hides the lower layer and
 /// <c>{}</c> does not, and a list replaces what an object is merged with. So the kinds of values are compared too, if
-/// all the formats have kinds. In YAML, a written value also differs from an equal one that is inherited, because only
-/// the second follows its anchor.
+/// all the formats have kinds, or if all are .properties, where <c>a[0]</c> is in a list and <c>a.0</c> is not. In
+/// YAML, a written value also differs from an equal one that is inherited, because only the second follows its anchor.
 /// </summary>
 internal sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[] documents)
 {
-    private readonly bool _hasKinds = !path.IsImports && documents.OfType<ConfigDocument>().All(CopiedValues.HasKinds);
+    private readonly bool _hasKinds =
+        !path.IsImports
+        && (
+            documents.OfType<ConfigDocument>().All(CopiedValues.HasKinds)
+            || documents.All(static one => one is null or { Format: ConfigFormat.Properties })
+        );
     private readonly bool _isYaml = documents.All(static one => one is null or { Format: ConfigFormat.Yaml });
 
     /// <summary>Marks those settings of a YAML document that have no value of their own in its text.</summary>
