@@ -41,7 +41,8 @@ public sealed class PageTests
     /// </summary>
     private static readonly string[] Excused =
     [
-        "README.md: the second line is what runs this; the first is the same server as below",
+        // FirstStartTests runs the first line.
+        "README.md: the second line is what runs this, and the first line builds for a minute",
         // CommandsOnPagesTests reads these.
         "docs/command-line.md: operating.md runs these",
         "docs/command-line.md: needs these shells",

@@ -1,0 +1,19 @@
+using Concord.Tests.Rules;
+
+namespace Concord.IntegrationTests;
+
+/// <summary>The first command of the README, in a new checkout with an empty package cache.</summary>
+public sealed class FirstStartTests
+{
+    [Fact]
+    public async Task A_new_checkout_builds_and_serves()
+    {
+        Assert.SkipUnless(Built.Long, "it downloads the packages and builds the server: CONCORD_LONG=1");
+
+        await using var run = TestProcess.Start(Repository.PathOf("eng/first-start.sh"), []);
+        await run.WaitForExitAsync(TimeSpan.FromMinutes(15));
+
+        Assert.True(run.ExitCode == 0, run.Output);
+        Assert.Contains("the server serves after", run.Output, StringComparison.Ordinal);
+    }
+}
