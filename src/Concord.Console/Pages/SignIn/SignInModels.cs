@@ -22,6 +22,9 @@ public sealed record KeptForm(
     PageProblem? Problem = null
 )
 {
+    /// <summary>The memory of a hidden field while the page is made. A form can have thousands of them.</summary>
+    internal const long FieldBytes = 500;
+
     /// <summary>The fields that people fill in. The others are for the server.</summary>
     private static readonly string[] Typed = ["key", "value", "text", "message", "reason"];
 
