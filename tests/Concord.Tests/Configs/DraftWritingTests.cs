@@ -1084,6 +1084,37 @@ public sealed class DraftWritingTests
         );
     }
 
+    [Theory]
+    [InlineData("shard.0.host=prod\n", "Yaml", "a: 1\n")]
+    [InlineData("shard.0.host=prod\n", "Json", "{\"a\": 1}")]
+    [InlineData("shard[0].host=prod\n", "Ini", "a=1\n")]
+    [InlineData("shard[0].host=prod\n", "Env", "a=1\n")]
+    public async Task A_merge_into_another_format_keeps_groups_and_lists_apart(string added, string format, string text)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "a=1\n");
+        var mark = await MarkAsync(centre);
+        await ReleaseAsync(centre, "ann", "a=1\n" + added);
+        var converted = ConfigDocument.From(Enum.Parse<ConfigFormat>(format), text);
+
+        var refusal = await Assert.ThrowsAsync<ConfigException>(() =>
+            centre.Drafts.PutAsync(Orders, converted, "bob", TestContext.Current.CancellationToken, mark)
+        );
+
+        Assert.Equal(ConfigErrorCode.Conflict, refusal.Error.Code);
+    }
+
+    [Fact]
+    public async Task A_note_warns_when_a_file_turns_a_group_into_a_list()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ann", "db.shard.0=x\n");
+
+        var draft = await PutAsync(centre, "bob", "db.shard[0]=x\n", null);
+
+        Assert.StartsWith("'db:shard' was a group and", Assert.Single(draft.Notes), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_note_warns_when_a_key_begins_a_list_that_hides_a_group_of_the_defaults()
     {

@@ -7,18 +7,13 @@ namespace Concord.Server.Configs.Edits;
 
 /// <summary>
 /// Reads the documents of a merge. Equal texts can mean different things: <c>null</c> hides the lower layer and
-/// <c>{}</c> does not, and a list replaces what an object is merged with. So the kinds of values are compared too, if
-/// all the formats have kinds, or if all are .properties, where <c>a[0]</c> is in a list and <c>a.0</c> is not. In
-/// YAML, a written value also differs from an equal one that is inherited, because only the second follows its anchor.
+/// <c>{}</c> does not, and a list replaces what an object is merged with. So lists always differ from numbered groups,
+/// and the kinds of values are compared too if all the formats have kinds. In YAML, a written value also differs from
+/// an equal one that is inherited, because only the second follows its anchor.
 /// </summary>
 internal sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[] documents)
 {
-    private readonly bool _hasKinds =
-        !path.IsImports
-        && (
-            documents.OfType<ConfigDocument>().All(CopiedValues.HasKinds)
-            || documents.All(static one => one is null or { Format: ConfigFormat.Properties })
-        );
+    private readonly bool _hasKinds = documents.OfType<ConfigDocument>().All(CopiedValues.HasKinds);
     private readonly bool _isYaml = documents.All(static one => one is null or { Format: ConfigFormat.Yaml });
 
     /// <summary>Marks those settings of a YAML document that have no value of their own in its text.</summary>
@@ -71,7 +66,7 @@ internal sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[]
 
     public Dictionary<string, Written> Of(ConfigDocument? document)
     {
-        if (!_hasKinds || document is null)
+        if (path.IsImports || document is null)
         {
             return KeyDiff.Settings(path, document);
         }
@@ -88,7 +83,8 @@ internal sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[]
                 // Numbers such as 0x1F are rendered as texts.
                 var kind =
                     value.Kind == ScalarKind.Number && !JsonNumber.IsMatch(value.Text) ? ScalarKind.Text : value.Kind;
-                settings[key] = Written.Of(value, document.KeepsReferences is true) with { Shape = groups + kind };
+                var shape = _hasKinds || kind == ScalarKind.EmptyList ? groups + kind : groups;
+                settings[key] = Written.Of(value, document.KeepsReferences is true) with { Shape = shape };
             }
 
             foreach (var child in node.Children)

@@ -70,6 +70,41 @@ internal static partial class DraftWarnings
         }
     }
 
+    /// <summary>A list and a numbered group have the same keys, so the differences do not show this change.</summary>
+    public static void CompareLists(ConfigPath path, ConfigDocument? before, ConfigDocument? after, List<string> notes)
+    {
+        if (path.IsImports || before is null || after is null)
+        {
+            return;
+        }
+
+        try
+        {
+            notes.AddRange(Changed(before.Parse(path.Name), after.Parse(path.Name), null).Take(3));
+        }
+        catch (ConfigException)
+        {
+            // Another version of the server stored a text that this one cannot read. There is nothing to compare.
+        }
+
+        static IEnumerable<string> Changed(ConfigNode old, ConfigNode now, string? key)
+        {
+            if (key is not null && old.IsList != now.IsList && old.TryGet("0", out _) && now.TryGet("0", out _))
+            {
+                var change = now.IsList ? "a group and becomes a list" : "a list and becomes a group";
+                return
+                [
+                    $"'{ConfigNames.Shorten(key)}' was {change}. "
+                        + "A list replaces what lower layers have there, and a group is merged with their group.",
+                ];
+            }
+
+            return now.Children.SelectMany(child =>
+                old.TryGet(child.Name, out var was) ? Changed(was, child, KeyText.Join(key, child.Name)) : []
+            );
+        }
+    }
+
     /// <summary>
     /// In environment variables two underscores mean ':', and in .properties files <c>[1]</c> is an element of a list.
     /// In a key that is set, both belong to the name.

@@ -82,6 +82,11 @@ internal sealed class DraftWriter(ConfigState state, ConfigPath path, string aut
         }
 
         DraftWarnings.CompareFormats(Present, written, _notes);
+        if (state.Rights.MayRead(path) && (_draft is null || state.Rights.MayReadDraft(path)))
+        {
+            DraftWarnings.CompareLists(path, Present, written, _notes);
+        }
+
         return Record(written, match is Anything or Overwrite ? [] : Contributors(written));
     }
 
