@@ -1,9 +1,14 @@
+using Concord.Client.Balancing;
 using Concord.Client.Configs;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Client;
 
-/// <summary>The log messages of the client. Event ids 7000 to 7049.</summary>
+/// <summary>The log messages of the client. Event ids 7000 to 7089.</summary>
+/// <remarks>
+/// They are in one class, because .NET's generator writes several classes in a random order. Two builds of the package
+/// would then differ.
+/// </remarks>
 internal static partial class ClientLog
 {
     [LoggerMessage(7000, LogLevel.Debug, "{Endpoint} failed, trying the next endpoint: {Reason}")]
@@ -116,4 +121,94 @@ internal static partial class ClientLog
             + "its lease is still watched: {Reason}"
     )]
     public static partial void GrantNotWatched(ILogger log, string name, string reason);
+
+    // Registrations: event ids 7050 to 7059.
+
+    [LoggerMessage(
+        EventId = 7050,
+        Message = "{Service}/{Id} lost its connection to {Endpoint} ({Reason}); trying again in {Wait}"
+    )]
+    public static partial void RegistrationLost(
+        ILogger log,
+        LogLevel level,
+        string service,
+        string id,
+        string endpoint,
+        string reason,
+        TimeSpan wait
+    );
+
+    [LoggerMessage(
+        7051,
+        LogLevel.Warning,
+        "{Service}/{Id} could not be deregistered ({Reason}); it ends with its time to live"
+    )]
+    public static partial void NotDeregistered(ILogger log, string service, string id, string reason);
+
+    // Load balancing: event ids 7060 to 7079.
+
+    [LoggerMessage(7060, LogLevel.Warning, "{Endpoint} gets no calls for {Time}: {Reason}")]
+    public static partial void Ejected(ILogger log, PoolEndpoint endpoint, TimeSpan time, string reason);
+
+    [LoggerMessage(7061, LogLevel.Information, "{Endpoint} gets calls again")]
+    public static partial void Returned(ILogger log, PoolEndpoint endpoint);
+
+    [LoggerMessage(
+        7062,
+        LogLevel.Warning,
+        "Only {Healthy} of {All} instances of {Service} are healthy: calls go to all of them"
+    )]
+    public static partial void PanicBegins(ILogger log, string service, int healthy, int all);
+
+    [LoggerMessage(
+        7063,
+        LogLevel.Information,
+        "{Healthy} of {All} instances of {Service} are healthy again: calls go to these only"
+    )]
+    public static partial void PanicEnds(ILogger log, string service, int healthy, int all);
+
+    [LoggerMessage(
+        7064,
+        LogLevel.Warning,
+        "The registry no longer lists any instance of {Service}; the last ones are kept for {Time}"
+    )]
+    public static partial void EmptyHeld(ILogger log, string service, TimeSpan time);
+
+    [LoggerMessage(7065, LogLevel.Error, "The routing policy of {Service} failed; calls go to all instances")]
+    public static partial void RoutingFailed(ILogger log, Exception error, string service);
+
+    [LoggerMessage(
+        7066,
+        LogLevel.Error,
+        "A handler for changes of the endpoints of {Service} failed; the others were called"
+    )]
+    public static partial void ListenerFailed(ILogger log, Exception error, string service);
+
+    [LoggerMessage(
+        7067,
+        LogLevel.Warning,
+        "{Endpoint} fails ({Reason}) but still gets calls: {Ejected} of {All} instances are ejected already"
+    )]
+    public static partial void NotEjected(ILogger log, PoolEndpoint endpoint, string reason, int ejected, int all);
+
+    // Following services: event ids 7080 to 7089.
+
+    [LoggerMessage(
+        7080,
+        LogLevel.Information,
+        "{Service}: {Count} instances read from the last known good file {Path}"
+    )]
+    public static partial void Loaded(ILogger log, string service, int count, string path);
+
+    [LoggerMessage(
+        EventId = 7081,
+        Message = "Following {Service} is interrupted ({Reason}); its last known instances are used"
+    )]
+    public static partial void Interrupted(ILogger log, LogLevel level, string service, string reason);
+
+    [LoggerMessage(EventId = 7082, Message = "The servers refuse to show {Service} ({Reason}); they are asked again")]
+    public static partial void Refused(ILogger log, LogLevel level, string service, string reason);
+
+    [LoggerMessage(7083, LogLevel.Error, "Following {Service} stopped because of a bug in the client; starting again")]
+    public static partial void Fault(ILogger log, Exception error, string service);
 }

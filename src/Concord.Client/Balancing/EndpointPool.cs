@@ -319,7 +319,7 @@ public sealed class EndpointPool : IDisposable
         if (_held is null)
         {
             _heldUntil = Now + _options.EmptyGrace;
-            BalancingLog.EmptyHeld(_log, Service, _options.EmptyGrace);
+            ClientLog.EmptyHeld(_log, Service, _options.EmptyGrace);
         }
 
         _held = view;
@@ -435,7 +435,7 @@ public sealed class EndpointPool : IDisposable
     {
         endpoint.Health.Return();
         Begin_NeedsGate(endpoint, now);
-        BalancingLog.Returned(_log, endpoint);
+        ClientLog.Returned(_log, endpoint);
     }
 
     private void Eject(PoolEndpoint endpoint, string reason)
@@ -469,7 +469,7 @@ public sealed class EndpointPool : IDisposable
             endpoint.Health.IsKept = true;
             if (all.Count > 1 && !endpoint.Health.IsKeptLogged)
             {
-                BalancingLog.NotEjected(_log, endpoint, reason, ejected, all.Count);
+                ClientLog.NotEjected(_log, endpoint, reason, ejected, all.Count);
                 endpoint.Health.IsKeptLogged = true;
             }
 
@@ -478,7 +478,7 @@ public sealed class EndpointPool : IDisposable
 
         endpoint.Health.Eject(now, _options.Outliers);
         BalancingTelemetry.Ejected(Service);
-        BalancingLog.Ejected(_log, endpoint, endpoint.Health.EjectedUntil - now, reason);
+        ClientLog.Ejected(_log, endpoint, endpoint.Health.EjectedUntil - now, reason);
         return true;
     }
 
@@ -534,11 +534,11 @@ public sealed class EndpointPool : IDisposable
         Volatile.Write(ref _table, after);
         if (after.IsPanic && !before.IsPanic)
         {
-            BalancingLog.PanicBegins(_log, Service, after.Healthy, candidates.Count);
+            ClientLog.PanicBegins(_log, Service, after.Healthy, candidates.Count);
         }
         else if (before.IsPanic && !after.IsPanic)
         {
-            BalancingLog.PanicEnds(_log, Service, after.Healthy, candidates.Count);
+            ClientLog.PanicEnds(_log, Service, after.Healthy, candidates.Count);
         }
     }
 
@@ -551,7 +551,7 @@ public sealed class EndpointPool : IDisposable
         }
         catch (Exception error)
         {
-            BalancingLog.RoutingFailed(_log, error, Service);
+            ClientLog.RoutingFailed(_log, error, Service);
             return RoutingPlan.Of(instances);
         }
     }
@@ -587,7 +587,7 @@ public sealed class EndpointPool : IDisposable
             }
             catch (Exception error)
             {
-                BalancingLog.ListenerFailed(_log, error, Service);
+                ClientLog.ListenerFailed(_log, error, Service);
             }
         }
     }

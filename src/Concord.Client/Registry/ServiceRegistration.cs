@@ -117,7 +117,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
         }
         catch (Exception error) when (error is OperationCanceledException or ConcordException)
         {
-            RegistryClientLog.NotDeregistered(_log, Instance.Service, Instance.Id, error.Message);
+            ClientLog.NotDeregistered(_log, Instance.Service, Instance.Id, error.Message);
         }
 
         await _stream.DisposeAsync().ConfigureAwait(false);
@@ -382,7 +382,7 @@ internal sealed class RegistrationStream : ReconnectingDuplexStream<V1.RegisterR
     }
 
     protected override void LogLost(LogLevel level, LostStream lost) =>
-        RegistryClientLog.RegistrationLost(
+        ClientLog.RegistrationLost(
             Log,
             level,
             Instance.Service,

@@ -34,6 +34,20 @@ public sealed class PackageProjectTests
         Assert.StartsWith("# ", Repository.Read($"src/{project}/README.md"), StringComparison.Ordinal);
     }
 
+    /// <summary>The generator writes several classes in a random order, so two builds would differ.</summary>
+    [Theory]
+    [MemberData(nameof(Packages))]
+    public void A_library_has_its_log_messages_in_one_file(string project)
+    {
+        if (Property(project, "PackAsTool") != "true")
+        {
+            var files = Directory
+                .EnumerateFiles(Repository.PathOf($"src/{project}"), "*.cs", SearchOption.AllDirectories)
+                .Where(file => File.ReadAllText(file).Contains("[LoggerMessage(", StringComparison.Ordinal));
+            Assert.Empty(files.Order(StringComparer.Ordinal).Skip(1));
+        }
+    }
+
     /// <summary>
     /// A tool contains all its dependencies. A library that refers to an unpacked project would name a package that
     /// does not exist.

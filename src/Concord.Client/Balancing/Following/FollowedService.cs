@@ -49,7 +49,7 @@ internal sealed class FollowedService : IAsyncDisposable
             _cache = new InstanceCacheFile(cacheDirectory, service, _log);
             if (_cache.TryLoad(out _view))
             {
-                FollowingLog.Loaded(_log, service, _view.Instances.Count, _cache.Path);
+                ClientLog.Loaded(_log, service, _view.Instances.Count, _cache.Path);
             }
         }
 
@@ -173,7 +173,7 @@ internal sealed class FollowedService : IAsyncDisposable
                             Take(changed.View);
                             break;
                         case ServiceWatchEvent.Interrupted interrupted:
-                            FollowingLog.Interrupted(
+                            ClientLog.Interrupted(
                                 _log,
                                 failures++ == 0 ? LogLevel.Information : LogLevel.Debug,
                                 _service,
@@ -190,11 +190,11 @@ internal sealed class FollowedService : IAsyncDisposable
             catch (ConcordException error)
             {
                 // The missing permission may be granted later. Only the first refusal is a warning.
-                FollowingLog.Refused(_log, failures == 0 ? LogLevel.Warning : LogLevel.Debug, _service, error.Message);
+                ClientLog.Refused(_log, failures == 0 ? LogLevel.Warning : LogLevel.Debug, _service, error.Message);
             }
             catch (Exception error)
             {
-                FollowingLog.Fault(_log, error, _service);
+                ClientLog.Fault(_log, error, _service);
             }
 
             var wait = Backoff.Wait(++failures, 1, _options.BackoffMin, _options.BackoffMax);
