@@ -121,6 +121,33 @@ public sealed class ConfigMemoryTests
         await RequireRefusalAsync(server, http, path, HttpStatusCode.UnprocessableEntity);
     }
 
+    [Theory]
+    [InlineData("signin", "kept.")]
+    [InlineData("theme", "")]
+    public async Task A_form_that_is_given_back_counts_its_hidden_fields(string page, string prefix)
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        Assert.Equal(HttpStatusCode.Conflict, (await SendAsync()).Status);
+
+        // The remaining memory is enough for the form and for the text of the page, but not for the fields.
+        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
+        memory.Give("others", 8_000_000 - memory.Most);
+
+        Assert.Contains(CallGate.Message, (await SendAsync()).Text, StringComparison.Ordinal);
+
+        // The form has no token, so it is given back.
+        async Task<(HttpStatusCode Status, string Text)> SendAsync()
+        {
+            using var form = new FormUrlEncodedContent(
+                Enumerable.Repeat(KeyValuePair.Create(prefix + "a", ""), 15_000)
+            );
+            using var answer = await http.PostAsync($"/console/{page}", form, Cancellation);
+            return (answer.StatusCode, await answer.Content.ReadAsStringAsync(Cancellation));
+        }
+    }
+
     [Fact]
     public async Task A_form_with_files_is_not_read()
     {
