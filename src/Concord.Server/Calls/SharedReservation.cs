@@ -12,6 +12,8 @@ internal sealed class SharedReservation(CallMemory memory, string address)
     private long _taken;
     private long _spare;
 
+    public string Address => address;
+
     public static StoreException NoRoom() =>
         new(
             StoreFailure.TooManyRequests,

@@ -85,6 +85,37 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         Assert.True(_memory.TryChangeSpare(_memory.Most / 4));
     }
 
+    [Theory]
+    [InlineData("orders/default")]
+    [InlineData("orders/default@zone=eu")]
+    public async Task Views_that_take_too_long_end_only_the_connections_of_their_address(string path)
+    {
+        using var hub = new ConfigHub(_centre.Store, new SlowWork());
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        var (modest, greedy) = (Connect("there", hub: hub), Connect("here", hub: hub));
+        for (var i = 0; i < 60; i++)
+        {
+            await SubscribeAsync(greedy, i, $"e{i}");
+        }
+
+        await SubscribeAsync(modest, 0, "prod");
+
+        await _centre.ReleaseAsync(path, "a=2\n");
+        hub.Refresh(null, _centre.Revision);
+
+        Assert.True(greedy.Completion.IsCompleted);
+        Assert.False(modest.Completion.IsCompleted);
+        Assert.Equal("2", Assert.Single(modest.Subscriptions).Entry.Published.View.Settings[0].Value);
+        await hub.RemoveAsync(greedy);
+        var again = Connect("here", hub: hub);
+        await SubscribeAsync(again, 0, "e59");
+        Assert.Equal("2", Assert.Single(again.Subscriptions).Entry.Published.View.Settings[0].Value);
+        await hub.RemoveAsync(again);
+        await hub.RemoveAsync(modest);
+        _calls.ForEach(static call => call.Dispose());
+        Assert.Equal((0L, 0), (_memory.Taken, hub.ViewCount));
+    }
+
     [Fact]
     public async Task Earlier_versions_are_kept_only_while_there_is_room()
     {
@@ -157,12 +188,21 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         _centre.Hub.Refresh(null, _centre.Revision);
     }
 
-    private GrpcWatchConnection Connect(string address, Pipe? pipe = null)
+    private GrpcWatchConnection Connect(string address, Pipe? pipe = null, ConfigHub? hub = null)
     {
+        hub ??= _centre.Hub;
         _calls.Add(new(_memory, address));
         var store = _centre.Store.For(null, _calls[^1]);
-        var connection = new GrpcWatchConnection(_centre.Hub, store, TimeProvider.System, (pipe ?? new()).Writer);
-        _centre.Hub.Add(connection);
+        var connection = new GrpcWatchConnection(hub, store, TimeProvider.System, (pipe ?? new()).Writer);
+        hub.Add(connection);
         return connection;
+    }
+
+    /// <summary>Each look at the clock takes 20 ms, so time passes with the steps of the work.</summary>
+    private sealed class SlowWork : TimeProvider
+    {
+        private long _now;
+
+        public override long GetTimestamp() => Interlocked.Add(ref _now, TimestampFrequency / 50);
     }
 }

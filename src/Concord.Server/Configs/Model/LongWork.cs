@@ -11,7 +11,22 @@ internal static class LongWork
     /// <summary>Sets the check for the rest of the calling method, and for everything that it calls.</summary>
     public static void Begin(Action check) => Checks.Value = check;
 
-    /// <summary>Call this before each step. It does nothing in the server's own work.</summary>
+    /// <summary>Sets the check only for this work.</summary>
+    public static void Run(Action work, Action check)
+    {
+        var outer = Checks.Value;
+        Checks.Value = check;
+        try
+        {
+            work();
+        }
+        finally
+        {
+            Checks.Value = outer;
+        }
+    }
+
+    /// <summary>Call this before each step. It does nothing if no check is set.</summary>
     /// <exception cref="Concord.Store.StoreException">The call must give its place to others.</exception>
     public static void Step() => Checks.Value?.Invoke();
 }

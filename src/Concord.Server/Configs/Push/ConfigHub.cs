@@ -250,8 +250,14 @@ internal sealed class ConfigHub : IDisposable
         }
         else if (family.Failure is not null || family.IsBehind(state))
         {
-            behind.AddRange(family.Refresh(state));
-            if (family.Failure is { } reason)
+            behind.AddRange(family.Refresh(state, new(_time)));
+            if (family.IsEmpty)
+            {
+                // All its views were given up, so it may not know the present layers.
+                _families.Remove(family.Key.Text);
+                family = new(key, state);
+            }
+            else if (family.Failure is { } reason)
             {
                 ExceptionDispatchInfo.Throw(reason);
             }
@@ -442,6 +448,7 @@ internal sealed class ConfigHub : IDisposable
         lock (_lock)
         {
             var state = _store.State();
+            var time = new RefreshTime(_time);
             _refreshed = state.Store.Revision;
             foreach (
                 var family in _families.Values.Where(family =>
@@ -449,7 +456,7 @@ internal sealed class ConfigHub : IDisposable
                 )
             )
             {
-                behind.AddRange(family.Refresh(state));
+                behind.AddRange(family.Refresh(state, time));
                 if (family.Failure is { } reason)
                 {
                     failed.Add((family.Key, reason));

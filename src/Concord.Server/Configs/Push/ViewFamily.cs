@@ -75,9 +75,9 @@ internal sealed class ViewFamily
     /// <summary>
     /// Resolves every view again, and returns the subscribers that need an update. If overlays ask for other labels
     /// than before, the subscribers are divided again. A view that cannot be resolved stays as it was. If there is no
-    /// memory for a view any more, the connections of its subscribers are closed.
+    /// memory or time for a view any more, the connections of its subscribers are closed.
     /// </summary>
-    public List<ViewSubscription> Refresh(ConfigState state)
+    public List<ViewSubscription> Refresh(ConfigState state, RefreshTime time)
     {
         if (Key.Release != 0)
         {
@@ -89,7 +89,11 @@ internal sealed class ViewFamily
         var askedLabels = _askedLabels;
         try
         {
-            Update(state);
+            while (_entries.Values.FirstOrDefault() is { } first && !time.TryRun(first.Memory, () => Update(state)))
+            {
+                GiveUp(first);
+            }
+
             if (!askedLabels.SetEquals(_askedLabels))
             {
                 // What a subscriber was sent does not tell whether it needs an update: a sender may be about to send
@@ -97,7 +101,7 @@ internal sealed class ViewFamily
                 var versions = _entries
                     .Values.SelectMany(static entry => entry.Subscribers)
                     .ToDictionary(static one => one, static one => one.Entry.Published.Version);
-                return Divide(state).FindAll(one => one.Entry.Published.Version != versions[one]);
+                return Divide(state, time).FindAll(one => one.Entry.Published.Version != versions[one]);
             }
         }
         catch (Exception reason)
@@ -113,11 +117,9 @@ internal sealed class ViewFamily
             try
             {
                 var before = entry.Published.Version;
-                if (!entry.TryRefresh(state))
+                if (!entry.TryRefresh(state, time))
                 {
-                    _entries.Remove(entry.Key.Labels);
-                    entry.Memory?.End();
-                    entry.Subscribers.ToList().ForEach(Dismiss);
+                    GiveUp(entry);
                 }
                 else if (entry.Published.Version != before)
                 {
@@ -133,7 +135,14 @@ internal sealed class ViewFamily
         return behind;
     }
 
-    private List<ViewSubscription> Divide(ConfigState state)
+    private void GiveUp(ViewEntry entry)
+    {
+        _entries.Remove(entry.Key.Labels);
+        entry.Memory?.End();
+        entry.Subscribers.ToList().ForEach(Dismiss);
+    }
+
+    private List<ViewSubscription> Divide(ConfigState state, RefreshTime time)
     {
         var before = _entries.ToList();
         var subscriptions = before.SelectMany(static entry => entry.Value.Subscribers).ToList();
@@ -147,7 +156,7 @@ internal sealed class ViewFamily
                 if (
                     !_entries.ContainsKey(reduced)
                     && !refused.Contains(reduced)
-                    && !TrySucceed(subscription, reduced, state)
+                    && !TrySucceed(subscription, reduced, state, time)
                 )
                 {
                     refused.Add(reduced);
@@ -194,13 +203,15 @@ internal sealed class ViewFamily
 
     /// <summary>
     /// Makes the new view of a subscriber. The history of the view that the first subscriber had is kept, so others can
-    /// get changes instead of the full view. False if there is no memory for it.
+    /// get changes instead of the full view. False if there is no memory or time for it.
     /// </summary>
-    private bool TrySucceed(ViewSubscription subscription, Labels reduced, ConfigState state)
+    private bool TrySucceed(ViewSubscription subscription, Labels reduced, ConfigState state, RefreshTime time)
     {
-        var view = ResolvedView.Of(state, Key.With(reduced));
         var memory = subscription.Entry.Memory?.Another();
-        if (memory?.TryFollow(view.HeldBytes) == false)
+        if (
+            time.Resolve(memory, state, Key.With(reduced)) is not { } view
+            || memory?.TryFollow(view.HeldBytes) == false
+        )
         {
             return false;
         }
@@ -246,8 +257,8 @@ internal sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView pu
     /// <summary>Guarded by the hub's lock.</summary>
     public HashSet<ViewSubscription> Subscribers { get; } = [];
 
-    /// <summary>Resolves the view again. False if there is no memory for the new one.</summary>
-    public bool TryRefresh(ConfigState state)
+    /// <summary>Resolves the view again. False if there is no memory or time for the new one.</summary>
+    public bool TryRefresh(ConfigState state, RefreshTime time)
     {
         var before = _published;
         if (state.Store.Revision <= before.StoreRevision)
@@ -255,8 +266,7 @@ internal sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView pu
             return true;
         }
 
-        var view = ResolvedView.Of(state, key);
-        if (memory?.TryFollow(view.HeldBytes) == false)
+        if (time.Resolve(memory, state, key) is not { } view || memory?.TryFollow(view.HeldBytes) == false)
         {
             return false;
         }

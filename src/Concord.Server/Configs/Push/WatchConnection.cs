@@ -28,7 +28,7 @@ internal abstract class WatchConnection
     /// </summary>
     public Task Completion => _closed.Task;
 
-    /// <summary>It was closed because one of its views has grown, and there was no room for that.</summary>
+    /// <summary>It was closed because there was no memory or time for a change of one of its views.</summary>
     public bool LacksMemory { get; private set; }
 
     public IReadOnlyList<ViewSubscription> Subscriptions => _subscriptions;

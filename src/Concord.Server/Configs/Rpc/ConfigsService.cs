@@ -21,6 +21,8 @@ internal sealed class ConfigsService(
     TimeProvider time
 ) : Protocol.V1.Configs.ConfigsBase
 {
+    private const string GivenUp = "The followed views need too much memory or time after a release. Connect again.";
+
     public override async Task<ListApplicationsResponse> ListApplications(
         ListApplicationsRequest request,
         ServerCallContext context
@@ -339,7 +341,7 @@ internal sealed class ConfigsService(
         {
             await connection.Completion;
             throw connection.LacksMemory
-                ? GrpcWatchConnection.NoMemory()
+                ? RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, GivenUp))
                 : new RpcException(new Status(StatusCode.Unavailable, "The server is stopping; use another member."));
         }
     }

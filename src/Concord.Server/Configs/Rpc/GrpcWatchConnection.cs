@@ -53,12 +53,9 @@ internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, Time
 
         if (store.Call?.TryHoldList(Subscriptions.Sum(static one => one.HeldBytes)) == false)
         {
-            throw NoMemory();
+            throw RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, CallGate.Message));
         }
     }
-
-    public static RpcException NoMemory() =>
-        RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, CallGate.Message));
 
     protected override ValueTask WriteAsync(int subscription, WatchEvent next)
     {

@@ -1,0 +1,54 @@
+using Concord.Server.Calls;
+using Concord.Server.Configs.Model;
+using Concord.Server.Configs.Views;
+using Concord.Store;
+
+namespace Concord.Server.Configs.Push;
+
+/// <summary>
+/// Limits how long one change may keep the hub busy with the views of one address. Their memory does not limit that: a
+/// release can make thousands of small views slow to resolve, and all other followers wait meanwhile.
+/// </summary>
+internal sealed class RefreshTime(TimeProvider time)
+{
+    private readonly Dictionary<string, TimeSpan> _spent = [];
+
+    /// <summary>Null if the time of the address is used up.</summary>
+    public ResolvedView? Resolve(SharedReservation? memory, ConfigState state, ViewKey key)
+    {
+        ResolvedView? view = null;
+        return TryRun(memory, () => view = ResolvedView.Of(state, key)) ? view : null;
+    }
+
+    /// <summary>False if the time of the address is used up. The work is then not complete.</summary>
+    /// <param name="memory">Tells the address that the view counts for.</param>
+    public bool TryRun(SharedReservation? memory, Action work)
+    {
+        var address = memory?.Address ?? "";
+        var (spent, began) = (_spent.GetValueOrDefault(address), time.GetTimestamp());
+        try
+        {
+            if (spent > ConfigCallLimiter.WorkMax)
+            {
+                return false;
+            }
+
+            LongWork.Run(work, () =>
+            {
+                if (spent + time.GetElapsedTime(began) > ConfigCallLimiter.WorkMax)
+                {
+                    throw new StoreException(StoreFailure.TooManyRequests, "The views take too long to resolve.");
+                }
+            });
+            return true;
+        }
+        catch (StoreException e) when (e.Failure == StoreFailure.TooManyRequests)
+        {
+            return false;
+        }
+        finally
+        {
+            _spent[address] = spent + time.GetElapsedTime(began);
+        }
+    }
+}
