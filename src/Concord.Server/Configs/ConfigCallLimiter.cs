@@ -38,6 +38,12 @@ internal sealed class ConfigCallLimiter : Interceptor
 
     public ConfigCallLimiter(TimeProvider time) => (Reading, Editing, _time) = (new(Places), new(Places), time);
 
+    public static StoreException TookTooLong() =>
+        new(
+            StoreFailure.TooManyRequests,
+            "This call took too long while other users were waiting, so it was ended and changed nothing."
+        );
+
     /// <summary>The call may take a place until the result is disposed.</summary>
     public Turn Begin(HttpContext http)
     {
@@ -98,10 +104,7 @@ internal sealed class ConfigCallLimiter : Interceptor
         {
             if (_held is { } places && turns._time.GetElapsedTime(_began) > WorkMax && places.HasWaitingBesides(user))
             {
-                throw new StoreException(
-                    StoreFailure.TooManyRequests,
-                    "This call took too long while other users were waiting, so it was ended and changed nothing."
-                );
+                throw TookTooLong();
             }
         }
 

@@ -4,6 +4,7 @@ using Concord.Protocol.V1;
 using Concord.Server.Calls;
 using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Rpc;
+using Concord.Server.Settings;
 using Concord.Tests.Client;
 using Grpc.Core;
 
@@ -114,6 +115,25 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         await hub.RemoveAsync(modest);
         _calls.ForEach(static call => call.Dispose());
         Assert.Equal((0L, 0), (_memory.Taken, hub.ViewCount));
+    }
+
+    [Fact]
+    public async Task Only_a_view_that_nobody_follows_waits_for_a_place()
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        await SubscribeAsync(Connect("here"), 0, "prod");
+        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        {
+            await _centre.Hub.Resolving.EnterAsync("others", TestContext.Current.CancellationToken);
+        }
+
+        var first = SubscribeAsync(Connect("here"), 0, "test").AsTask();
+        await SubscribeAsync(Connect("here"), 0, "prod");
+
+        Assert.False(first.IsCompleted);
+        _centre.Hub.Resolving.Leave();
+        await first;
+        Assert.Equal(2, _centre.Hub.ViewCount);
     }
 
     [Fact]

@@ -1,9 +1,11 @@
 using System.Runtime.ExceptionServices;
 using System.Threading.Channels;
+using Concord.Checks;
 using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Views;
+using Concord.Server.Settings;
 using Concord.Store;
 
 namespace Concord.Server.Configs.Push;
@@ -86,6 +88,12 @@ internal sealed class ConfigHub : IDisposable
         }
     }
 
+    /// <summary>
+    /// Limits how many new views are resolved at once, because each can need tens of megabytes meanwhile. Addresses
+    /// take turns.
+    /// </summary>
+    public FairPlaces Resolving { get; } = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
+
     /// <summary>Counts what clients did with the pushed changes.</summary>
     public PushCounts Pushes { get; } = new();
 
@@ -137,7 +145,7 @@ internal sealed class ConfigHub : IDisposable
         {
             try
             {
-                return Subscribe(connection, store, number, key, known.Version, instance);
+                return await BeginAsync();
             }
             catch (ConfigException e) when (MayCatchUp() || Known.IsMissing(e.Error))
             {
@@ -147,18 +155,62 @@ internal sealed class ConfigHub : IDisposable
 
         // If the client is still ahead after that, it has followed another store, which this one has replaced.
         var isNewest = MayCatchUp() && await CatchUpAsync(store, cancellation);
-        if (!isNewest && known.Revision > store.View().Revision && !HasVersion(store.State(), key, known.Version))
+        if (
+            !isNewest
+            && known.Revision > store.View().Revision
+            && !await InPlaceAsync(store, () => HasVersion(store.State(), key, known.Version), cancellation)
+        )
         {
             throw StoreFailures.BehindClient();
         }
 
         try
         {
-            return Subscribe(connection, store, number, key, known.Version, instance);
+            return await BeginAsync();
         }
         catch (ConfigException e) when (!isNewest && Known.IsMissing(e.Error))
         {
             throw Known.Uncertain(key, e.Error);
+        }
+
+        async ValueTask<ViewSubscription> BeginAsync() =>
+            IsFollowed(key) ? Begin() : await InPlaceAsync(store, Begin, cancellation);
+
+        ViewSubscription Begin() => Subscribe(connection, store, number, key, known.Version, instance);
+    }
+
+    /// <summary>Waits for a place in <see cref="Resolving"/>. Long work gives way, as other calls do.</summary>
+    private async Task<T> InPlaceAsync<T>(ConfigStore store, Func<T> resolve, CancellationToken cancellation)
+    {
+        var address = store.Call?.Address ?? "";
+        await Resolving.EnterAsync(address, cancellation);
+        try
+        {
+            var began = _time.GetTimestamp();
+            T result = default!;
+            LongWork.Run(
+                () => result = resolve(),
+                () =>
+                {
+                    if (_time.GetElapsedTime(began) > ConfigCallLimiter.WorkMax && Resolving.HasWaitingBesides(address))
+                    {
+                        throw ConfigCallLimiter.TookTooLong();
+                    }
+                }
+            );
+            return result;
+        }
+        finally
+        {
+            Resolving.Leave();
+        }
+    }
+
+    private bool IsFollowed(ViewKey key)
+    {
+        lock (_lock)
+        {
+            return _families.TryGetValue(key.With(Labels.Empty).Text, out var family) && family.Has(key.Labels);
         }
     }
 
@@ -214,12 +266,9 @@ internal sealed class ConfigHub : IDisposable
     /// </summary>
     private ReadyView? Resolve(ConfigStore store, ViewKey key, bool isHeld)
     {
-        lock (_lock)
+        if (IsFollowed(key))
         {
-            if (_families.TryGetValue(key.With(Labels.Empty).Text, out var family) && family.Has(key.Labels))
-            {
-                return null;
-            }
+            return null;
         }
 
         var state = store.State();
