@@ -154,7 +154,7 @@ internal sealed class KvFastPath
         where TRequest : class, IMessage<TRequest>
         where TWriter : IAnswerWriter<TWriter, TAnswer> =>
         new(
-            parser,
+            parser.WithDiscardUnknownFields(true),
             call,
             _grpc.Value.MaxReceiveMessageSize ?? int.MaxValue,
             _gate.CountAnswer,
@@ -303,6 +303,8 @@ internal sealed class KvBypass(KvService calls, IStore store, int atOnceMax, int
         where TRequest : class, IMessage<TRequest>
         where TWriter : IAnswerWriter<TWriter, TAnswer>
     {
+        private readonly MessageParser<TRequest> _parser = parser.WithDiscardUnknownFields(true);
+
         public bool TryBegin(ReadOnlySpan<byte> message, BypassOutput output, int stream)
         {
             if (
@@ -323,7 +325,7 @@ internal sealed class KvBypass(KvService calls, IStore store, int atOnceMax, int
         {
             try
             {
-                return parser.ParseFrom(message);
+                return _parser.ParseFrom(message);
             }
             catch (InvalidProtocolBufferException)
             {

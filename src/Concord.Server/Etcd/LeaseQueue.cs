@@ -14,7 +14,8 @@ namespace Concord.Server.Etcd;
 /// Each waiting caller has the key "prefix + lease in hex". The key with the lowest create revision is at the head.
 /// Each caller waits only for the one before it, so the end of one wakes only one other.
 /// </summary>
-internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
+/// <param name="http">The call for which the memory of a wait counts.</param>
+internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, HttpContext? http = null)
 {
     /// <summary>How often a waiting call has the name in memory: in its key, its ranges and its watches.</summary>
     private const long NameCopies = 8;
@@ -28,7 +29,7 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
     public static LeaseQueue ForWaiting(EtcdStore store, ReadOnlyMemory<byte> name, ServerCallContext context)
     {
         CallGate.CountKept(context.GetHttpContext(), NameCopies * name.Length);
-        return new(store, name);
+        return new(store, name, context.GetHttpContext());
     }
 
     public byte[] KeyOf(LeaseId lease) =>
@@ -77,20 +78,25 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
         };
         while (true)
         {
-            var (ahead, revision) = Look(
-                await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false)
-            );
+            var (ahead, revision) = await LookAsync().ConfigureAwait(false);
             if (ahead is null)
             {
                 return revision;
             }
 
-            await WaitForDeleteAsync([ahead.Key, own], revision + 1, cancellation).ConfigureAwait(false);
+            if (http is not null)
+            {
+                CallGate.CountKept(http, (NameCopies * name.Length) + ahead.Length);
+            }
+
+            await WaitForDeleteAsync([ahead, own], revision + 1, cancellation).ConfigureAwait(false);
         }
 
-        // The wait must not keep the view, because that has all values that the store drops meanwhile.
-        (KeyVersion? Ahead, long Revision) Look(KeySpaceView view)
+        // The wait must not keep the view, because that has all values that the store drops meanwhile. The key is
+        // copied, because a stored key shares its array with its value.
+        async Task<(byte[]? Ahead, long Revision)> LookAsync()
         {
+            var view = await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
             if (view.Get(own.Span)?.CreateRevision != createRevision)
             {
                 throw EtcdErrors.SessionExpired();
@@ -102,7 +108,7 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name)
                 throw EtcdErrors.From(error);
             }
 
-            return (result!.Items.Count == 0 ? null : result.Items[0], view.Revision);
+            return (result!.Items.Count == 0 ? null : result.Items[0].KeySpan.ToArray(), view.Revision);
         }
     }
 

@@ -22,6 +22,9 @@ internal sealed class RedisSession(
 {
     public const string NoMemory = $"ERR {CallGate.Message} Try again after a pause, or ask another member.";
 
+    /// <summary>The time between two checks for a compaction while a transaction waits for its client.</summary>
+    private static readonly TimeSpan CompactionCheck = TimeSpan.FromMilliseconds(250);
+
     /// <summary>The state that a transaction reads. Null outside of a transaction.</summary>
     private KeySpaceView? _pinned;
 
@@ -152,11 +155,11 @@ internal sealed class RedisSession(
             return;
         }
 
-        var view = _pinned = redisPort.View();
+        _pinned = redisPort.View();
         var since = outbox.Time.GetTimestamp();
         try
         {
-            if (watched.Any(key => VersionOf(redisPort.Hashes.Find(view, key.Key)) != key.Value))
+            if (watched.Any(key => VersionOf(redisPort.Hashes.Find(View, key.Key)) != key.Value))
             {
                 reply.NullArray();
                 return;
@@ -179,8 +182,8 @@ internal sealed class RedisSession(
                     throw new TimeoutException();
                 }
 
-                await command.Run(this, new(arguments), Reply).ConfigureAwait(false);
-                await outbox.MakeRoomAsync().ConfigureAwait(false);
+                await WaitPinnedAsync(command.Run(this, new(arguments), Reply)).ConfigureAwait(false);
+                await WaitPinnedAsync(outbox.MakeRoomAsync()).ConfigureAwait(false);
             }
         }
         finally
@@ -392,6 +395,42 @@ internal sealed class RedisSession(
 
     /// <summary>The version of a hash. Empty if the key does not exist.</summary>
     public static string VersionOf(EncodedHash? hash) => hash?.Version ?? "";
+
+    /// <summary>Waits for a write of a transaction. A command has read the state before its write waits.</summary>
+    private async ValueTask WaitPinnedAsync(ValueTask write)
+    {
+        var task = write.AsTask();
+        while (!task.IsCompleted)
+        {
+            await task.WaitAsync(CompactionCheck, outbox.Time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            LeaveCompactedState();
+        }
+
+        await task.ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// An earlier state keeps all values that a compaction drops, and the quota does not cover them. So the transaction
+    /// goes on with the present state if that gives the same answers. Otherwise the connection ends.
+    /// </summary>
+    private void LeaveCompactedState()
+    {
+        var present = redisPort.View();
+        if (_pinned is not { } pinned || pinned.CompactedRevision == present.CompactedRevision)
+        {
+            return;
+        }
+
+        var isSame =
+            ReferenceEquals(pinned.Auth, present.Auth)
+            && redisPort.Hashes.RevisionOf(pinned) == redisPort.Hashes.RevisionOf(present);
+        _pinned = isSame ? present : null;
+        if (!isSame)
+        {
+            outbox.End();
+        }
+    }
 
     private async ValueTask WritePiecesAsync(ReplyWriter reply, ReadOnlyMemory<byte> part)
     {

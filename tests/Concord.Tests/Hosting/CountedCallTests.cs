@@ -379,6 +379,17 @@ public sealed class CountedCallTests
     }
 
     [Fact]
+    public void Unknown_fields_are_not_kept()
+    {
+        var known = new CampaignRequest { Name = Key };
+        byte[] unknown = [15 << 3, 1];
+
+        var parsed = MessageFields.ParserOfKnown(known).ParseFrom([.. known.ToByteArray(), .. unknown]);
+
+        Assert.Equal(known, parsed);
+    }
+
+    [Fact]
     public async Task Long_headers_count()
     {
         await using var server = await StartAsync(isAccessChecked: true);

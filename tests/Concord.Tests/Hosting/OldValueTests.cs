@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
 using Concord.Server.Calls;
@@ -148,6 +149,59 @@ public sealed class OldValueTests
         {
             clients.ForEach(static client => client.Dispose());
         }
+    }
+
+    [Fact]
+    public async Task A_waiting_candidate_does_not_keep_the_value_of_the_one_before_it()
+    {
+        await using var server = await StartAsync();
+        var store = server.Server.Services.GetRequiredService<EtcdStore>();
+        var kv = new KV.KVClient(server.Anonymous);
+        var election = new Election.ElectionClient(server.Anonymous);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(_cancellation);
+        List<WeakReference> values = [];
+        for (var i = 0; i < Keys; i++)
+        {
+            var put = new PutRequest { Key = Bytes($"e{i}/1"), Value = ByteString.CopyFrom(new byte[ValueBytes]) };
+
+            // A single put would share its array with the log, which keeps it for some time.
+            var other = new PutRequest { Key = Bytes("other"), Value = ByteString.CopyFrom(new byte[100]) };
+            await kv.TxnAsync(
+                new()
+                {
+                    Success =
+                    {
+                        new RequestOp { RequestPut = put },
+                        new RequestOp { RequestPut = other },
+                    },
+                },
+                cancellationToken: _cancellation
+            );
+            values.Add(StoredArray(store, put.Key));
+            var watches = store.Raw.Watches.Count;
+            _ = election.CampaignAsync(new() { Name = Bytes($"e{i}") }, cancellationToken: ending.Token);
+            await Wait.UntilAsync(() => store.Raw.Watches.Count >= watches + 2, "the candidate waits");
+            await kv.PutAsync(new() { Key = put.Key }, cancellationToken: _cancellation);
+            await ReplaceAsync(server, 0);
+        }
+
+        // Other parts of the server may have a recent state.
+        await Wait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                return values.Count(static value => value.IsAlive) < Keys / 2;
+            },
+            "the earlier values are gone"
+        );
+        await ending.CancelAsync();
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference StoredArray(EtcdStore store, ByteString key)
+    {
+        Assert.True(MemoryMarshal.TryGetArray(store.View.Get(key.Span)!.Key, out var segment));
+        return new(segment.Array);
     }
 
     private sealed record StalledWatch(StrictHttp2Client Client, StrictHttp2Client.Call Call) : IDisposable

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Concord.Mvcc;
 using Concord.Server.Calls;
@@ -6,6 +7,8 @@ using Concord.Server.Configs;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Redis;
+using Concord.Store;
+using Concord.Tests.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 
@@ -365,6 +368,59 @@ public sealed class BoundTests
         notices.Clear();
         Assert.False(subscriptions.Tell(new(state, heads.Items, names), static _ => true, notices));
         Assert.Empty(notices);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_waiting_transaction_keeps_no_compacted_state(bool hasRelease)
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        await server.ReleaseAsync("orders/default", $"big={new string('x', 60_000)}");
+        var store = server.Server.Services.GetRequiredService<IStore>();
+        var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
+        var (time, toClient) = (new FakeTimeProvider(), new Pipe());
+        var outbox = new Outbox(new Pipe().Reader, toClient.Writer, time);
+        var session = new RedisSession(redisPort, new(redisPort.Callers, "", null), outbox, toClient.Writer, default);
+        await AskAsync("MULTI");
+        for (var i = 0; i < 4; i++)
+        {
+            await AskAsync("HGETALL", "orders");
+        }
+
+        await PutAsync();
+        var state = State();
+        var answer = AskAsync("EXEC").AsTask();
+        await (hasRelease ? server.ReleaseAsync("orders/default", "big=y") : Task.CompletedTask);
+        await PutAsync();
+        await store.ProposeAsync(new CompactCommand(store.View.Revision), CancellationToken.None);
+        await Wait.UntilAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromMilliseconds(250));
+                GC.Collect();
+                return !state.IsAlive;
+            },
+            "the compacted state is gone"
+        );
+
+        var reading = toClient.Reader.CopyToAsync(Stream.Null, TestContext.Current.CancellationToken);
+        await answer;
+        await toClient.Writer.CompleteAsync();
+        await reading;
+        Assert.Equal(hasRelease, session.IsOver);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference State() => new(store.View);
+
+        async Task PutAsync() =>
+            await store.ProposeAsync(
+                new WriteCommand(new PutOperation("k"u8.ToArray(), default)),
+                CancellationToken.None
+            );
+
+        ValueTask AskAsync(params string[] arguments) =>
+            session.RunAsync(new(arguments.Select(Encoding.UTF8.GetBytes).ToArray()));
     }
 
     /// <summary>A slow client must not keep the state that its transaction reads for as long as it likes.</summary>

@@ -200,6 +200,7 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
         {
             var read = method.RequestMarshaller.ContextualDeserializer;
             IMessage? empty = null;
+            MessageParser? parser = null;
             var marshaller = new Marshaller<TRequest>(method.RequestMarshaller.ContextualSerializer, bytes =>
             {
                 empty ??= (IMessage)read(new NoBytes());
@@ -215,7 +216,12 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
 
                 try
                 {
-                    return read(bytes);
+                    return bytes.PayloadLength <= MessageFields.ShortBytes
+                        ? read(bytes)
+                        : (TRequest)
+                            (parser ??= MessageFields.ParserOfKnown(empty)).ParseFrom(
+                                bytes.PayloadAsReadOnlySequence()
+                            );
                 }
                 catch (InvalidProtocolBufferException error)
                 {

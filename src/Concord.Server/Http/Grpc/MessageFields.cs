@@ -11,6 +11,11 @@ namespace Concord.Server.Http.Grpc;
 /// </summary>
 internal static class MessageFields
 {
+    /// <summary>
+    /// The unknown fields of such a message take little memory. It needs no descriptor, whose first use is slow.
+    /// </summary>
+    public const int ShortBytes = 256;
+
     /// <summary>The parser refuses deeper messages.</summary>
     private const int DepthMax = 100;
 
@@ -20,6 +25,12 @@ internal static class MessageFields
     /// <param name="empty">Any message of the same type.</param>
     public static bool Exceed(ReadOnlySequence<byte> message, IMessage empty, long most) =>
         message.Length > 2 * most && Count(message, empty.Descriptor, 0) > most;
+
+    /// <summary>
+    /// A parser that skips unknown fields. They would take thirty times their size for as long as their call waits.
+    /// </summary>
+    /// <param name="empty">Any message of the same type.</param>
+    public static MessageParser ParserOfKnown(IMessage empty) => empty.Descriptor.Parser.WithDiscardUnknownFields(true);
 
     /// <summary>It counts up to the first fault, which the parser will report.</summary>
     private static long Count(ReadOnlySequence<byte> message, MessageDescriptor type, int depth)
