@@ -21,8 +21,10 @@ internal sealed class WatchService(
     {
         store.CheckLeader(context);
         var http = context.GetHttpContext();
-        using var session = new WatchSession(
+        using var stream = store.Raw.Watches.OpenStream();
+        var session = new WatchSession(
             store,
+            stream,
             backlogs,
             http.Response.BodyWriter,
             http.Features.Get<CallReservation>(),

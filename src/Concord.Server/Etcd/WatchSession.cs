@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
@@ -23,11 +22,12 @@ namespace Concord.Server.Etcd;
 /// <param name="share">Counts the memory of the watches. Null if calls are not counted.</param>
 internal sealed class WatchSession(
     EtcdStore store,
+    WatchStream stream,
     WatchBacklogs backlogs,
     PipeWriter body,
     CallReservation? share,
     Func<ValueTask<(Caller? Caller, AuthRefusal Refusal)>> identify
-) : IDisposable
+)
 {
     /// <summary>
     /// The maximum number of notices that are taken from the stream at once. With more, other streams would have to
@@ -37,29 +37,14 @@ internal sealed class WatchSession(
 
     private static readonly byte[] FirstKey = [0];
 
-    private readonly WatchStream _stream = store.Raw.Watches.OpenStream();
-
-    /// <summary>
-    /// The watches whose events may no longer be written, with the reason. They stay here until the cancellation was
-    /// sent to the client.
-    /// </summary>
-    private readonly ConcurrentDictionary<long, string> _revoked = [];
-
-    /// <summary>The watches of this session, so that their permissions can be checked again.</summary>
-    private readonly ConcurrentDictionary<long, WatchGrant> _grants = [];
-
+    private readonly WatchGrants _grants = new(stream, share);
     private readonly WatchOutput _output = new(body);
     private Caller? _caller;
-    private long _nextWatchId;
-
-    /// <summary>The longest keys that name a range. Each watch of the stream counts as if it had them.</summary>
-    private volatile int _rangeBytes;
-    private volatile bool _hasRevoked;
 
     /// <summary>Runs until the client disconnects or <paramref name="ending"/> is cancelled.</summary>
     public async Task RunAsync(IAsyncStreamReader<WatchRequest> input, CancellationTokenSource ending)
     {
-        using var backlog = backlogs.Add(_stream, share?.Address ?? "");
+        using var backlog = backlogs.Add(stream, share?.Address ?? "");
         var reading = ReadRequestsAsync(input, ending.Token);
         var writing = WriteAnswersAsync(backlog, ending.Token);
         var checking = CheckAgainAsync(ending.Token);
@@ -84,15 +69,13 @@ internal sealed class WatchSession(
         }
     }
 
-    public void Dispose() => _stream.Dispose();
-
     private async Task ReadRequestsAsync(IAsyncStreamReader<WatchRequest> input, CancellationToken cancellation)
     {
         while (await input.MoveNext(cancellation).ConfigureAwait(false))
         {
             // Answers to requests are queued even if the client does not read. So a client that only sends requests
             // must wait.
-            await _stream.WaitForRoomAsync(cancellation).ConfigureAwait(false);
+            await stream.WaitForRoomAsync(cancellation).ConfigureAwait(false);
             var request = input.Current;
             switch (request.RequestUnionCase)
             {
@@ -102,10 +85,10 @@ internal sealed class WatchSession(
                 case WatchRequest.RequestUnionOneofCase.CancelRequest:
                     // As in etcd, a request to cancel an unknown watch is ignored. The message about its end may be on
                     // the way.
-                    _stream.Cancel(request.CancelRequest.WatchId);
+                    stream.Cancel(request.CancelRequest.WatchId);
                     break;
                 case WatchRequest.RequestUnionOneofCase.ProgressRequest:
-                    _stream.RequestProgress();
+                    stream.RequestProgress();
                     break;
                 default:
                     // A request of a type that this version does not know has no effect.
@@ -120,34 +103,28 @@ internal sealed class WatchSession(
         var range = new KeyRange(start, request.RangeEnd.Memory);
         if (await RefusalAsync(range, cancellation).ConfigureAwait(false) is { } refusal)
         {
-            _stream.Refuse(EtcdErrors.AsReason(refusal));
+            stream.Refuse(EtcdErrors.AsReason(refusal));
             return;
         }
 
         if (range.IsEmpty)
         {
-            _stream.Refuse(EtcdErrors.EmptyWatchRangeText);
+            stream.Refuse(EtcdErrors.EmptyWatchRangeText);
             return;
         }
 
         if (request.StartRevision < 0)
         {
-            _stream.Refuse(EtcdErrors.CompactedText);
+            stream.Refuse(EtcdErrors.CompactedText);
             return;
         }
 
-        // The watches of a client also count for its address, so that one client cannot use all of them.
-        var rangeBytes = Math.Max(_stream.Count == 0 ? 0 : _rangeBytes, start.Length + request.RangeEnd.Length);
-        if (
-            store.Raw.Watches.Count >= store.Limits.WatchesMax
-            || share?.TryHoldWatches(_stream.Count + 1, rangeBytes) == false
-        )
+        if (store.Raw.Watches.Count >= store.Limits.WatchesMax)
         {
-            _stream.Refuse(EtcdErrors.AsReason(EtcdErrors.TooManyRequests()));
+            stream.Refuse(EtcdErrors.AsReason(EtcdErrors.TooManyRequests()));
             return;
         }
 
-        _rangeBytes = rangeBytes;
         var grant = new WatchGrant(_caller, range, request.PrevKv, request.Fragment);
         var options = new WatchOptions(
             range,
@@ -155,20 +132,12 @@ internal sealed class WatchSession(
             request.ProgressNotify,
             NoPut: request.Filters.Contains(WatchCreateRequest.Types.FilterType.Noput),
             NoDelete: request.Filters.Contains(WatchCreateRequest.Types.FilterType.Nodelete)
-        )
+        );
+        if (_grants.Create(options, grant, request.WatchId) is { } watchId)
         {
-            State = grant,
-        };
-        if (Create(options, request.WatchId) is not { } watchId)
-        {
-            _stream.Refuse(EtcdErrors.DuplicateWatchIdText);
-            return;
+            // The permissions may have changed before the watch was in the list.
+            _grants.IsAllowed(watchId, grant, store.View);
         }
-
-        _grants[watchId] = grant;
-
-        // The permissions may have changed before the watch was in the list.
-        IsAllowed(watchId, grant, store.View);
     }
 
     /// <summary>Why the client may not watch a range, or null.</summary>
@@ -200,58 +169,15 @@ internal sealed class WatchSession(
         }
     }
 
-    private long? Create(WatchOptions options, long watchId)
-    {
-        if (watchId != 0)
-        {
-            return _stream.Create(options, watchId);
-        }
-
-        // The numbers only increase. A client may still receive events of a watch that it has ended, and must not
-        // mistake them for events of a new one.
-        while (_stream.Create(options, _nextWatchId++) is null) { }
-
-        return _nextWatchId - 1;
-    }
-
     /// <summary>Ends watches that are no longer allowed, even if nothing changes in their range.</summary>
     private async Task CheckAgainAsync(CancellationToken cancellation)
     {
         while (true)
         {
             var change = store.Raw.AuthChange;
-            foreach (var (watchId, grant) in _grants)
-            {
-                IsAllowed(watchId, grant, store.View);
-            }
-
+            _grants.CheckAll(store.Raw);
             await change.WaitAsync(cancellation).ConfigureAwait(false);
         }
-    }
-
-    /// <summary>Whether events may be written in a state. If not, this ends the watch.</summary>
-    private bool IsAllowed(long watchId, WatchGrant grant, KeySpaceView view)
-    {
-        if (_hasRevoked && _revoked.ContainsKey(watchId))
-        {
-            return false;
-        }
-
-        var error = grant.Check(view);
-        if (error == StoreError.None)
-        {
-            return true;
-        }
-
-        _hasRevoked = true;
-        if (_revoked.TryAdd(watchId, EtcdErrors.AsReason(EtcdErrors.From(error))) && !_stream.Cancel(watchId))
-        {
-            // The watch has ended by itself at the same moment.
-            _revoked.TryRemove(watchId, out _);
-            _grants.TryRemove(new(watchId, grant));
-        }
-
-        return false;
     }
 
     private async Task WriteAnswersAsync(WatchBacklog backlog, CancellationToken cancellation)
@@ -261,8 +187,8 @@ internal sealed class WatchSession(
         {
             while (true)
             {
-                notices.Add(await _stream.ReadAsync(cancellation).ConfigureAwait(false));
-                _stream.TryRead(notices, NoticesMax);
+                notices.Add(await stream.ReadAsync(cancellation).ConfigureAwait(false));
+                stream.TryRead(notices, NoticesMax);
                 var historyBytes = HistoryBytes(notices);
                 if (share?.TryHoldList(historyBytes) == false)
                 {
@@ -367,7 +293,7 @@ internal sealed class WatchSession(
     {
         var grant = (WatchGrant)events.State!;
         var view = store.View;
-        if (IsAllowed(events.WatchId, grant, view))
+        if (_grants.IsAllowed(events.WatchId, grant, view))
         {
             _output.Add(header, StoredSecrets.Hide(view.Auth, grant.Caller, events), grant.PreviousPairs);
         }
@@ -384,7 +310,7 @@ internal sealed class WatchSession(
     {
         var grant = (WatchGrant)events.State!;
         var view = store.View;
-        if (!IsAllowed(events.WatchId, grant, view))
+        if (!_grants.IsAllowed(events.WatchId, grant, view))
         {
             return true;
         }
@@ -446,16 +372,15 @@ internal sealed class WatchSession(
     /// </summary>
     private WatchResponse Cancellation(WatchNotice.Canceled canceled)
     {
-        _grants.TryRemove(canceled.WatchId, out _);
-        share?.TryHoldWatches(_stream.Count, _rangeBytes);
-        _revoked.TryRemove(canceled.WatchId, out var reason);
+        var grant = (WatchGrant)canceled.State!;
+        _grants.Remove(canceled.WatchId, grant);
         return new()
         {
             Header = store.Header(canceled.CompactedRevision == 0 ? canceled.Revision : 0),
             WatchId = canceled.WatchId,
             Canceled = true,
             CompactRevision = canceled.CompactedRevision,
-            CancelReason = reason ?? "",
+            CancelReason = grant.Refusal ?? "",
         };
     }
 }

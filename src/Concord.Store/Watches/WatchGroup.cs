@@ -71,6 +71,8 @@ internal sealed class WatchGroup(WatchFilter filter)
         _shares[share.Position] = last;
         last.Position = share.Position;
         _shares.RemoveAt(_shares.Count - 1);
+        _shares.Shrink();
+        _shareOf.Shrink();
     }
 
     /// <summary>Adds a change of the revision that is being delivered. True if it is the first one.</summary>
@@ -133,6 +135,7 @@ internal sealed class WatchShare(WatchGroup group, WatchStream stream)
         _watches[watch.SharePosition] = last;
         last.SharePosition = watch.SharePosition;
         _watches.RemoveAt(_watches.Count - 1);
+        _watches.Shrink();
         watch.Share = null;
     }
 }

@@ -39,7 +39,11 @@ public abstract record WatchNotice(long WatchId, long Revision)
     public sealed record Progress(long WatchId, long Revision) : WatchNotice(WatchId, Revision);
 
     /// <param name="CompactedRevision">Not zero if a compaction has removed the next events of the watch.</param>
-    public sealed record Canceled(long WatchId, long Revision, long CompactedRevision) : WatchNotice(WatchId, Revision);
+    public sealed record Canceled(long WatchId, long Revision, long CompactedRevision) : WatchNotice(WatchId, Revision)
+    {
+        /// <inheritdoc cref="Events.State"/>
+        public object? State { get; init; }
+    }
 
     /// <summary>Answers a request for a watch that was not created (<see cref="WatchStream.Refuse"/>).</summary>
     public sealed record Refused(long Revision, string Reason) : WatchNotice(WholeStream, Revision);

@@ -37,6 +37,9 @@ public sealed class WatchStream : IDisposable
     /// </summary>
     private const long WaitingBytesMax = 4 << 20;
 
+    /// <summary>The queue keeps room for a short burst of events.</summary>
+    private const int UsualNotices = 64;
+
     private readonly WatchHub _hub;
     private readonly Lock _gate = new();
     private readonly Queue<WatchNotice> _waiting = new();
@@ -79,6 +82,18 @@ public sealed class WatchStream : IDisposable
             lock (_gate)
             {
                 return (_watches.Values.Count(static watch => watch.Phase == WatchPhase.Behind), _waiting.Count);
+            }
+        }
+    }
+
+    /// <summary>For how many elements the tables of the stream have room.</summary>
+    internal int Capacity
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _watches.Capacity + _waiting.Capacity + _behind.Capacity;
             }
         }
     }
@@ -264,7 +279,9 @@ public sealed class WatchStream : IDisposable
 
             _lowestFree = Math.Min(_lowestFree, watchId);
             watch.Phase = WatchPhase.Ended;
-            Queue(new WatchNotice.Canceled(watchId, revision, compacted));
+            _watches.Shrink();
+            DropEndedIfMany();
+            Queue(new WatchNotice.Canceled(watchId, revision, compacted) { State = watch.Options.State });
             return watch;
         }
     }
@@ -448,6 +465,26 @@ public sealed class WatchStream : IDisposable
         }
     }
 
+    /// <summary>The reader has taken notices.</summary>
+    private void MakeRoom()
+    {
+        _waiting.Shrink(_watches.Count + UsualNotices);
+        _behind.Shrink(_watches.Count);
+        WakeWriter();
+    }
+
+    /// <summary>Ended watches would keep their keys until their turn. Searching for each would be slow.</summary>
+    private void DropEndedIfMany()
+    {
+        for (var rest = _behind.Count > 2 * _watches.Count ? _behind.Count : 0; rest > 0; rest--)
+        {
+            if (_behind.Dequeue() is { Phase: WatchPhase.Behind } watch)
+            {
+                _behind.Enqueue(watch);
+            }
+        }
+    }
+
     private void FallBehind(Watch watch)
     {
         watch.Phase = WatchPhase.Behind;
@@ -465,7 +502,7 @@ public sealed class WatchStream : IDisposable
 
         _taken++;
         _burst++;
-        WakeWriter();
+        MakeRoom();
         return true;
     }
 
@@ -488,7 +525,7 @@ public sealed class WatchStream : IDisposable
 
         _taken += count;
         _burst += count;
-        WakeWriter();
+        MakeRoom();
         return count > 0;
     }
 

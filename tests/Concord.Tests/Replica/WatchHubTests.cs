@@ -34,6 +34,19 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
+    public void Cancelled_watches_leave_no_large_tables()
+    {
+        using var stream = _hub.OpenStream();
+        var options = new WatchOptions(KeyRange.All);
+        stream.Create(options);
+        var ids = Enumerable.Range(0, 10_000).Select(_ => stream.Create(options)!.Value).ToList();
+        ids.ForEach(id => stream.Cancel(id));
+        while (stream.TryRead(out _)) { }
+
+        Assert.InRange(stream.Capacity, 1, 500);
+    }
+
+    [Fact]
     public async Task Few_large_values_wait_for_a_slow_reader_and_the_others_come_from_the_history()
     {
         using var stream = _hub.OpenStream();

@@ -1,0 +1,38 @@
+namespace Concord.Store;
+
+/// <summary>
+/// Gives back the memory of collections that were once large. A client could otherwise fill many of them in turn, and
+/// keep far more memory than its watches count for.
+/// </summary>
+public static class Tables
+{
+    public static void Shrink<TKey, TValue>(this Dictionary<TKey, TValue> table)
+        where TKey : notnull
+    {
+        if (IsSparse(table.Count, table.Capacity))
+        {
+            table.TrimExcess(2 * table.Count);
+        }
+    }
+
+    internal static void Shrink<T>(this List<T> list)
+    {
+        if (IsSparse(list.Count, list.Capacity))
+        {
+            list.Capacity = 2 * list.Count;
+        }
+    }
+
+    /// <param name="usual">The queue keeps room for so many elements.</param>
+    internal static void Shrink<T>(this Queue<T> queue, int usual)
+    {
+        var needed = Math.Max(queue.Count, usual);
+        if (IsSparse(needed, queue.Capacity))
+        {
+            queue.TrimExcess(2 * needed);
+        }
+    }
+
+    /// <summary>A collection must lose many elements between two copies, so the copies cost little.</summary>
+    private static bool IsSparse(int count, int capacity) => capacity > 4L * count + 8;
+}
