@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
+using Concord.Server.Http;
 using Concord.Server.Http.Grpc;
 using Concord.Store;
 using Google.Protobuf;
@@ -121,7 +122,7 @@ internal sealed class WatchOutput(PipeWriter body)
         }
 
         // The buffer is returned before the wait, so ten thousand slow clients keep none.
-        body.Write(_buffer.AsSpan(0, _length));
+        body.WriteInOnePiece(_buffer.AsSpan(0, _length));
         var (changes, previous, _) = _long;
         Release();
         for (var (i, unflushed) = (0, 0); changes is not null && i < changes.Count; i++)

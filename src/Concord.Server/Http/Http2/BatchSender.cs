@@ -141,7 +141,9 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
         Exception? failure = null;
         try
         {
-            var write = transport.WriteAsync(_sending.Memory);
+            transport.WriteInOnePiece(_sending.Span);
+            _sending.Clear();
+            var write = transport.FlushAsync();
             if (!write.IsCompleted)
             {
                 lock (gate)

@@ -452,8 +452,7 @@ internal sealed class BypassOutput : PipeWriter
             end += frame.Size;
         }
 
-        Outgoing.Add(bytes[..end]);
-        frames.Remove(end);
+        Outgoing.MoveFrom(frames, end);
     }
 
     /// <summary>

@@ -52,6 +52,20 @@ internal sealed class PooledBytes : IBufferWriter<byte>
         }
     }
 
+    /// <summary>Moves bytes from the front of another queue. If possible, it takes the memory instead.</summary>
+    public void MoveFrom(PooledBytes other, int count)
+    {
+        if (_array.Length == 0 && count == other.Length)
+        {
+            (_array, _start, _end) = (other._array, other._start, other._end);
+            (other._array, other._start, other._end) = ([], 0, 0);
+            return;
+        }
+
+        Add(other.Span[..count]);
+        other.Remove(count);
+    }
+
     /// <summary>Removes bytes from the front. Spans that were taken before are no longer valid.</summary>
     public void Remove(int count)
     {
