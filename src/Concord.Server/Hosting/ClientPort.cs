@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Server.Calls;
+using Concord.Server.Http;
 using Concord.Server.Http.Http2;
 using Concord.Server.Http.InProcess;
 using Concord.Server.Tls;
@@ -100,6 +101,7 @@ internal static class ClientPort
         var output = new BypassOutput(connection, gate.CountWaiting(address), streams);
         var input = new Bypass(new AuthorityRepair(connection.Transport.Input), output, TimeProvider.System);
         connection.Features.Set(input);
+        InlineSockets.ReadOnEventThreadWhenAlone(connection);
         connection.Transport = new Http2Transport(input, output);
         try
         {

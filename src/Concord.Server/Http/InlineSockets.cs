@@ -1,6 +1,8 @@
 using System.IO.Pipelines;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Concord.Server.Http;
@@ -20,15 +22,52 @@ internal static class InlineSockets
     public static ConnectionDelegate TakeTurns(ConnectionDelegate next) =>
         connection =>
         {
-            connection.Transport = new Transport(new Reader(connection.Transport.Input), connection.Transport.Output);
+            var reader = new Reader(connection.Transport.Input);
+            connection.Features.Set(reader);
+            connection.Transport = new Transport(reader, connection.Transport.Output);
             return next(connection);
         };
+
+    /// <summary>
+    /// Lets the thread that waits for all sockets read this connection too, while no other connection is busy. The
+    /// reader of the connection must never block. This is true for HTTP/2, whose calls run on the pool.
+    /// </summary>
+    public static void ReadOnEventThreadWhenAlone(ConnectionContext connection) =>
+        connection.Features.Get<Reader>()?.Socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
+
+    /// <summary>False if this version of .NET has no such switch. The pool then reads, as for other sockets.</summary>
+    internal static bool TryReadOnEventThread(Socket socket, bool isOn)
+    {
+        try
+        {
+            PreferInlineCompletions(socket, isOn);
+            return true;
+        }
+        catch (MissingMethodException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>The public switch is for all sockets of the process, and some of their readers may block.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_PreferInlineCompletions")]
+    private static extern void PreferInlineCompletions(Socket socket, bool value);
 
     private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     private sealed class Reader(PipeReader inner) : PipeReader
     {
+        private static int _readers;
+
+        /// <summary>The reader that has received last, in the whole process.</summary>
+        private static int _last;
+
+        private readonly int _number = Interlocked.Increment(ref _readers);
         private uint _reads;
+        private bool _wasAlone;
+
+        /// <summary>Null if only the pool may read the connection.</summary>
+        public Socket? Socket { get; set; }
 
         public override bool TryRead(out ReadResult result) => inner.TryRead(out result);
 
@@ -41,6 +80,7 @@ internal static class InlineSockets
             {
                 var result = await inner.ReadAsync(cancellationToken).ConfigureAwait(false);
                 yields = result.IsCanceled || result.IsCompleted || ++_reads % ReadsPerTurn == 0;
+                ChooseThread();
                 return result;
             }
             finally
@@ -62,5 +102,16 @@ internal static class InlineSockets
         public override void Complete(Exception? exception = null) => inner.Complete(exception);
 
         public override ValueTask CompleteAsync(Exception? exception = null) => inner.CompleteAsync(exception);
+
+        /// <summary>There is one event thread for many processors, so busy connections must use the pool.</summary>
+        private void ChooseThread()
+        {
+            var isAlone = Interlocked.Exchange(ref _last, _number) == _number;
+            if (isAlone != _wasAlone && Socket is { } socket)
+            {
+                _wasAlone = isAlone;
+                Socket = TryReadOnEventThread(socket, isAlone) ? socket : null;
+            }
+        }
     }
 }
