@@ -36,11 +36,12 @@ internal static class AuthSlice
     }
 
     /// <summary>Call this before adding anything that answers requests.</summary>
-    public static void UseAuthGate(this WebApplication app)
-    {
-        var gate = app.Services.GetRequiredService<AuthGate>();
-        app.Use(next => http => gate.InvokeAsync(http, next));
-    }
+    public static void UseAuthGate(this WebApplication app) =>
+        app.Use(next =>
+        {
+            var gate = app.Services.GetRequiredService<AuthGate>();
+            return http => gate.InvokeAsync(http, next);
+        });
 
     private static TokenIssuer Issuer(ServerOptions options, IStore store, TimeProvider time)
     {

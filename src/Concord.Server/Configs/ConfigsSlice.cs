@@ -32,9 +32,9 @@ internal static class ConfigsSlice
 
     public static WebApplication MapConfigs(this WebApplication app)
     {
-        app.Services.GetRequiredService<OtherServers>().Answer(app.Services.GetRequiredService<FleetInstances>().Tell);
         app.MapGrpcService<ConfigsService>();
         app.MapConfigsRest();
+        app.Services.GetRequiredService<OtherServers>().Answer(app.Services.GetRequiredService<FleetInstances>().Tell);
         return app;
     }
 }

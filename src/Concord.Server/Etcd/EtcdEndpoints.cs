@@ -37,7 +37,8 @@ internal static class EtcdEndpoints
     /// <summary>gRPC answers "unimplemented" for services and methods that are not listed here.</summary>
     public static WebApplication MapEtcdApi(this WebApplication app)
     {
-        app.MapGrpcService<KvService>().Add(app.Services.GetRequiredService<KvFastPath>().Replace);
+        app.MapGrpcService<KvService>()
+            .Add(endpoint => app.Services.GetRequiredService<KvFastPath>().Replace(endpoint));
         app.MapGrpcService<WatchService>();
         app.MapGrpcService<LeaseService>();
         app.MapGrpcService<ClusterService>();

@@ -82,7 +82,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         var log = new HostLog(app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Server"));
         _announced = Task.WhenAll(
             told,
-            replica.AnnounceAsync(urls, _stopping.Token),
+            Task.Run(() => replica.AnnounceAsync(urls, _stopping.Token)),
             ExposureCheck.WarnAsync(options, replica, log, _stopping.Token)
         );
     }

@@ -65,10 +65,14 @@ internal static class Slices
         services.AddSingleton(typeof(IServiceMethodProvider<>), typeof(BoundMethods<>));
     }
 
+    /// <summary>
+    /// This runs while the data is loaded. Asking for a service that needs the store waits for that, so such services
+    /// are taken as late as possible.
+    /// </summary>
     public static void Map(WebApplication app)
     {
         app.Use(CallGate.WeighStream);
-        app.Use(app.Services.GetRequiredService<KvFastPath>().Answer);
+        app.Use(next => app.Services.GetRequiredService<KvFastPath>().Answer(next));
         var calls = app.Services.GetRequiredService<CallGate>();
         app.Use(calls.WeighHttp1);
         var refusals = new WebRefusals(app.Services.GetRequiredService<ServerTelemetry>().Meter);
@@ -87,9 +91,9 @@ internal static class Slices
         app.MapRegions();
         app.MapEtcdApi();
         app.MapGateway();
-        app.MapConfigs();
         app.MapGossip();
         app.MapRegistry();
         app.MapConsole();
+        app.MapConfigs();
     }
 }
