@@ -44,6 +44,8 @@ public sealed class KeySpaceView
     /// <summary>The users, roles and permissions of this view.</summary>
     public AuthState Auth { get; }
 
+    public bool HasLeases => !_leases.IsEmpty;
+
     internal ReadState State => _state;
 
     internal ChangeLogView Log => _log;

@@ -45,6 +45,9 @@ internal sealed class ReplicaLoop
     /// </summary>
     private static readonly TimeSpan SnapshotRetry = TimeSpan.FromSeconds(30);
 
+    /// <summary>The time between two ticks while the loop rests (<see cref="MayRest"/>).</summary>
+    private static readonly TimeSpan RestInterval = TimeSpan.FromSeconds(1);
+
     /// <summary>An empty list for <see cref="_answeredHere"/>.</summary>
     [ThreadStatic]
     private static List<ReplicaRequest>? _spareList;
@@ -102,6 +105,7 @@ internal sealed class ReplicaLoop
     /// <summary>How many requests of this turn were begun.</summary>
     private int _begun;
     private bool _isFinished;
+    private bool _isResting;
 
     public ReplicaLoop(
         ReplicaOptions options,
@@ -142,6 +146,15 @@ internal sealed class ReplicaLoop
     }
 
     private long Now => _options.Time.GetTimestamp();
+
+    /// <summary>True if nothing depends on ticks. They would be most of the work of an idle server.</summary>
+    private bool MayRest =>
+        _shared.Inbox.MayBatch
+        && _store is null
+        && _calls.Count == 0
+        && _written == _persisted
+        && !_node.View.HasLeases
+        && !_writer.IsDiskShort;
 
     /// <summary>Other members that have no room. May be read on any thread.</summary>
     public IReadOnlyDictionary<MemberId, MemberCondition> Conditions =>
@@ -347,7 +360,7 @@ internal sealed class ReplicaLoop
 
     private void Run()
     {
-        var isMore = true;
+        var wait = TimeSpan.Zero;
         try
         {
             lock (_hasTurn)
@@ -363,11 +376,11 @@ internal sealed class ReplicaLoop
             var isFinished = false;
             while (!isFinished)
             {
-                _shared.Inbox.Wait(isMore ? TimeSpan.Zero : UntilTick(Now));
+                _shared.Inbox.Wait(wait);
                 lock (_hasTurn)
                 {
                     // A turn on another thread may have failed.
-                    isMore = !_shared.HasFailed && Turn();
+                    wait = !_shared.HasFailed && Turn() ? TimeSpan.Zero : BeginWait();
                     isFinished = IsFinished();
                 }
             }
@@ -403,7 +416,20 @@ internal sealed class ReplicaLoop
         TakeIn();
         Perform();
         Measure();
+        if (_isResting && !MayRest)
+        {
+            _isResting = false;
+            _shared.Inbox.ForceTurn();
+        }
+
         return Maintain();
+    }
+
+    /// <summary>Returns how long the loop's thread may wait for input.</summary>
+    private TimeSpan BeginWait()
+    {
+        _isResting = MayRest;
+        return _isResting ? RestInterval : UntilTick(Now);
     }
 
     private void Measure()
@@ -452,11 +478,7 @@ internal sealed class ReplicaLoop
     /// </summary>
     private TimeSpan UntilTick(long now) =>
         TimeSpan.FromMilliseconds(
-            Math.Ceiling(
-                (
-                    _options.TickInterval - _options.Time.GetElapsedTime(Volatile.Read(ref _lastTick), now)
-                ).TotalMilliseconds
-            )
+            Math.Ceiling((_options.TickInterval - _options.Time.GetElapsedTime(_lastTick, now)).TotalMilliseconds)
         );
 
     /// <summary>
