@@ -84,7 +84,7 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
 public sealed class FairPlaces(int count)
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, Queue<TaskCompletionSource>> _waiting = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LinkedList<TaskCompletionSource>> _waiting = new(StringComparer.Ordinal);
     private readonly Queue<string> _turns = new();
     private int _free = count;
 
@@ -107,8 +107,7 @@ public sealed class FairPlaces(int count)
             }
 
             var place = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            own.Enqueue(place);
-            return WaitAsync(place, cancellation);
+            return WaitAsync(own.AddLast(place), cancellation);
         }
     }
 
@@ -117,7 +116,7 @@ public sealed class FairPlaces(int count)
     {
         lock (_lock)
         {
-            return _waiting.Any(one => one.Key != group && one.Value.Any(static place => !place.Task.IsCompleted));
+            return _waiting.Any(one => one.Key != group && one.Value.Count > 0);
         }
     }
 
@@ -128,7 +127,12 @@ public sealed class FairPlaces(int count)
             while (_turns.TryDequeue(out var group))
             {
                 var own = _waiting[group];
-                var next = own.Dequeue();
+                var next = own.First;
+                if (next is not null)
+                {
+                    own.Remove(next);
+                }
+
                 if (own.Count > 0)
                 {
                     _turns.Enqueue(group);
@@ -138,9 +142,10 @@ public sealed class FairPlaces(int count)
                     _waiting.Remove(group);
                 }
 
-                // False if the waiting caller was cancelled.
-                if (next.TrySetResult())
+                // Null if all callers of the group were cancelled.
+                if (next is not null)
                 {
+                    next.Value.SetResult();
                     return;
                 }
             }
@@ -149,12 +154,22 @@ public sealed class FairPlaces(int count)
         }
     }
 
-    private static async Task WaitAsync(TaskCompletionSource place, CancellationToken cancellation)
+    private async Task WaitAsync(LinkedListNode<TaskCompletionSource> place, CancellationToken cancellation)
     {
-        await using var cancelling = cancellation.UnsafeRegister(
-            static (place, token) => ((TaskCompletionSource)place!).TrySetCanceled(token),
-            place
-        );
-        await place.Task;
+        await using var cancelling = cancellation.UnsafeRegister((_, token) => Cancel(place, token), null);
+        await place.Value.Task;
+    }
+
+    /// <summary>The caller leaves the queue at once. Otherwise any number could stay behind slow ones.</summary>
+    private void Cancel(LinkedListNode<TaskCompletionSource> place, CancellationToken token)
+    {
+        lock (_lock)
+        {
+            if (place.List is { } own)
+            {
+                own.Remove(place);
+                place.Value.SetCanceled(token);
+            }
+        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Concord.Checks;
 using Concord.Tests.Client;
 
@@ -22,6 +23,34 @@ public sealed class FairPlacesTests
         places.Leave();
 
         await other.WaitAsync(Wait.Bound);
+    }
+
+    [Fact]
+    public async Task Cancelled_waiters_do_not_stay_in_the_queue()
+    {
+        var places = new FairPlaces(1);
+        await places.EnterAsync("a", default);
+        var source = WaitAndCancel(places);
+
+        await Wait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                return !source.IsAlive;
+            },
+            "nothing refers to the cancelled call"
+        );
+
+        Assert.False(places.HasWaitingBesides("a"));
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference WaitAndCancel(FairPlaces places)
+        {
+            using var over = new CancellationTokenSource();
+            _ = places.EnterAsync("b", over.Token);
+            over.Cancel();
+            return new(over);
+        }
     }
 
     [Fact]
