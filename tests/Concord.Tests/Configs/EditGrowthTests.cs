@@ -7,6 +7,20 @@ namespace Concord.Tests.Configs;
 /// <summary>New lines repeat the indentation of a document, which may be very long.</summary>
 public sealed class EditGrowthTests
 {
+    /// <summary>The reader sees an empty section and a comment in each line, and the editor sees a key.</summary>
+    [Fact]
+    public void An_INI_section_is_not_repeated_for_any_number_of_lines()
+    {
+        var lines = string.Concat(Enumerable.Repeat("[]\r;=\n", 80_000));
+        var document = new ConfigDocument(ConfigFormat.Ini, $"[{new string('s', 500)}]\n{lines}");
+
+        var refusal = Assert.Throws<ConfigException>(() =>
+            DocumentEditor.Edit(document, "application", [new("a", "1")], [])
+        );
+
+        Assert.Equal(ConfigErrorCode.CannotEdit, refusal.Error.Code);
+    }
+
     [Theory]
     [InlineData(true, 1000, 1)]
     [InlineData(true, 1, 30)]

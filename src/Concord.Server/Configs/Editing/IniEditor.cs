@@ -108,7 +108,7 @@ internal static class IniEditor
     {
         var lines = new List<Line>();
         var sections = new Dictionary<string, int>(KeyText.Identity);
-        var section = "";
+        var (section, keys) = ("", 0);
         for (int start = 0, end; start < text.Length; start = end)
         {
             end = TextChange.LineEnd(text, start);
@@ -129,7 +129,16 @@ internal static class IniEditor
             else if (equals >= 0)
             {
                 // The reader also ends a line at a single carriage return, so it may have seen a shorter name.
+                // It may also have seen no key here, and each key repeats the name of its section.
                 DocumentTree.CheckLength(section, 0, 0);
+                if (++keys > ConfigLimits.KeysPerDocument)
+                {
+                    throw DocumentEditor.CannotEdit(
+                        "Some lines of the document end with only a carriage return.",
+                        "set"
+                    );
+                }
+
                 var value = text.AsSpan(equals + 1, end - equals - 1);
                 var from = equals + 1 + (value.Length - value.TrimStart().Length);
                 lines.Add(
