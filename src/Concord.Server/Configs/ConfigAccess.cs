@@ -20,7 +20,7 @@ internal sealed class ConfigAccess(ConfigStore store, TimeProvider time, ILogger
     public ConfigReleases Releases(HttpContext http) => new(InTurn(http), time, logger);
 
     /// <summary>Do not use this for streams, because they would keep their place until they end.</summary>
-    private ConfigStore InTurn(HttpContext http)
+    public ConfigStore InTurn(HttpContext http)
     {
         var own = Store(http);
         own.Turn = http.Features.Get<ConfigCallLimiter.Turn>();

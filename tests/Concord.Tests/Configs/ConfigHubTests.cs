@@ -162,7 +162,7 @@ public sealed class ConfigHubTests
         async Task<int> CountAsync(long room)
         {
             using var call = new CallReservation(new(room), "here");
-            return (await fleet.ListAsync(centre.Store.For(null, call), "orders", "prod")).Instances.Count;
+            return (await fleet.ListAsync(centre.Store.For(null, call), "orders", "prod", default)).Instances.Count;
         }
     }
 

@@ -3,8 +3,10 @@ using Concord.Server.Configs;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Editing;
 using Concord.Server.Configs.Model;
+using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Releases;
 using Concord.Store;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 
@@ -47,6 +49,39 @@ public sealed class ConfigWorkTests
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 30 << 20);
         Assert.Equal((ConfigErrorCode.MalformedDocument, 2), (error.Code, error.Line));
+    }
+
+    [Fact]
+    public async Task A_list_with_instances_of_other_members_waits_for_a_place()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/prod", "a=1\n");
+        var entry = new Protocol.V1.ListInstancesResponse.Types.Entry
+        {
+            Instance = new() { Id = "one" },
+            View = new() { Application = "orders", Environment = "prod" },
+        };
+        var told = new Protocol.V1.ListInstancesResponse { Entries = { entry } }.ToByteArray();
+        var twin = new OtherServers(
+            _ => Task.FromResult<IReadOnlyList<(string, ReadOnlyMemory<byte>?)>>([("twin", told)]),
+            static _ => { },
+            static () => 0
+        );
+        var fleet = new FleetInstances(centre.Hub, centre.Store, twin, centre.Time);
+        var limiter = new ConfigCallLimiter(centre.Time);
+        for (var i = 0; i < limiter.Places; i++)
+        {
+            await limiter.Reading.EnterAsync("others", Cancellation);
+        }
+
+        using var turn = new ConfigCallLimiter.Turn(limiter, "ann");
+        var asker = centre.Store.For(null);
+        asker.Turn = turn;
+        var listing = fleet.ListAsync(asker, "orders", "prod", Cancellation);
+
+        Assert.False(listing.IsCompleted);
+        limiter.Reading.Leave();
+        Assert.Single((await listing).Instances);
     }
 
     [Fact]

@@ -52,17 +52,29 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
     public async Task<(IReadOnlyList<ConnectedInstance> Instances, IReadOnlyList<string> Silent)> ListAsync(
         ConfigStore asker,
         string? application,
-        string? environment
+        string? environment,
+        CancellationToken cancellation
     )
     {
         var others = await OthersAsync();
         var state = asker.State();
         var wanted = application is null || environment is null ? environment : state.Spelled(application, environment);
-        var told = others
-            .Instances.Where(one =>
-                IsOf(one.Status.View, application, wanted)
-                && state.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
-            )
+        var visible = others.Instances.Where(one =>
+            IsOf(one.Status.View, application, wanted)
+            && state.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
+        );
+        var hasOthers = visible.Any();
+        var connected = hasOthers
+            ? hub.Connected(state, application, wanted)
+            : hub.Instances(asker, application, environment);
+        if (hasOthers && asker.Turn is { } turn)
+        {
+            // Their layers are read here, which can need tens of megabytes. The hub is asked first, because the call
+            // must not keep a place while it waits for the hub.
+            await turn.TakeAsync(isToServe: true, cancellation);
+        }
+
+        var told = visible
             .GroupBy(static one => one.Status.View.With(Labels.Empty))
             .SelectMany(family => ByView(state, family))
             .SelectMany(same =>
@@ -76,13 +88,8 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
                         one.Server
                     ))
             );
-        var elsewhere = asker.Counted(told, static one => one.AnswerBytes).ToList();
-        var own = (
-            elsewhere.Count > 0
-                ? hub.Connected(state, application, wanted)
-                : hub.Instances(asker, application, environment)
-        ).Select(one => ConnectedInstance.Of(one, store.MemberName(), state.Rights));
-        var all = asker.Counted(elsewhere.Concat(own), static one => one.AnswerBytes);
+        var own = connected.Select(one => ConnectedInstance.Of(one, store.MemberName(), state.Rights));
+        var all = asker.Counted(told.Concat(own), static one => one.AnswerBytes);
         return (all.OrderBy(static one => one.Place, StringComparer.Ordinal).ToList(), others.Silent);
     }
 

@@ -181,9 +181,10 @@ internal static class EffectiveEndpoints
     )
     {
         var (all, _) = await fleet.ListAsync(
-            access.Store(http),
+            access.InTurn(http),
             ConfigNames.Application(app, "app"),
-            ConfigNames.Environment(env, "env")
+            ConfigNames.Environment(env, "env"),
+            http.RequestAborted
         );
         var (instances, next) = Page.From(limit ?? 0, after ?? "").Of(all, static instance => instance.Place);
         return TypedResults.Ok(

@@ -282,7 +282,12 @@ internal sealed class ConfigsService(
             request.Application.Length == 0 ? null : ConfigNames.Application(request.Application, "application");
         var environment =
             request.Environment.Length == 0 ? null : ConfigNames.Environment(request.Environment, "environment");
-        var (all, silent) = await fleet.ListAsync(access.Store(context.GetHttpContext()), application, environment);
+        var (all, silent) = await fleet.ListAsync(
+            access.InTurn(context.GetHttpContext()),
+            application,
+            environment,
+            context.CancellationToken
+        );
         var (instances, next) = Page.From(request.Limit, request.After).Of(all, static instance => instance.Place);
         return new()
         {
