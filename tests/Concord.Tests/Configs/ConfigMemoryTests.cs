@@ -110,6 +110,58 @@ public sealed class ConfigMemoryTests
     }
 
     [Fact]
+    public async Task A_page_counts_the_drafted_values_below_its_rows()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        var text = string.Concat(Enumerable.Range(0, 100).Select(static i => $"a{i}=1\n"));
+        foreach (var selector in (string[])["", "a=1", "b=1", "c=1", "a=1,b=1"])
+        {
+            using var body = new StringContent(text);
+            using var saved = await http.PutAsync($"{Draft}&selector={selector}", body, Cancellation);
+            saved.EnsureSuccessStatusCode();
+            if (selector.Length == 0)
+            {
+                using var targets = new StringContent(
+                    """{"targets":[{"application":"shop","environment":"prod"}]}""",
+                    Encoding.UTF8,
+                    "application/json"
+                );
+                using var published = await http.PostAsync("/v1/releases", targets, Cancellation);
+                published.EnsureSuccessStatusCode();
+            }
+        }
+
+        await RequireRefusalAsync(
+            server,
+            http,
+            "/console/apps/shop/prod?label=a=1,b=1,c=1",
+            HttpStatusCode.UnprocessableEntity
+        );
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(60, false)]
+    public async Task A_page_does_not_indent_JSON_that_would_become_very_long(int depth, bool isIndented)
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        var json = new string('[', depth) + string.Join(',', Enumerable.Repeat(1, 30_000)) + new string(']', depth);
+        var value = Convert.ToBase64String(Encoding.UTF8.GetBytes(json));
+        using var put = new StringContent(
+            $$"""{"key":"aw==","value":"{{value}}"}""",
+            Encoding.UTF8,
+            "application/json"
+        );
+        using var saved = await http.PostAsync("/v3/kv/put", put, Cancellation);
+
+        var page = await http.GetStringAsync("/console/keys/key?key=k&as=json", Cancellation);
+
+        Assert.Equal(isIndented, page.Contains("    1,", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_page_counts_its_text_while_it_is_written()
     {
         await using var server = await AuthServer.StartAsync();

@@ -46,6 +46,9 @@ internal static class PairPage
 
     private const int EarlierShown = 10;
 
+    /// <summary>Indentation can make deeply nested JSON seventy times as long. It is then shown as it is.</summary>
+    private const int IndentationMax = 8 * PairModel.BytesShown;
+
     private static readonly JsonSerializerOptions Indented = new()
     {
         WriteIndented = true,
@@ -93,13 +96,26 @@ internal static class PairPage
         try
         {
             using var document = JsonDocument.Parse(text);
-            return JsonSerializer.Serialize(document.RootElement, Indented);
+            return Indentation(document.RootElement, 0) > IndentationMax
+                ? text
+                : JsonSerializer.Serialize(document.RootElement, Indented);
         }
         catch (JsonException)
         {
             return text;
         }
     }
+
+    /// <summary>At most so many spaces are put before the lines of a value.</summary>
+    private static int Indentation(JsonElement value, int spaces) =>
+        value.ValueKind switch
+        {
+            JsonValueKind.Array => (2 * spaces)
+                + value.EnumerateArray().Sum(one => Indentation(one, spaces + Indented.IndentSize)),
+            JsonValueKind.Object => (2 * spaces)
+                + value.EnumerateObject().Sum(one => Indentation(one.Value, spaces + Indented.IndentSize)),
+            _ => spaces,
+        };
 
     private static string Plain(byte[] row) =>
         string.Concat(row.Select(static one => one is >= 0x20 and < 0x7f ? (char)one : '.'));
