@@ -25,6 +25,9 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Most clusters never use an engine. Their steps then come with the other timers of the server.</summary>
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
+
     /// <summary>Somebody may change the settings of the store, or give it a replica.</summary>
     private static readonly TimeSpan RiskInterval = TimeSpan.FromMinutes(1);
 
@@ -91,7 +94,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             }
 
             await replica
-                .Time.NextTickAsync(Interval, stoppingToken)
+                .Time.NextTickAsync(Engine is null && _stateRevision == 0 ? IdleInterval : Interval, stoppingToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
