@@ -47,6 +47,12 @@ public interface IConsoleServer
     /// <exception cref="RpcException">There is no room for it.</exception>
     void Count(HttpContext http, long bytes);
 
+    /// <summary>
+    /// Runs the rendering of a page when it is its turn. Only a few run at once, so memory that a page does not count
+    /// cannot add up.
+    /// </summary>
+    Task RenderInTurnAsync(HttpContext http, string? user, Func<Task> render);
+
     /// <summary>What a call must carry so that the API applies the visitor's rights to it.</summary>
     Metadata CallsFor(HttpContext http, string? session);
 

@@ -140,7 +140,7 @@ public sealed class Visit
                 textBytes += bytes;
                 CountWhileRendering(bytes);
             });
-            await _host.RenderAsync<Shared.Root>(parameters, text);
+            await Server.RenderInTurnAsync(Http, Visitor.User, () => _host.RenderAsync<Shared.Root>(parameters, text));
 
             // The text stays counted until the client has read it.
             _renderingBytes -= textBytes;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Concord.Checks;
 using Concord.Mirrors;
 using Concord.Server.Administration;
 using Concord.Server.Auth;
@@ -32,6 +33,9 @@ internal sealed class ConsoleServer(
 ) : IConsoleServer
 {
     public string ClusterId { get; } = store.Status.ClusterId.ToString("x16", CultureInfo.InvariantCulture)[..6];
+
+    /// <summary>There are at least two places, so that one long page does not delay all others.</summary>
+    public FairPlaces Rendering { get; } = new(1 + MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
 
     public CallInvoker Api => channel.Invoker;
 
@@ -67,6 +71,19 @@ internal sealed class ConsoleServer(
     public CallInvoker ApiFor(HttpContext http) => Api.Intercept(PageMemory.Of(http));
 
     public void Count(HttpContext http, long bytes) => PageMemory.Of(http).Count(bytes);
+
+    public async Task RenderInTurnAsync(HttpContext http, string? user, Func<Task> render)
+    {
+        await Rendering.EnterAsync(user ?? ForwardedClient.AddressOf(http), http.RequestAborted);
+        try
+        {
+            await render();
+        }
+        finally
+        {
+            Rendering.Leave();
+        }
+    }
 
     public Metadata CallsFor(HttpContext http, string? session)
     {

@@ -162,6 +162,26 @@ public sealed class ConfigMemoryTests
     }
 
     [Fact]
+    public async Task A_page_waits_while_others_are_rendered()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        var places = server.Server.Services.GetRequiredService<Concord.Server.WebConsole.ConsoleServer>().Rendering;
+        using (var others = new CancellationTokenSource())
+        {
+            while (places.EnterAsync("others", others.Token).IsCompleted) { }
+
+            await others.CancelAsync();
+        }
+
+        var page = http.GetStringAsync("/console/", Cancellation);
+        await Client.Wait.UntilAsync(() => places.HasWaitingBesides("others"), "the page waits");
+        places.Leave();
+
+        Assert.Contains("</html>", await page, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_page_counts_its_text_while_it_is_written()
     {
         await using var server = await AuthServer.StartAsync();
