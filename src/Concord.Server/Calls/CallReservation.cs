@@ -132,7 +132,8 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     public bool TryHoldWatches(int count, int rangeBytes) =>
         TrySet(ref _watches, count * Math.Max(MemoryShare.WatchBytes, rangeBytes));
 
-    private void Read(long bytes) => _streams?.Read(_stream, bytes);
+    /// <summary>The call has read so many bytes of its body, so they no longer count with its stream.</summary>
+    public void Read(long bytes) => _streams?.Read(_stream, bytes);
 
     private bool TrySet(ref long part, long wanted)
     {
@@ -229,70 +230,6 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
             {
                 throw EtcdErrors.TooManyRequests();
             }
-        }
-    }
-
-    /// <summary>A body that is read as a whole.</summary>
-    /// <param name="copies">How many times the body is in memory while it is worked with.</param>
-    private sealed class CountedBody(Stream inner, CallReservation share, int copies) : Stream
-    {
-        /// <summary>An object takes about this much when it is parsed, even if its text is "{}".</summary>
-        private const int ObjectBytes = 128;
-
-        /// <summary>The same for a list, and for each of its elements.</summary>
-        private const int ElementBytes = 32;
-
-        private long _held;
-
-        public override bool CanRead => true;
-
-        public override bool CanSeek => false;
-
-        public override bool CanWrite => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
-
-        public override async ValueTask<int> ReadAsync(
-            Memory<byte> buffer,
-            CancellationToken cancellationToken = default
-        )
-        {
-            var read = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
-            share.Read(read);
-            var text = buffer.Span[..read];
-            _held +=
-                ((long)copies * read)
-                + ((long)ObjectBytes * text.Count((byte)'{'))
-                + ((long)ElementBytes * (text.Count((byte)',') + text.Count((byte)'[')));
-            return share.TryHold(_held)
-                ? read
-                : throw new BadHttpRequestException(CallGate.Message, StatusCodes.Status429TooManyRequests);
-        }
-
-        public override Task<int> ReadAsync(
-            byte[] buffer,
-            int offset,
-            int count,
-            CancellationToken cancellationToken
-        ) => ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-
-        public override void Flush()
-        {
-            // Nothing is written.
         }
     }
 }

@@ -446,6 +446,45 @@ public sealed class CountedCallTests
         Assert.Contains("too many requests", Encoding.UTF8.GetString(answer, 0, read.Count), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_stream_of_JSON_requests_has_its_limits_for_each_message()
+    {
+        const int LengthMax = 100_000;
+        await using var server = await StartAsync(isAccessChecked: false);
+        var kestrel = server.Server.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
+        kestrel.Limits.MaxRequestBodySize = LengthMax;
+        await FillAsync(server, 2 * ValueBytes);
+        var url = server.Server.ClientUrls[0];
+        using var client = new TcpClient();
+        await client.ConnectAsync(url.Host, url.Port, _cancellation);
+        using var answers = new StreamReader(client.GetStream());
+        await SendAsync(
+            $"POST /v3/lease/keepalive HTTP/1.1\r\nHost: {url.Authority}\r\nTransfer-Encoding: chunked\r\n\r\n"
+        );
+
+        for (var i = 0; i < 50; i++)
+        {
+            Assert.Contains("\"result\"", await AskAsync(LengthMax / 10), StringComparison.Ordinal);
+        }
+
+        Assert.Contains($"more than {LengthMax} bytes", await AskAsync(LengthMax), StringComparison.Ordinal);
+
+        async Task<string?> AskAsync(int padding)
+        {
+            var message = $$"""{"ID":7,"unknown":"{{new string('x', padding)}}"}""";
+            await SendAsync($"{message.Length:x}\r\n{message}\r\n");
+            string? line;
+            do
+            {
+                line = await answers.ReadLineAsync(_cancellation);
+            } while (line?.StartsWith('{') == false);
+
+            return line;
+        }
+
+        ValueTask SendAsync(string text) => client.GetStream().WriteAsync(Encoding.UTF8.GetBytes(text), _cancellation);
+    }
+
     /// <summary>One stream may have any number of watches.</summary>
     [Fact]
     public async Task Watches_count_for_the_address_of_their_client()

@@ -39,7 +39,7 @@ internal static class GatewayEndpoints
             var method = new Lazy<GatewayMethod>(() =>
                 GatewayMethod.For(route, app.Services.GetRequiredService<GatewayChannel>())
             );
-            app.MapPost(route.Path, (RequestDelegate)(http => method.Value.AnswerAsync(http, new HttpExchange(http))));
+            app.MapPost(route.Path, (RequestDelegate)(http => method.Value.AnswerPostAsync(http)));
             app.MapGet(route.Path, (RequestDelegate)(http => AnswerGetAsync(method, http)));
         }
 

@@ -47,6 +47,9 @@ internal class GatewayMethod
             ? new GatewayRange(channel)
             : new GatewayMethod(route.Describe(), channel);
 
+    public Task AnswerPostAsync(HttpContext http) =>
+        AnswerAsync(http, new HttpExchange(http, _method.IsClientStreaming));
+
     /// <summary>Forwards the requests of the client and the answers of the API.</summary>
     public async Task AnswerAsync(HttpContext http, IGatewayExchange exchange)
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using Concord.Server.Calls;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -8,7 +9,8 @@ namespace Concord.Server.Etcd.Json;
 /// <summary>
 /// One POST request. A stream of requests is a sequence of JSON values, and a stream of answers has one line for each.
 /// </summary>
-internal sealed class HttpExchange(HttpContext http) : IGatewayExchange
+/// <param name="hasRequestStream">The method takes a stream of requests.</param>
+internal sealed class HttpExchange(HttpContext http, bool hasRequestStream = false) : IGatewayExchange
 {
     private const string Json = "application/json";
 
@@ -16,6 +18,8 @@ internal sealed class HttpExchange(HttpContext http) : IGatewayExchange
         [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation
     )
     {
+        var stream = hasRequestStream ? http.Request.Body as CountedBody : null;
+        stream?.BeginStream(http);
         var values = JsonSerializer.DeserializeAsyncEnumerable(
             http.Request.Body,
             GatewayJson.Default.JsonElement,
@@ -25,6 +29,7 @@ internal sealed class HttpExchange(HttpContext http) : IGatewayExchange
         await foreach (var value in values.WithCancellation(cancellation))
         {
             yield return value;
+            stream?.EndMessage();
         }
     }
 
