@@ -456,6 +456,13 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             .Union(_toldAddresses.Keys)
             .Where(member => member != Self && !_removed.Contains(member))
             .ToHashSet();
+
+        // A hello may name any member, so the counters of strangers would pile up.
+        foreach (var gone in _traffic.Keys.Except(members).Where(known => !_connected.ContainsKey(known)))
+        {
+            _traffic.TryRemove(gone, out _);
+        }
+
         var senders = new Dictionary<MemberId, PeerSender>();
         foreach (var member in wanted)
         {

@@ -68,6 +68,20 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
+    public async Task The_counters_of_an_unknown_member_end_with_its_connection()
+    {
+        using PeerEnd known = new(1),
+            stranger = new(2);
+        var told = stranger.Options with { AdvertiseUrls = [stranger.Url] };
+        PeerConnection.Open(new(known.Url), Hello(told, known.Id), told, Patience).Dispose();
+        await known.ExpectAsync(stranger.Id, PeerEvent.ConnectionLost);
+
+        using var again = PeerConnection.Open(new(known.Url), Hello(told, known.Id), told, Patience);
+
+        Assert.Equal(0, Assert.Single(known.Network.Traffic).ReceiveFailures);
+    }
+
+    [Fact]
     public async Task Unfinished_handshakes_neither_keep_a_member_out_nor_displace_one()
     {
         using PeerEnd a = new(1, handshakeTimeout: TimeSpan.FromHours(1)),
