@@ -2,19 +2,33 @@ using System.Globalization;
 
 namespace Concord.Routing;
 
-/// <summary>Reads fields and collects all errors, not only the first.</summary>
+/// <summary>Reads fields and collects the errors, not only the first.</summary>
 /// <param name="isLayer">The document is one layer of several: what is missing may be in another one, and a reference
 /// <c>${…}</c> is filled in later. Names of fields and values that are there are still validated.</param>
 internal sealed class DocumentReader(bool isLayer)
 {
+    /// <summary>Each word of a list can be an error, and a million of them would fill the memory.</summary>
+    private const int FaultsMax = 1_000;
+
+    /// <summary>
+    /// Elements of all lists that are written with commas. One document has fewer, but references can repeat a list.
+    /// </summary>
+    private const int WordsMax = 200_000;
+
     private readonly List<DocumentFault> _faults = [];
+    private long _words;
 
     public IReadOnlyList<DocumentFault> Faults => _faults;
 
     public bool IsLayer => isLayer;
 
-    public void Fault(DocumentNode node, string message, string remedy) =>
-        _faults.Add(new(node.Path, message, remedy, node.Line, node.Line > 0 ? Math.Max(node.Column, 1) : 0));
+    public void Fault(DocumentNode node, string message, string remedy)
+    {
+        if (_faults.Count < FaultsMax)
+        {
+            _faults.Add(new(node.Path, message, remedy, node.Line, node.Line > 0 ? Math.Max(node.Column, 1) : 0));
+        }
+    }
 
     /// <summary>An error that applies only to the merged document, such as a missing field.</summary>
     public void FaultOfWhole(DocumentNode node, string message, string remedy)
@@ -86,7 +100,7 @@ internal sealed class DocumentReader(bool isLayer)
 
         if (node.Children.Count == 0)
         {
-            return TextOf(node) is { } text
+            return TextOf(node) is { } text && TryCountWords(node, text)
                 ?
                 [
                     .. text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
@@ -194,5 +208,16 @@ internal sealed class DocumentReader(bool isLayer)
             $"Write a time from {DurationText.Of(min)} to {DurationText.Of(max)}, such as 500ms, 30s or 2m."
         );
         return null;
+    }
+
+    private bool TryCountWords(DocumentNode node, string list)
+    {
+        _words += 1 + list.AsSpan().Count(',');
+        if (_words > WordsMax)
+        {
+            Fault(node, $"With '{node.Path}', the lists have more than {WordsMax} elements.", "Make them shorter.");
+        }
+
+        return _words <= WordsMax;
     }
 }

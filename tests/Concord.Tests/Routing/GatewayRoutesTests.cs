@@ -193,6 +193,34 @@ public sealed class GatewayRoutesTests
     }
 
     [Fact]
+    public void Only_the_first_thousand_errors_are_kept()
+    {
+        var methods = string.Join(',', Enumerable.Repeat("x", 5_000));
+
+        var (_, faults) = Read("routes:a:service=a", "routes:a:match:path=/a", $"routes:a:match:methods={methods}");
+
+        Assert.Equal(1_000, faults.Count);
+    }
+
+    [Fact]
+    public void The_elements_of_all_lists_together_are_limited()
+    {
+        var values = string.Join(',', Enumerable.Repeat("x", 120_000));
+
+        var (_, faults) = Read(
+            "routes:a:service=a",
+            "routes:a:match:path=/a",
+            $"routes:a:match:headers:one={values}",
+            $"routes:a:match:headers:two={values}"
+        );
+
+        Assert.Equal(
+            "With 'routes:a:match:headers:two', the lists have more than 200000 elements.",
+            faults.Select(fault => fault.Message).FirstOrDefault()
+        );
+    }
+
+    [Fact]
     public void The_ways_to_choose_are_the_clients_policies() =>
         Assert.Equal(Concord.Client.Balancing.BalancingPolicies.Names, GatewayBalancing.All);
 
