@@ -6,8 +6,9 @@ namespace Concord.Server.Redis;
 
 /// <summary>
 /// A command as it was received, or as it was queued until the end of its transaction. The first argument is its name.
+/// It is valid until the connection reads its next command.
 /// </summary>
-internal readonly ref struct Arguments
+internal readonly struct Arguments
 {
     private readonly CommandReader? _reader;
     private readonly byte[][] _kept;

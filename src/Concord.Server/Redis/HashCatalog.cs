@@ -58,8 +58,11 @@ internal sealed class HashCatalog(ConfigStore store, HashNames names, ServerOpti
         }
     }
 
-    /// <summary>The hash of a key in a state. Null if there is none.</summary>
-    public EncodedHash? Find(KeySpaceView view, ReadOnlySpan<byte> key)
+    /// <summary>Finds the hash of a key in a state.</summary>
+    /// <param name="mayMake">The caller has a place for this work, which can take tens of megabytes.</param>
+    /// <param name="hash">Null if there is none.</param>
+    /// <returns>False if the hash has to be made, and the caller may not do that.</returns>
+    public bool TryFind(KeySpaceView view, ReadOnlySpan<byte> key, bool mayMake, out EncodedHash? hash)
     {
         var revision = RevisionOf(view);
         var generation = Volatile.Read(ref _current);
@@ -70,43 +73,41 @@ internal sealed class HashCatalog(ConfigStore store, HashNames names, ServerOpti
 
         // A transaction may read a state from before the newest release. What it finds there is not kept.
         var isCurrent = revision == generation.Revision;
-        if (isCurrent && generation.TryGet(key, out var known))
+        if (isCurrent && generation.TryGet(key, out hash))
         {
-            return known;
+            return true;
         }
 
         if (names.Parse(key) is not { } name)
         {
-            return null;
+            hash = null;
+            return true;
         }
 
         var state = store.State(view);
         var layers = ViewLayers.Of(state, name);
         var text = TextOf(name, layers);
-        if (
-            (
-                generation.Hashes.GetValueOrDefault(text)
-                ?? generation.Before?.GetValueOrDefault(text)
-                ?? Make(state, name, layers)
-            )
-            is not { } hash
-        )
+        hash = generation.Hashes.GetValueOrDefault(text) ?? generation.Before?.GetValueOrDefault(text);
+        if (hash is null && HasOwn(name, layers))
         {
-            return null;
+            if (!mayMake)
+            {
+                return false;
+            }
+
+            hash = Make(state, name);
         }
 
-        if (isCurrent && !generation.TryAdd(key, text, hash))
+        if (hash is not null && isCurrent && !generation.TryAdd(key, text, hash))
         {
             Interlocked.CompareExchange(ref _current, new(revision, null), generation);
         }
 
-        return hash;
+        return true;
     }
 
-    private EncodedHash? Make(ConfigState state, ViewKey name, ViewLayers layers) =>
-        HasOwn(name, layers) && ResolvedView.Of(state, name) is { Settings.Count: > 0 } view
-            ? new(view, options.RedisSeparator)
-            : null;
+    private EncodedHash? Make(ConfigState state, ViewKey name) =>
+        ResolvedView.Of(state, name) is { Settings.Count: > 0 } view ? new(view, options.RedisSeparator) : null;
 
     /// <summary>
     /// Views with the same text have the same settings, whatever their environment is called. A release is identified

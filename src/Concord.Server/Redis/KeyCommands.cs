@@ -50,6 +50,11 @@ internal static class KeyCommands
                 return default;
             }
 
+            if (!session.TryUsePlace())
+            {
+                return default;
+            }
+
             var keys = List(session, new ScanOptions(IsFirst: true, arguments[1].ToArray(), null));
             return session.TryHold(keys, reply) ? WriteAsync(session, keys, reply) : default;
         }),
@@ -58,6 +63,11 @@ internal static class KeyCommands
             if (ScanOptions.Read(arguments, 1, takesType: true, out var problem) is not { } options)
             {
                 reply.Error(problem);
+                return default;
+            }
+
+            if (!session.TryUsePlace())
+            {
                 return default;
             }
 
@@ -73,7 +83,11 @@ internal static class KeyCommands
         }),
         new("dbsize", 1, static (session, _, reply) =>
         {
-            reply.Integer(List(session, new ScanOptions(IsFirst: true, null, null)).Count);
+            if (session.TryUsePlace())
+            {
+                reply.Integer(List(session, new ScanOptions(IsFirst: true, null, null)).Count);
+            }
+
             return default;
         }),
     ];

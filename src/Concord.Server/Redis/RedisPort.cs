@@ -4,12 +4,14 @@ using Concord.Mvcc.Auth;
 using Concord.Server.Auth;
 using Concord.Server.Calls;
 using Concord.Server.Configs;
+using Concord.Server.Configs.Push;
 
 namespace Concord.Server.Redis;
 
 /// <summary>What all connections of Redis clients share.</summary>
 internal sealed class RedisPort(
     ConfigStore store,
+    ConfigHub hub,
     HashCatalog hashes,
     HashNames names,
     RedisListeners listeners,
@@ -28,6 +30,8 @@ internal sealed class RedisPort(
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<long, RedisSession> _sessions = new();
     private long _lastId;
+
+    public ConfigHub Hub => hub;
 
     public HashCatalog Hashes => hashes;
 

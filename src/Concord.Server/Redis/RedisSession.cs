@@ -5,6 +5,7 @@ using Concord.Mvcc.Auth;
 using Concord.Resp;
 using Concord.Server.Calls;
 using Concord.Server.Errors;
+using Concord.Store;
 
 namespace Concord.Server.Redis;
 
@@ -36,6 +37,12 @@ internal sealed class RedisSession(
 
     /// <summary>The counted size of the list that the present answer is written from.</summary>
     private long _listBytes;
+
+    /// <summary>The present command has one of the places for new views.</summary>
+    private bool _hasPlace;
+
+    /// <summary>The present command has stopped without an answer, and must run again with a place.</summary>
+    private bool _needsPlace;
 
     public RedisPort Port => redisPort;
 
@@ -130,12 +137,27 @@ internal sealed class RedisSession(
 
         _wasWelcome |= (command!.Traits & CommandTraits.BeforeSignIn) == 0;
         var answer = command.Run(this, arguments, reply);
+        if (answer.IsCompleted && _needsPlace)
+        {
+            return RunAgainAsync(command, arguments);
+        }
+
         if (command.Name is not ("client" or "exec" or "multi"))
         {
             Tracking.Caching = null;
         }
 
         return answer;
+    }
+
+    /// <summary>
+    /// Call this before work that takes much memory. Without it, each thread could do such work at the same time.
+    /// </summary>
+    /// <returns>False if the command must end without an answer. It runs again as soon as it has a place.</returns>
+    public bool TryUsePlace()
+    {
+        _needsPlace = !_hasPlace;
+        return _hasPlace;
     }
 
     /// <summary>Runs the commands that were queued since MULTI.</summary>
@@ -159,7 +181,21 @@ internal sealed class RedisSession(
         var since = outbox.Time.GetTimestamp();
         try
         {
-            if (watched.Any(key => VersionOf(redisPort.Hashes.Find(View, key.Key)) != key.Value))
+            var isUnchanged = IsUnchanged();
+            if (_needsPlace)
+            {
+                try
+                {
+                    isUnchanged = await InPlaceAsync(IsUnchanged).ConfigureAwait(false);
+                }
+                catch (StoreException e)
+                {
+                    reply.Error($"ERR {e.Message}");
+                    return;
+                }
+            }
+
+            if (!isUnchanged)
             {
                 reply.NullArray();
                 return;
@@ -182,7 +218,13 @@ internal sealed class RedisSession(
                     throw new TimeoutException();
                 }
 
-                await WaitPinnedAsync(command.Run(this, new(arguments), Reply)).ConfigureAwait(false);
+                var answer = command.Run(this, new(arguments), Reply);
+                if (_needsPlace)
+                {
+                    answer = await InPlaceAsync(() => command.Run(this, new(arguments), Reply)).ConfigureAwait(false);
+                }
+
+                await WaitPinnedAsync(answer).ConfigureAwait(false);
                 await WaitPinnedAsync(outbox.MakeRoomAsync()).ConfigureAwait(false);
             }
         }
@@ -191,11 +233,13 @@ internal sealed class RedisSession(
             _pinned = null;
             Tracking.Caching = null;
         }
+
+        bool IsUnchanged() => watched.All(key => TryGet(View, key.Key, out var hash) && VersionOf(hash) == key.Value);
     }
 
     /// <summary>Looks a key up if the client may read it.</summary>
     /// <param name="hash">Null if there is no such key.</param>
-    /// <returns>False if it may not. Then the refusal is written.</returns>
+    /// <returns>False if the command must end. Then a refusal is written, or the command runs again.</returns>
     public bool TryFind(ReadOnlySpan<byte> key, ReplyWriter reply, out EncodedHash? hash)
     {
         bool isAllowed;
@@ -210,8 +254,14 @@ internal sealed class RedisSession(
             reply.Error("ERR What is stored for this key cannot be read. Publish its settings again.");
             return false;
         }
+        catch (StoreException e)
+        {
+            hash = null;
+            reply.Error($"ERR {e.Message}");
+            return false;
+        }
 
-        if (!isAllowed)
+        if (!isAllowed && !_needsPlace)
         {
             reply.Error(
                 $"NOPERM The user '{caller.Current?.User}' may not read '{Encoding.UTF8.GetString(key)}'. "
@@ -396,6 +446,36 @@ internal sealed class RedisSession(
     /// <summary>The version of a hash. Empty if the key does not exist.</summary>
     public static string VersionOf(EncodedHash? hash) => hash?.Version ?? "";
 
+    private async ValueTask RunAgainAsync(RedisCommand command, Arguments arguments)
+    {
+        var answer = await InPlaceAsync(() => command.Run(this, arguments, Reply)).ConfigureAwait(false);
+        Tracking.Caching = null;
+        await answer.ConfigureAwait(false);
+    }
+
+    /// <summary>The place is given back when the work returns, so none is held while an answer waits.</summary>
+    private async ValueTask<T> InPlaceAsync<T>(Func<T> work)
+    {
+        _needsPlace = false;
+        var entering = new ValueTask(redisPort.Hub.Resolving.EnterAsync(caller.Address, closed));
+        await (_pinned is null ? entering : WaitPinnedAsync(entering)).ConfigureAwait(false);
+        _hasPlace = true;
+        try
+        {
+            // A transaction may have lost its state meanwhile. It must not answer from another one.
+            return redisPort.Hub.UsePlace(caller.Address, () =>
+                outbox.IsOver ? throw new OperationCanceledException("The connection has ended.") : work()
+            );
+        }
+        finally
+        {
+            _hasPlace = false;
+        }
+    }
+
+    private bool TryGet(KeySpaceView view, ReadOnlySpan<byte> key, out EncodedHash? hash) =>
+        redisPort.Hashes.TryFind(view, key, _hasPlace, out hash) || TryUsePlace();
+
     /// <summary>Waits for a write of a transaction. A command has read the state before its write waits.</summary>
     private async ValueTask WaitPinnedAsync(ValueTask write)
     {
@@ -447,7 +527,11 @@ internal sealed class RedisSession(
     private bool TryLook(ReadOnlySpan<byte> key, out EncodedHash? hash)
     {
         var view = View;
-        hash = redisPort.Hashes.Find(view, key);
+        if (!TryGet(view, key, out hash))
+        {
+            return false;
+        }
+
         return !view.Auth.IsEnabled || (hash is not null ? caller.MayRead(view.Auth, hash) : MayMiss(view.Auth, key));
     }
 
@@ -459,7 +543,7 @@ internal sealed class RedisSession(
 
         // It is looked up once more, because nobody would tell the client of a release in between.
         var isAllowed = TryLook(key, out hash);
-        if (!isAllowed)
+        if (!isAllowed && !_needsPlace)
         {
             Tracking.Forget(key);
         }

@@ -90,7 +90,7 @@ internal sealed class ConfigHub : IDisposable
 
     /// <summary>
     /// Limits how many new views are resolved at once, because each can need tens of megabytes meanwhile. Addresses
-    /// take turns.
+    /// take turns. Redis clients use these places too.
     /// </summary>
     public FairPlaces Resolving { get; } = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
 
@@ -184,6 +184,13 @@ internal sealed class ConfigHub : IDisposable
     {
         var address = store.Call?.Address ?? "";
         await Resolving.EnterAsync(address, cancellation);
+        return UsePlace(address, resolve);
+    }
+
+    /// <summary>Works in a place of <see cref="Resolving"/> that the caller has taken, and gives it back.</summary>
+    /// <exception cref="StoreException">The work took too long while another address was waiting.</exception>
+    public T UsePlace<T>(string address, Func<T> resolve)
+    {
         try
         {
             var began = _time.GetTimestamp();

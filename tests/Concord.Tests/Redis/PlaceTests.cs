@@ -1,0 +1,45 @@
+using Concord.Server.Configs.Push;
+using Concord.Server.Settings;
+using Concord.Tests.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Concord.Tests.Redis;
+
+/// <summary>Tests that only a few commands do work that takes much memory at the same time.</summary>
+public sealed class PlaceTests
+{
+    [Theory]
+    [InlineData(":1\r\n", "HLEN orders")]
+    [InlineData(":2\r\n", "EXISTS known orders")]
+    [InlineData(":2\r\n", "DBSIZE")]
+    [InlineData("*1\r\n$6\r\norders\r\n", "KEYS o*")]
+    [InlineData("*2\r\n$1\r\n0\r\n*1\r\n$6\r\norders\r\n", "SCAN 0 MATCH o*")]
+    [InlineData("*2\r\n:1\r\n$1\r\n1\r\n", "MULTI", "HLEN known", "HGET orders a", "EXEC")]
+    public async Task A_command_waits_for_a_place_unless_its_hashes_are_made(string answer, params string[] commands)
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        await server.ReleaseAsync("known/default", "a=1\n");
+        await server.ReleaseAsync("orders/default", "a=1\n");
+        using var client = await server.ConnectAsync();
+        using var other = await server.ConnectAsync();
+        await other.AskAsync("HLEN known");
+        var places = server.Server.Services.GetRequiredService<ConfigHub>().Resolving;
+        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        {
+            await places.EnterAsync("others", TestContext.Current.CancellationToken);
+        }
+
+        foreach (var command in commands[..^1])
+        {
+            await client.AskAsync(command);
+        }
+
+        var asking = client.AskAsync(commands[^1]);
+        await Wait.UntilAsync(() => asking.IsCompleted || places.HasWaitingBesides("others"), "the command waits");
+
+        Assert.Equal(":1\r\n", await other.AskAsync("HLEN known"));
+        Assert.False(asking.IsCompleted);
+        places.Leave();
+        Assert.Equal(answer, await asking);
+    }
+}
