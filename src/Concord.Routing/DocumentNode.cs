@@ -12,12 +12,20 @@ namespace Concord.Routing;
 /// <param name="line">From 1. 0 if it is not known.</param>
 public sealed class DocumentNode(string name, string path, string? value = null, int line = 0, int column = 0)
 {
+    /// <summary>So many children are searched one by one. A table would take more memory than the node.</summary>
+    private const int FewChildren = 8;
+
     private readonly List<DocumentNode> _children = [];
-    private readonly Dictionary<string, DocumentNode> _byName = new(StringComparer.OrdinalIgnoreCase);
+    private Dictionary<string, DocumentNode>? _byName;
+
+    /// <summary>
+    /// Set if the path is made when it is needed. A view can have 200,000 nodes, and their paths can be long.
+    /// </summary>
+    private DocumentNode? _parent;
 
     public string Name { get; } = name;
 
-    public string Path { get; } = path;
+    public string Path => _parent?.Path is { Length: > 0 } above ? $"{above}:{path}" : path;
 
     public string? Value { get; private set; } = value;
 
@@ -45,7 +53,7 @@ public sealed class DocumentNode(string name, string path, string? value = null,
             {
                 node = node.TryGet(part, out var child)
                     ? child
-                    : node.Add(new DocumentNode(part, node.Path.Length == 0 ? part : $"{node.Path}:{part}"));
+                    : node.Add(new DocumentNode(part, part) { _parent = node });
             }
 
             node.Value = value;
@@ -57,12 +65,29 @@ public sealed class DocumentNode(string name, string path, string? value = null,
     public DocumentNode Add(DocumentNode child)
     {
         _children.Add(child);
-        _byName.TryAdd(child.Name, child);
+        if (_byName is not null)
+        {
+            _byName.TryAdd(child.Name, child);
+        }
+        else if (_children.Count > FewChildren)
+        {
+            _byName = new(StringComparer.OrdinalIgnoreCase);
+            foreach (var one in _children)
+            {
+                _byName.TryAdd(one.Name, one);
+            }
+        }
+
         return child;
     }
 
-    public bool TryGet(string name, [NotNullWhen(true)] out DocumentNode? child) =>
-        _byName.TryGetValue(name, out child);
+    public bool TryGet(string name, [NotNullWhen(true)] out DocumentNode? child)
+    {
+        child = _byName is null
+            ? _children.Find(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+            : _byName.GetValueOrDefault(name);
+        return child is not null;
+    }
 
     /// <summary>The values below this node, with their keys relative to it. These keys may contain a ':'.</summary>
     public IEnumerable<(string Key, DocumentNode Node)> Leaves()

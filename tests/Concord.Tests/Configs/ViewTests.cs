@@ -140,6 +140,31 @@ public sealed class ViewTests
     }
 
     [Fact]
+    public void Aliases_share_their_names_and_escaped_values()
+    {
+        var document = new ConfigDocument(ConfigFormat.Yaml, "a: &a { 'group:name': '${x}' }\nb: *a\n");
+        var groups = (document with { KeepsReferences = true })
+            .Parse("application")
+            .Children.Select(static child => child.Children.Single())
+            .ToList();
+        var (first, second) = (groups[0].Children.Single(), groups[1].Children.Single());
+        Assert.Same(groups[0].Name, groups[1].Name);
+        Assert.Same(first.Name, second.Name);
+        Assert.Same(first.Value!.Value.Text, second.Value!.Value.Text);
+    }
+
+    [Fact]
+    public void The_nodes_of_a_traffic_view_do_not_repeat_a_long_path()
+    {
+        var (prefix, rest) = (new string('p', 440), string.Concat(Enumerable.Repeat(":a", 29)));
+        var settings = Enumerable.Range(0, 100).ToDictionary(i => $"{prefix}:{i}{rest}", static _ => "1");
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var root = Concord.Routing.DocumentNode.FromSettings(settings);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100 * 30 * 600);
+        Assert.Equal(settings.Keys, root.Leaves().Select(static leaf => leaf.Node.Path));
+    }
+
+    [Fact]
     public void A_kept_document_counts_with_its_groups()
     {
         var cache = new DocumentCache();

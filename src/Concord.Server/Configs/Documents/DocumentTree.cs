@@ -12,6 +12,11 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
 {
     internal const string DocumentField = "document.content";
 
+    // Aliases of YAML repeat a text thousands of times. Its copies are shared, because caches and releases estimate the
+    // memory of a tree from the length of its document and from the number of its nodes.
+    private readonly HashSet<string> _names = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _escaped = new(ReferenceEqualityComparer.Instance);
+
     private int _keys;
     private int _nodes;
     private int _characters;
@@ -47,7 +52,7 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
             );
         }
 
-        node.Value = new(keepsReferences ? ReferenceText.Escape(text) : text, kind, line, column);
+        node.Value = new(keepsReferences ? Escaped(text) : text, kind, line, column);
     }
 
     /// <summary>Marks a node as a list, which must be new.</summary>
@@ -76,7 +81,7 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
         {
             CheckDepth(depth, line, column);
             var colon = rest.IndexOf(KeyText.Separator);
-            node = Child(node, (colon < 0 ? rest : rest[..colon]).ToString(), line, column);
+            node = Child(node, Shared(colon < 0 ? rest : rest[..colon]), line, column);
             if (colon < 0)
             {
                 return node;
@@ -166,6 +171,28 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
             line,
             column
         );
+
+    private string Shared(ReadOnlySpan<char> name)
+    {
+        if (!_names.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out var known))
+        {
+            known = name.ToString();
+            _names.Add(known);
+        }
+
+        return known;
+    }
+
+    private string Escaped(string text)
+    {
+        if (!_escaped.TryGetValue(text, out var escaped))
+        {
+            escaped = ReferenceText.Escape(text);
+            _escaped.Add(text, escaped);
+        }
+
+        return escaped;
+    }
 
     private void Count(int line, int column)
     {

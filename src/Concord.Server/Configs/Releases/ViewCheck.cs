@@ -21,8 +21,6 @@ internal sealed class ViewCheck(
     /// <summary>Stands for the name in errors.</summary>
     public const string HiddenEnvironment = "an environment that the user may not read";
 
-    private readonly Dictionary<ConfigPath, Dictionary<string, Written>> _writtenBefore = [];
-
     /// <exception cref="ConfigException">The first new problem, as far as the publisher may see it.</exception>
     public void Check(Scope scope) => CheckViews(scope, Check);
 
@@ -306,11 +304,15 @@ internal sealed class ViewCheck(
 
         var texts = seen.Settings.ToDictionary(static setting => setting.Key, static setting => setting.Raw.Text);
         var (unseen, broken) = (FailedBefore(sight.MaySee), FailedBefore(null));
+        var rewritten = problems
+            .GroupBy(problem => seen.Layers.Layers[problem.Layer].Head.Path, static problem => problem.Key)
+            .SelectMany(inOne => StepOf(inOne.Key) is { } step ? WithNewText(step, inOne, texts) : [])
+            .ToHashSet();
         foreach (var problem in problems)
         {
             var path = seen.Layers.Layers[problem.Layer].Head.Path;
             var text = texts.GetValueOrDefault(problem.Key);
-            var isNewText = StepOf(path) is { } step && !WasWritten(step, problem.Key, text);
+            var isNewText = rewritten.Contains(problem.Key);
             var isNewTarget =
                 (sight.MaySee(path) || sight.Rights.MayPublish(path))
                 && !(Interpolation.IsNested(text ?? "") ? broken : unseen).Contains(problem.Key);
@@ -330,17 +332,17 @@ internal sealed class ViewCheck(
     }
 
     /// <summary>
-    /// True if the same text was there before the release. Then the reference is not a new one of the publisher.
+    /// The keys whose text was not there before the release. Only their references are new ones of the publisher.
+    /// The earlier settings are not kept, because those of all steps together could fill the memory.
     /// </summary>
-    private bool WasWritten(ReleaseStep step, string key, string? now)
+    private static IEnumerable<string> WithNewText(
+        ReleaseStep step,
+        IEnumerable<string> keys,
+        Dictionary<string, string> texts
+    )
     {
-        if (!_writtenBefore.TryGetValue(step.Path, out var written))
-        {
-            written = KeyDiff.Settings(step.Path, step.Before.Document);
-            _writtenBefore.Add(step.Path, written);
-        }
-
-        return written.TryGetValue(key, out var text) && text.Text == now;
+        var written = KeyDiff.Settings(step.Path, step.Before.Document);
+        return keys.Where(key => !written.TryGetValue(key, out var old) || old.Text != texts.GetValueOrDefault(key));
     }
 
     private bool MaySee(ResolvedView view, ViewProblem problem) =>
