@@ -14,6 +14,9 @@ internal static class GatewayRoutesReader
     /// </summary>
     private const long ComparisonsMax = 100_000_000;
 
+    /// <summary>A text counts as one more comparison for each time that it has this length.</summary>
+    private const int ComparedCharacters = 64;
+
     private static readonly string[] Methods = ["GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE"];
 
     /// <param name="refusesOverlaps">If true, it is an error when two routes match some request equally well.</param>
@@ -90,12 +93,14 @@ internal static class GatewayRoutesReader
         var left = ComparisonsMax;
         foreach (var alike in routes.GroupBy(route => (route.Order ?? 0, PathPattern.ShapeOf(route.Match.Path))))
         {
-            var group = alike.Select(route => (route.Name, route.Match, Requests: Requests(route))).ToList();
+            var group = alike
+                .Select(route => (route.Name, route.Match, Requests: Requests(route), Size: SizeOf(route.Match)))
+                .ToList();
             for (var i = 1; i < group.Count; i++)
             {
                 for (var j = 0; j < i; j++)
                 {
-                    left -= CostOf(group[j].Match, group[i].Match);
+                    left -= CostOf(group[j].Size, group[i].Size);
                     if (left < 0)
                     {
                         reader.FaultOfWhole(
@@ -123,11 +128,20 @@ internal static class GatewayRoutesReader
         }
     }
 
-    private static long CostOf(GatewayMatch x, GatewayMatch y) =>
-        1 + ((long)x.Hosts.Count * y.Hosts.Count) + WordsOf(x) + WordsOf(y);
+    /// <summary>The comparison of two hosts reads both, so long hosts count for each host of the other route.</summary>
+    private static long CostOf(MatchSize x, MatchSize y) =>
+        1 + (x.Hosts * y.Hosts) + (x.LongHosts * y.Hosts) + (y.LongHosts * x.Hosts) + x.Words + y.Words;
 
-    private static int WordsOf(GatewayMatch match) =>
-        match.Methods.Count + match.Headers.Values.Sum(values => 1 + values.Count);
+    private static MatchSize SizeOf(GatewayMatch match) =>
+        new(
+            match.Hosts.Count,
+            match.Hosts.Sum(host => host.Length / ComparedCharacters),
+            match.Methods.Sum(WeightOf) + match.Headers.Sum(header => WeightOf(header.Key) + header.Value.Sum(WeightOf))
+        );
+
+    private static int WeightOf(string word) => 1 + (word.Length / ComparedCharacters);
+
+    private readonly record struct MatchSize(long Hosts, long LongHosts, long Words);
 
     private static GatewayRoute Route(DocumentReader reader, DocumentNode node)
     {

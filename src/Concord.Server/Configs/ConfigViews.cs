@@ -377,7 +377,12 @@ internal sealed class ConfigViews(ConfigStore store)
         var heads = state
             .AllHeads(name)
             .Where(head => state.Rights.MayRead(head.Path))
-            .ToLookup(static head => head.Path.Environment);
+            .AggregateBy(
+                static head => head.Path.Environment,
+                (Release: 0L, Count: 0),
+                static (sum, head) => (Math.Max(sum.Release, head.Release), sum.Count + (head.Removed ? 0 : 1))
+            )
+            .ToDictionary();
         var drafts = state
             .DraftPaths(name)
             .Where(state.Rights.MayReadDraft)
@@ -386,13 +391,12 @@ internal sealed class ConfigViews(ConfigStore store)
         return new(
             name,
             heads
-                .Select(static group => group.Key)
-                .Union(drafts.Keys)
+                .Keys.Union(drafts.Keys)
                 .Order(StringComparer.Ordinal)
                 .Select(environment => new EnvironmentEntry(
                     environment,
-                    heads[environment].Select(static head => head.Release).DefaultIfEmpty().Max(),
-                    heads[environment].Count(static head => !head.Removed),
+                    heads.GetValueOrDefault(environment).Release,
+                    heads.GetValueOrDefault(environment).Count,
                     drafts.GetValueOrDefault(environment)
                 ))
                 .ToList()

@@ -115,6 +115,18 @@ internal static class ConfigLimits
     /// </summary>
     public const int HiddenValues = 3 * KeysPerView;
 
+    /// <summary>
+    /// Memory of the heads that one state keeps, and so of those of one environment. A head with labels takes many
+    /// times the size of its key. With 1 GiB, this is enough for 150,000 usual configurations.
+    /// </summary>
+    public static readonly long HeadBytes = ProcessLimits.MemoryBytes / 16;
+
+    /// <summary>
+    /// Pairs of an application and an environment that one release may affect. Each importer sees each environment of
+    /// a shared application, so a few thousand documents can make millions. Each takes some 400 bytes.
+    /// </summary>
+    public static readonly long ScopesPerRelease = ProcessLimits.MemoryBytes / 2048;
+
     public const int KeysPerEdit = 1_000;
 
     /// <summary>One value after its references are filled in.</summary>

@@ -25,6 +25,9 @@ internal sealed class Labels : IEquatable<Labels>
 
     public IReadOnlyList<KeyValuePair<string, string>> Items => _items;
 
+    /// <summary>Their memory. A label is kept as name and value, and in the text.</summary>
+    public int HeldBytes => (80 * Count) + (2 * sizeof(char) * Text.Length);
+
     /// <exception cref="ConfigException">A label is not valid.</exception>
     public static Labels From(IEnumerable<KeyValuePair<string, string>> labels, string field)
     {

@@ -15,10 +15,19 @@ internal sealed class PublishedView
     /// </summary>
     private const int RecentMax = 8;
 
+    /// <summary>Lets a small view keep all its changes.</summary>
+    private const int SpareCharacters = 2048;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<string, WatchEvent> _deltas = [];
     private readonly IReadOnlyList<ResolvedView> _recent;
     private readonly WatchEvent.Full _full;
+
+    /// <summary>
+    /// The size that further changes may have. Each of them can be as large as the view, and its bytes are kept. So all
+    /// together may have the size of the view, and further clients get the full view.
+    /// </summary>
+    private long _room;
 
     private PublishedView(ResolvedView view, long storeRevision, IReadOnlyList<ResolvedView> recent)
     {
@@ -26,6 +35,7 @@ internal sealed class PublishedView
         StoreRevision = storeRevision;
         _recent = recent;
         _full = new(view, storeRevision);
+        _room = SpareCharacters + new ViewDelta(view.Settings, []).Characters;
     }
 
     public ResolvedView View { get; }
@@ -71,12 +81,12 @@ internal sealed class PublishedView
                     return _full;
                 }
 
-                delta = new WatchEvent.Delta(
-                    version,
-                    View,
-                    StoreRevision,
-                    ReferenceEquals(known, View) ? ViewDelta.Empty : ViewDelta.Of(known.Settings, View.Settings)
-                );
+                var changes = ReferenceEquals(known, View)
+                    ? ViewDelta.Empty
+                    : ViewDelta.Of(known.Settings, View.Settings);
+                var fits = changes.Characters <= _room;
+                _room -= fits ? changes.Characters : 0;
+                delta = fits ? new WatchEvent.Delta(version, View, StoreRevision, changes) : _full;
                 _deltas.Add(version, delta);
             }
 
@@ -93,6 +103,9 @@ internal sealed class PublishedView
 internal sealed record ViewDelta(IReadOnlyList<ResolvedSetting> Set, IReadOnlyList<string> Removed)
 {
     public static ViewDelta Empty { get; } = new([], []);
+
+    public long Characters { get; } =
+        Set.Sum(static one => (long)one.Key.Length + one.Value.Length) + Removed.Sum(static key => (long)key.Length);
 
     /// <summary>Walks both lists, which are in byte order, side by side.</summary>
     public static ViewDelta Of(IReadOnlyList<ResolvedSetting> from, IReadOnlyList<ResolvedSetting> to)

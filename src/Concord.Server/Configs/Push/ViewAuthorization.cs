@@ -13,14 +13,14 @@ internal sealed class ViewAuthorization(ConfigStore store)
 {
     private AuthState? _auth;
 
-    /// <summary>They stand for the view, which must not stay in memory for a slow client.</summary>
-    private ViewLayers? _layers;
+    /// <summary>It stands for the view, which must not stay in memory for a slow client.</summary>
+    private object? _view;
 
     /// <summary>The reason if the subscriber may not see the view; otherwise null.</summary>
     public ConfigError? Refusal(ResolvedView view)
     {
         var state = store.View();
-        if (ReferenceEquals(_auth, state.Auth) && ReferenceEquals(_layers, view.Layers))
+        if (ReferenceEquals(_auth, state.Auth) && ReferenceEquals(_view, view.Token))
         {
             return null;
         }
@@ -34,7 +34,7 @@ internal sealed class ViewAuthorization(ConfigStore store)
             return refusal.Error;
         }
 
-        (_auth, _layers) = (state.Auth, view.Layers);
+        (_auth, _view) = (state.Auth, view.Token);
         return null;
     }
 }

@@ -8,16 +8,26 @@ namespace Concord.Server.Configs.Push;
 /// </summary>
 internal abstract class WatchEvent
 {
+    /// <summary>All senders need an event at the same moment, and each copy could take tens of megabytes.</summary>
+    private readonly Lock _encoding = new();
     private byte[]? _proto;
     private byte[]? _text;
 
     /// <summary>
     /// The <c>event</c> field of a WatchConfigResponse, with its tag, without the subscription's number.
     /// </summary>
-    public ReadOnlyMemory<byte> Proto => _proto ??= WatchEventProto.Encode(this);
+    public ReadOnlyMemory<byte> Proto => Volatile.Read(ref _proto) ?? Once(ref _proto, WatchEventProto.Encode);
 
     /// <summary>The whole server-sent event.</summary>
-    public ReadOnlyMemory<byte> ServerSent => _text ??= WatchEventText.Encode(this);
+    public ReadOnlyMemory<byte> ServerSent => Volatile.Read(ref _text) ?? Once(ref _text, WatchEventText.Encode);
+
+    private byte[] Once(ref byte[]? bytes, Func<WatchEvent, byte[]> encode)
+    {
+        lock (_encoding)
+        {
+            return bytes ??= encode(this);
+        }
+    }
 
     /// <param name="storeRevision">The view is the same up to this revision of the store.</param>
     public sealed class Full(ResolvedView view, long storeRevision) : WatchEvent

@@ -80,6 +80,17 @@ internal static class AffectedScopes
                 .Where(name => Serves(after, changed, name) && Serves(after, new(application, seenIn), name))
                 .Select(name => new Scope(application, name))
         );
+        if (affected.Count > ConfigLimits.ScopesPerRelease)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.TooLarge,
+                    $"The release would affect more than {ConfigLimits.ScopesPerRelease} environments of applications.",
+                    "targets",
+                    "Publish the change for single environments, or give the server more memory."
+                )
+            );
+        }
     }
 
     /// <summary>True if services that ask for the environment by this name get what is in the scope.</summary>

@@ -18,6 +18,11 @@ internal sealed record PublishedHead(ConfigPath Path, long Release, ConfigFormat
     /// keep what they have.
     /// </summary>
     public bool IsUnreadable => Removed && Release == 0 && Revision > 0;
+
+    public long HeldBytes =>
+        256L
+        + (sizeof(char) * (Path.Application.Length + Path.Environment.Length + Path.Name.Length))
+        + Path.Selector.HeldBytes;
 }
 
 /// <summary>A draft, and the revision of its last edit. A publish checks that revision.</summary>
@@ -55,6 +60,9 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
 
     /// <summary>Groups and values of the planned documents that were read.</summary>
     private int _plannedNodes;
+
+    /// <summary>The memory of the heads that are remembered.</summary>
+    private long _headBytes;
 
     /// <summary>Null for a state without planned changes.</summary>
     private ConfigState? _published;
@@ -180,25 +188,61 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
             return known;
         }
 
-        var heads = Items(ConfigKeys.Heads(application, environment))
-            .Select(Published)
-            .OfType<PublishedHead>()
-            .Select(AsItWas)
-            .OfType<PublishedHead>()
-            .ToList();
+        var (heads, bytes) = (new List<PublishedHead>(), 0L);
+        foreach (
+            var head in Items(ConfigKeys.Heads(application, environment))
+                .Select(Published)
+                .OfType<PublishedHead>()
+                .Select(AsItWas)
+                .OfType<PublishedHead>()
+        )
+        {
+            Add(head);
+        }
+
         foreach (
             var change in _planned.Values.Where(change =>
                 change.Path.Application == application && change.Path.Environment == environment
             )
         )
         {
-            heads.RemoveAll(head => head.Path.Equals(change.Path));
-            heads.Add(new(change.Path, 0, change.Document?.Format ?? default, change.Document is null, 0));
+            var planned = new PublishedHead(
+                change.Path,
+                0,
+                change.Document?.Format ?? default,
+                change.Document is null,
+                0
+            );
+            bytes -= heads.RemoveAll(head => head.Path.Equals(change.Path)) * planned.HeldBytes;
+            Add(planned);
+        }
+
+        _headBytes += bytes;
+        if (_headBytes > ConfigLimits.HeadBytes)
+        {
+            _heads.Clear();
+            _headBytes = bytes;
         }
 
         _heads[(application, environment)] = heads;
         return heads;
+
+        void Add(PublishedHead head)
+        {
+            bytes += head.HeldBytes;
+            heads.Add(bytes <= ConfigLimits.HeadBytes ? head : throw TooManyHeads());
+        }
     }
+
+    private static ConfigException TooManyHeads() =>
+        new(
+            new ConfigError(
+                ConfigErrorCode.TooLarge,
+                "An environment has too many configurations and overlays for the memory of this server.",
+                "",
+                "Divide them among several applications, or give the server more memory."
+            )
+        );
 
     /// <summary>A head after the earlier release of this state. Null if there was none yet.</summary>
     private PublishedHead? AsItWas(PublishedHead head)

@@ -52,7 +52,9 @@ internal sealed class DocumentCache
         var tree = document.Parse(path.Name);
         if ((known?.Revision ?? 0) < revision)
         {
-            Keep(path, known, new(revision, tree, Math.Max(document.Content.Length, NodeCharacters * tree.Nodes)));
+            // The path is kept too, and its labels may take more memory than a small tree.
+            var characters = Math.Max(document.Content.Length, NodeCharacters * tree.Nodes);
+            Keep(path, known, new(revision, tree, characters + (path.Selector.HeldBytes / 9)));
         }
 
         return tree;

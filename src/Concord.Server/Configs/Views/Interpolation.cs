@@ -79,8 +79,14 @@ internal sealed class Interpolation
 
         public int At { get; set; }
 
-        /// <summary>The value, and above it the names of the references that are not closed yet.</summary>
-        public Stack<(StringBuilder Output, int Start)> Parts { get; } = new([(new(), 0)]);
+        /// <summary>
+        /// The value, followed by the names of the references that are not closed yet. They share one builder, because
+        /// all keys of a view may wait at once.
+        /// </summary>
+        public StringBuilder Output { get; } = new();
+
+        /// <summary>Where each of these parts begins, in the output and in the text.</summary>
+        public Stack<(int Offset, int Start)> Parts { get; } = new([(0, 0)]);
     }
 
     /// <summary>Fills in all references. The values are in the order of the settings.</summary>
@@ -224,7 +230,7 @@ internal sealed class Interpolation
                     return;
                 }
 
-                frame.Parts.Push((new(), frame.At));
+                frame.Parts.Push((frame.Output.Length, frame.At));
             }
             else
             {
@@ -245,7 +251,7 @@ internal sealed class Interpolation
             return;
         }
 
-        (_states[frame.Setting], _values[frame.Setting]) = (State.Resolved, frame.Parts.Peek().Output.ToString());
+        (_states[frame.Setting], _values[frame.Setting]) = (State.Resolved, frame.Output.ToString());
         _frames.RemoveAt(_frames.Count - 1);
     }
 
@@ -254,9 +260,9 @@ internal sealed class Interpolation
     /// </summary>
     private bool Close(Frame frame)
     {
-        var (name, start) = frame.Parts.Peek();
+        var (offset, start) = frame.Parts.Peek();
         var written = ConfigNames.Shorten(frame.Text[start..frame.At]);
-        var exists = TryFind(name.ToString(), out var target);
+        var exists = TryFind(frame.Output.ToString(offset, frame.Output.Length - offset), out var target);
         if (!exists || !MayReferTo(frame.Setting, target))
         {
             Fail(
@@ -292,7 +298,7 @@ internal sealed class Interpolation
     private bool Take(Frame frame, int target)
     {
         frame.At++;
-        frame.Parts.Pop();
+        frame.Output.Length = frame.Parts.Pop().Offset;
         return Append(frame, _values[target]);
     }
 
@@ -325,8 +331,8 @@ internal sealed class Interpolation
     /// <summary>The size is checked before anything is copied.</summary>
     private bool Append(Frame frame, ReadOnlySpan<char> text)
     {
-        var output = frame.Parts.Peek().Output;
-        if (output.Length + text.Length > ConfigLimits.InterpolatedCharacters)
+        var output = frame.Output;
+        if (output.Length - frame.Parts.Peek().Offset + text.Length > ConfigLimits.InterpolatedCharacters)
         {
             Fail(
                 ConfigErrorCode.TooLarge,
@@ -363,7 +369,13 @@ internal sealed class Interpolation
             chain.Count <= 12 ? string.Join(" → ", chain) : $"{string.Join(" → ", chain.Take(10))} → … → {chain[^1]}";
         while (_frames.Count > start)
         {
-            Fail(ConfigErrorCode.UnresolvedReference, $"it refers to itself: {shown}.");
+            // A circle may have all keys of the view, and a copy of its text for each would fill the memory.
+            Fail(
+                ConfigErrorCode.UnresolvedReference,
+                chain.Count <= 12 || _problems.Count < ConfigLimits.ProblemsListed
+                    ? $"it refers to itself: {shown}."
+                    : "it refers to itself."
+            );
         }
     }
 

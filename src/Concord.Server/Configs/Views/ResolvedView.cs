@@ -34,6 +34,9 @@ internal sealed class ResolvedView
     /// <summary>How many copies of the text are in memory: as strings, and encoded for followers.</summary>
     private const int CopiesOfText = 4;
 
+    /// <summary>An escape of JSON makes a character five bytes longer, in the whole view and in its changes.</summary>
+    private const int EscapeBytes = 10;
+
     private ResolvedView(
         ViewKey key,
         ViewLayers layers,
@@ -54,7 +57,10 @@ internal sealed class ResolvedView
             EmptyBytes
             + (BytesPerKeyCharacter * key.Text.Length)
             + (NodeBytes * ((long)tree.Nodes + parts + (2 * problems.Count)))
-            + (CopiesOfText * textBytes);
+            + (CopiesOfText * textBytes)
+            + settings.Sum(ExtraBytes)
+            + layers.Selectors.Sum(static selector => (long)selector.HeldBytes)
+            + problems.Sum(static problem => (long)sizeof(char) * problem.Message.Length);
     }
 
     public ViewKey Key { get; }
@@ -71,6 +77,9 @@ internal sealed class ResolvedView
 
     /// <summary>The memory that the view needs, roughly.</summary>
     public long HeldBytes { get; }
+
+    /// <summary>Stands for this object where it must not be kept in memory.</summary>
+    public object Token { get; } = new();
 
     public long Release => Layers.Release;
 
@@ -222,6 +231,22 @@ internal sealed class ResolvedView
                         $"… and {Problems.Count - ConfigLimits.ProblemsListed} more."
                     )
                 );
+
+    /// <summary>The text as written is kept too, and its references may be far longer than their values.</summary>
+    private static long ExtraBytes(ResolvedSetting setting) =>
+        (ReferenceEquals(setting.Value, setting.Raw.Text) ? 0 : sizeof(char) * setting.Raw.Text.Length)
+        + (EscapeBytes * (Escapes(setting.Key) + Escapes(setting.Value)));
+
+    private static long Escapes(string text)
+    {
+        var count = 0;
+        foreach (var one in text)
+        {
+            count += (char.IsControl(one) && one is not ('\n' or '\r' or '\t')) || char.IsSurrogate(one) ? 1 : 0;
+        }
+
+        return count;
+    }
 
     private static void CheckSize(ConfigNode tree)
     {

@@ -23,7 +23,8 @@ internal sealed class ViewRenderer
 
     /// <exception cref="ConfigException">The format cannot be rendered.</exception>
     public static string Render(ResolvedView view, ConfigFormat format) =>
-        view.Settings.Sum(static one => Escaped(one.Key) + Escaped(one.Value)) <= ConfigLimits.DifferenceCharacters
+        view.Settings.Sum(static one => Escaped(one.Key) + Escaped(one.Value)) + Indentation(view.Tree, format, 0)
+        <= ConfigLimits.DifferenceCharacters
             ? Render(view.Tree, view.Settings, format)
             : throw new ConfigException(
                 new ConfigError(
@@ -55,6 +56,13 @@ internal sealed class ViewRenderer
             }
         );
     }
+
+    /// <summary>Each group has an indented line in YAML and two in JSON, also if its name is short.</summary>
+    private static long Indentation(ConfigNode node, ConfigFormat format, int depth) =>
+        format == ConfigFormat.Properties
+            ? 0
+            : ((format == ConfigFormat.Json && node.Children.Count > 0 ? 4 : 2) * depth)
+                + node.Children.Sum(child => Indentation(child, format, depth + 1));
 
     /// <summary>The length of a text if each character that may need an escape gets one.</summary>
     private static long Escaped(string text) =>
