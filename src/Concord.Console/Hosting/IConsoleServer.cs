@@ -1,4 +1,5 @@
 using Concord.WebConsole.Identity;
+using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.AspNetCore.Http;
@@ -46,6 +47,9 @@ public interface IConsoleServer
     /// <summary>Counts memory that a page is about to use. A negative number gives it back.</summary>
     /// <exception cref="RpcException">There is no room for it.</exception>
     void Count(HttpContext http, long bytes);
+
+    /// <summary>Stops counting an answer of <see cref="ApiFor"/> that the page no longer keeps.</summary>
+    void Forget(HttpContext http, IMessage answer);
 
     /// <summary>
     /// Runs the rendering of a page when it is its turn. Only a few run at once, so memory that a page does not count

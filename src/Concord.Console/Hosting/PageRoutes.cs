@@ -70,7 +70,22 @@ public sealed class PageRoutes
         catch (RpcException e) when (!http.Response.HasStarted)
         {
             // There is no room for the page that gives the form back.
-            await ShowAsync(visit, PageProblem.Of(e));
+            await ShowBrieflyAsync(visit, PageProblem.Of(e));
+        }
+    }
+
+    private static async Task ShowBrieflyAsync(Visit visit, PageProblem problem)
+    {
+        try
+        {
+            await ShowAsync(visit, problem);
+        }
+        catch (RpcException)
+        {
+            // Each page repeats its address, so a long address can leave no room even for this page.
+            visit.Http.Response.StatusCode = problem.Status;
+            visit.Http.Response.ContentType = "text/plain; charset=utf-8";
+            await visit.Http.Response.WriteAsync(problem.Message, visit.Aborted);
         }
     }
 

@@ -11,8 +11,8 @@ internal sealed class PageText(Action<long> count) : TextWriter
 {
     private const int PartCharacters = 8 * 1024;
 
-    /// <summary>The first parts are not counted, so a page can always report a lack of memory.</summary>
-    private const int FreeParts = 8;
+    /// <summary>The first part is not counted, so a short page can report a lack of memory.</summary>
+    private const int FreeParts = 1;
 
     private readonly List<byte[]> _parts = [];
     private readonly char[] _pending = new char[PartCharacters];

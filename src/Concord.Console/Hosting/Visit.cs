@@ -25,6 +25,7 @@ public sealed class Visit
     private readonly string? _session;
     private string? _token;
     private long _renderingBytes;
+    private RpcException? _refusal;
 
     internal Visit(ConsoleHost host, HttpContext http, Visitor visitor, string? session)
     {
@@ -126,25 +127,46 @@ public sealed class Visit
     /// <exception cref="RpcException">There is no room for it.</exception>
     internal void CountWhileRendering(long bytes)
     {
-        Server.Count(Http, bytes);
+        try
+        {
+            Server.Count(Http, bytes);
+        }
+        catch (RpcException e)
+        {
+            _refusal = e;
+            throw;
+        }
+
         _renderingBytes += bytes;
     }
 
     private async Task<IReadOnlyList<byte[]>> RenderAsync(Dictionary<string, object?> parameters)
     {
         var textBytes = 0L;
+        _refusal = null;
         try
         {
-            await using var text = new PageText(bytes =>
+            IReadOnlyList<byte[]> parts = [];
+            await Server.RenderInTurnAsync(Http, Visitor.User, async () =>
             {
-                textBytes += bytes;
-                CountWhileRendering(bytes);
+                // The writer has a buffer, so a page that still waits has no writer.
+                await using var text = new PageText(bytes =>
+                {
+                    CountWhileRendering(bytes);
+                    textBytes += bytes;
+                });
+                await _host.RenderAsync<Shared.Root>(parameters, text);
+                parts = text.Parts;
             });
-            await Server.RenderInTurnAsync(Http, Visitor.User, () => _host.RenderAsync<Shared.Root>(parameters, text));
 
             // The text stays counted until the client has read it.
             _renderingBytes -= textBytes;
-            return text.Parts;
+            return parts;
+        }
+        catch (Exception) when (_refusal is { } refusal)
+        {
+            // A refusal interrupts the renderer, which may then fail with another error.
+            throw refusal;
         }
         finally
         {

@@ -10,6 +10,9 @@ internal static class Authors
 
     private const string Cookie = "concord-author";
 
+    /// <summary>The API refuses longer names. The memory of a long cookie would not be counted.</summary>
+    private const int CharactersMax = 200;
+
     /// <summary>What the visitor has just typed, or gave earlier.</summary>
     public static string Of(Visit visit) =>
         HttpMethods.IsPost(visit.Http.Request.Method) && visit.Form(Field) is { Length: > 0 } typed
@@ -22,7 +25,7 @@ internal static class Authors
     public static string Take(Visit visit)
     {
         var name = visit.Form(Field).Trim();
-        if (name.Length > 0)
+        if (name.Length is > 0 and <= CharactersMax)
         {
             visit.Http.Response.Cookies.Append(
                 Cookie,

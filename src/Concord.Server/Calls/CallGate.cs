@@ -26,6 +26,9 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// </summary>
     private const long Http1Bytes = (64 << 10) - CallMemory.BytesPerCall;
 
+    /// <summary>The memory of a parameter of the query or of a cookie, once it is parsed.</summary>
+    private const long ParameterBytes = 128;
+
     /// <summary>The routes with <see cref="OperatorPort.Served"/>, for use before routing.</summary>
     private static readonly PathString[] OperatorPaths = ["/health", "/livez", "/readyz", "/metrics"];
 
@@ -58,7 +61,18 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         var stream = http.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId;
         var target = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         streams.Weigh(stream, HeaderBytes(http.Request.Headers) + (2L * sizeof(char) * target.Length));
-        await next(http).ConfigureAwait(false);
+        try
+        {
+            await next(http).ConfigureAwait(false);
+        }
+        finally
+        {
+            // The stream keeps its features while the end of the answer waits, but these counted only with the call.
+            Drop<IFormFeature>(http);
+            Drop<IQueryFeature>(http);
+            Drop<IRequestCookiesFeature>(http);
+        }
+
         switch (http.Response.BodyWriter)
         {
             // An error of gRPC has only headers. They wait like a body if the client does not read.
@@ -72,6 +86,15 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
             case { CanGetUnflushedBytes: true, UnflushedBytes: var bytes }:
                 streams.WeighAnswer(stream, bytes, bytes);
                 break;
+        }
+    }
+
+    private static void Drop<TFeature>(HttpContext http)
+        where TFeature : class
+    {
+        if (http.Features.Get<TFeature>() is not null)
+        {
+            http.Features.Set<TFeature>(null);
         }
     }
 
@@ -113,7 +136,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         var isGrpc = GrpcRefusal.IsGrpc(http.Request);
         var share = ShareOf(http, room);
         var address = share.Address;
-        if (!share.TryBegin(HeaderBytes(http.Request.Headers)))
+        if (!share.TryBegin(HeaderBytes(http.Request.Headers) + ParsedBytes(http.Request)))
         {
             _log.CallRefused(address, room.Taken, room.Most);
             await RefuseAsync(http, () => RefuseAsync(http, isGrpc)).ConfigureAwait(false);
@@ -260,6 +283,19 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
 
     private static CallReservation ShareOf(HttpContext http, CallMemory room) =>
         new(room, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http));
+
+    /// <summary>The memory of the query and the cookies after the call has read them.</summary>
+    private static long ParsedBytes(HttpRequest request)
+    {
+        var query = request.QueryString.Value.AsSpan();
+        var bytes = ((long)sizeof(char) * query.Length) + (ParameterBytes * query.Count('&'));
+        foreach (var cookies in request.Headers.Cookie)
+        {
+            bytes += ParameterBytes * (1 + cookies.AsSpan().CountAny(';', ','));
+        }
+
+        return bytes;
+    }
 
     /// <summary>The size of the headers in memory: two bytes for each character.</summary>
     private static long HeaderBytes(IHeaderDictionary headers)

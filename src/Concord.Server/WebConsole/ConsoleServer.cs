@@ -13,6 +13,7 @@ using Concord.Server.Settings;
 using Concord.Store;
 using Concord.WebConsole.Hosting;
 using Concord.WebConsole.Identity;
+using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.AspNetCore.DataProtection.Repositories;
@@ -71,6 +72,8 @@ internal sealed class ConsoleServer(
     public CallInvoker ApiFor(HttpContext http) => Api.Intercept(PageMemory.Of(http));
 
     public void Count(HttpContext http, long bytes) => PageMemory.Of(http).Count(bytes);
+
+    public void Forget(HttpContext http, IMessage answer) => Count(http, -PageMemory.BytesOf(answer));
 
     public async Task RenderInTurnAsync(HttpContext http, string? user, Func<Task> render)
     {

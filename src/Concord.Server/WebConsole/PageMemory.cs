@@ -1,5 +1,5 @@
+using System.Collections;
 using Concord.Server.Calls;
-using Concord.Server.Http.Grpc;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -7,13 +7,19 @@ using Grpc.Core.Interceptors;
 namespace Concord.Server.WebConsole;
 
 /// <summary>
-/// Counts the long answers that a page gets from the API. The page keeps them while it waits for its other calls and
-/// for its client.
+/// Counts the answers that a page gets from the API. The page keeps them while it waits for its other calls, for its
+/// turn and for its client. Short answers count too, because a page may have many of them.
 /// </summary>
 internal sealed class PageMemory(HttpContext http) : Interceptor
 {
-    /// <summary>The objects of a message take about this many times its size.</summary>
+    /// <summary>A message and what a page makes of it take about this many times its size.</summary>
     private const int Copies = 6;
+
+    /// <summary>The memory of a message or list without its content, and of a text without its characters.</summary>
+    private const int ObjectBytes = 40;
+
+    /// <summary>The same for a map, and for each of its entries.</summary>
+    private const int MapBytes = 120;
 
     private readonly CallReservation? _share = http.Features.Get<CallReservation>();
 
@@ -30,6 +36,9 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
         http.Features.Set(memory);
         return memory;
     }
+
+    /// <summary>The objects of many short fields take far more than <see cref="Copies"/> provides for.</summary>
+    public static long BytesOf(IMessage answer) => Math.Max((long)Copies * answer.CalculateSize(), Objects(answer));
 
     /// <exception cref="RpcException">There is no room for so many more bytes.</exception>
     public void Count(long bytes)
@@ -60,12 +69,44 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
 
     private async Task<TResponse> CountAsync<TResponse>(Task<TResponse> answering)
     {
-        var answer = await answering;
-        if ((answer as IMessage)?.CalculateSize() is > LeanCall.SmallBytes and int bytes)
+        TResponse answer;
+        try
         {
-            Count((long)Copies * bytes);
+            answer = await answering;
+        }
+        catch (RpcException e)
+        {
+            // The details of a conflict have the values that collide.
+            Count(Copies * e.Trailers.Where(static one => one.IsBinary).Sum(static one => one.ValueBytes.LongLength));
+            throw;
         }
 
+        Count(answer is IMessage message ? BytesOf(message) : 0);
         return answer;
     }
+
+    private static long Objects(object? value) =>
+        value switch
+        {
+            string { Length: > 0 } text => ObjectBytes + ((long)sizeof(char) * text.Length),
+            ByteString { Length: > 0 } bytes => ObjectBytes + bytes.Length,
+            IDictionary map => (MapBytes * (map.Count + 1L)) + Elements(map.Keys) + Elements(map.Values),
+            IList list => ObjectBytes + Elements(list),
+            IMessage message => Fields(message),
+            _ => 0,
+        };
+
+    private static long Fields(IMessage message)
+    {
+        var bytes = (long)ObjectBytes;
+        foreach (var field in message.Descriptor.Fields.InDeclarationOrder())
+        {
+            bytes += sizeof(long) + Objects(field.Accessor.GetValue(message));
+        }
+
+        return bytes;
+    }
+
+    private static long Elements(ICollection elements) =>
+        elements.Count == 0 ? 0 : elements.Cast<object>().Sum(Objects);
 }

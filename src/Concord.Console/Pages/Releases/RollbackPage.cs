@@ -116,12 +116,19 @@ internal static class RollbackPage
         do
         {
             var found = await visit.Configs.ListReleasesAsync(asked, cancellationToken: visit.Aborted);
+            var known = later.Count;
             later.AddRange(
                 found.Releases.Where(one =>
                     one.Number > undone
                     && one.Items.Any(item => places.Contains((item.Id.Application, item.Id.Environment)))
                 )
             );
+            if (later.Count == known)
+            {
+                // Otherwise a long history would leave no room for the page.
+                visit.Server.Forget(visit.Http, found);
+            }
+
             asked.Before = found is { More: true, Releases: [.., var oldest] } ? oldest.Number : 0;
         } while (asked.Before > undone && later.Count < LaterShown);
 

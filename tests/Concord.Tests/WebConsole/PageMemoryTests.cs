@@ -1,0 +1,93 @@
+using System.Net;
+using System.Text;
+using Concord.Protocol.V1;
+using Concord.Server.Calls;
+using Concord.Server.WebConsole;
+using Concord.Tests.Auth;
+using Concord.Tests.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Concord.Tests.WebConsole;
+
+/// <summary>Thousands of pages can wait for their turn or their client. What they keep meanwhile must count.</summary>
+public sealed class PageMemoryTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Many_short_answers_count_together()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        var value = Convert.ToBase64String(Encoding.UTF8.GetBytes(new string('v', 15_000)));
+        for (var i = 0; i < 11; i++)
+        {
+            using var put = new StringContent(
+                $$"""{"key":"aw==","value":"{{value}}"}""",
+                Encoding.UTF8,
+                "application/json"
+            );
+            using var saved = await http.PostAsync("/v3/kv/put", put, Cancellation);
+            saved.EnsureSuccessStatusCode();
+        }
+
+        await RequireRefusalAsync(server, http, "/console/keys/key?key=k", 600_000, HttpStatusCode.UnprocessableEntity);
+    }
+
+    [Fact]
+    public void An_answer_of_short_fields_counts_with_its_objects()
+    {
+        var answer = new ServiceSummary { Tags = { Enumerable.Repeat("t", 1000) } };
+
+        Assert.InRange(PageMemory.BytesOf(answer), 32_000, 64_000);
+    }
+
+    [Theory]
+    [InlineData(1500, 0)]
+    [InlineData(0, 1500)]
+    public async Task Parameters_and_cookies_count(int parameters, int cookies)
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        http.DefaultRequestHeaders.Add("Cookie", string.Join(';', Enumerable.Repeat("a=1", cookies + 1)));
+        var path = "/console/signin?" + string.Join('&', Enumerable.Repeat('a', parameters));
+
+        await RequireRefusalAsync(server, http, path, 300_000, HttpStatusCode.TooManyRequests);
+    }
+
+    [Fact]
+    public async Task A_page_is_refused_as_plain_text_if_the_page_of_the_refusal_is_too_long()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+
+        // Each of these characters becomes six in the page.
+        var path = "/console/signin?" + new string('+', 4000);
+
+        await RequireRefusalAsync(server, http, path, 170_000, HttpStatusCode.UnprocessableEntity);
+    }
+
+    private static async Task RequireRefusalAsync(
+        AuthServer server,
+        HttpClient http,
+        string path,
+        long roomBytes,
+        HttpStatusCode refusal
+    )
+    {
+        using var whole = await http.GetAsync(path, Cancellation);
+        Assert.Equal(HttpStatusCode.OK, whole.StatusCode);
+
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
+        memory.Give("others", roomBytes - memory.Most);
+
+        using var refused = await http.GetAsync(path, Cancellation);
+        Assert.Equal(refusal, refused.StatusCode);
+        Assert.Contains(
+            CallGate.Message,
+            await refused.Content.ReadAsStringAsync(Cancellation),
+            StringComparison.Ordinal
+        );
+    }
+}
