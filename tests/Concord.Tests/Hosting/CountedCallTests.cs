@@ -390,6 +390,29 @@ public sealed class CountedCallTests
     }
 
     [Fact]
+    public void A_request_counts_with_its_fields()
+    {
+        var many = new Concord.Protocol.V1.WatchEventsRequest { Names = { Enumerable.Repeat("a", 1000) } };
+
+        var parsed = MessageFields.Parse(MessageFields.ParserOfKnown(many), new(many.ToByteArray()));
+
+        Assert.True(MessageFields.BytesOf(parsed) > 32 * many.Names.Count);
+    }
+
+    [Fact]
+    public async Task Json_values_that_are_not_objects_are_refused_before_they_are_made()
+    {
+        var http = new Microsoft.AspNetCore.Http.DefaultHttpContext();
+        http.Request.Body = new MemoryStream("0 0 0 "u8.ToArray());
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var requests = new Concord.Server.Etcd.Json.HttpExchange(http)
+            .RequestsAsync(cancellation)
+            .GetAsyncEnumerator(cancellation);
+
+        await Assert.ThrowsAsync<System.Text.Json.JsonException>(async () => await requests.MoveNextAsync());
+    }
+
+    [Fact]
     public async Task Long_headers_count()
     {
         await using var server = await StartAsync(isAccessChecked: true);

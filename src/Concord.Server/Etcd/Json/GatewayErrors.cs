@@ -41,5 +41,5 @@ internal sealed record GatewayError(
 
 [JsonSerializable(typeof(GatewayError))]
 [JsonSerializable(typeof(JsonElement))]
-[JsonSourceGenerationOptions]
+[JsonSourceGenerationOptions(Converters = [typeof(RequestObjects)])]
 internal sealed partial class GatewayJson : JsonSerializerContext;

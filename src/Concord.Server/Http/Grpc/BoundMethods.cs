@@ -62,7 +62,7 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
                 return false;
             }
 
-            count(http, ((IMessage)input.Current).CalculateSize());
+            count(http, MessageFields.BytesOf((IMessage)input.Current));
             return true;
         }
     }
@@ -170,7 +170,7 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
         private TRequest Counted<TRequest>(TRequest request, ServerCallContext call)
             where TRequest : class
         {
-            count(call.GetHttpContext(), ((IMessage)request).CalculateSize());
+            count(call.GetHttpContext(), MessageFields.BytesOf((IMessage)request));
             return request;
         }
 
@@ -219,7 +219,8 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
                     return bytes.PayloadLength <= MessageFields.ShortBytes
                         ? read(bytes)
                         : (TRequest)
-                            (parser ??= MessageFields.ParserOfKnown(empty)).ParseFrom(
+                            MessageFields.Parse(
+                                parser ??= MessageFields.ParserOfKnown(empty),
                                 bytes.PayloadAsReadOnlySequence()
                             );
                 }

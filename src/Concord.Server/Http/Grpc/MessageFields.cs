@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Concord.Server.Settings;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -19,6 +20,15 @@ internal static class MessageFields
     /// <summary>The parser refuses deeper messages.</summary>
     private const int DepthMax = 100;
 
+    /// <summary>A short text or a small message in a list takes about this much.</summary>
+    private const int FieldBytes = 64;
+
+    /// <summary>The objects of so many fields are part of the fixed cost of a call.</summary>
+    private const int FewFields = 128;
+
+    /// <summary>The number of fields of each request that has many. The parser does not know the call.</summary>
+    private static readonly ConditionalWeakTable<IMessage, StrongBox<int>> Counts = [];
+
     /// <summary>The objects of this many fields take about a tenth of the memory.</summary>
     public static long Most { get; } = ProcessLimits.MemoryBytes / 2048;
 
@@ -31,6 +41,25 @@ internal static class MessageFields
     /// </summary>
     /// <param name="empty">Any message of the same type.</param>
     public static MessageParser ParserOfKnown(IMessage empty) => empty.Descriptor.Parser.WithDiscardUnknownFields(true);
+
+    /// <summary>Parses a request, and remembers its number of fields for <see cref="BytesOf"/>.</summary>
+    public static IMessage Parse(MessageParser parser, ReadOnlySequence<byte> bytes)
+    {
+        var request = parser.ParseFrom(bytes);
+        if (Count(bytes, request.Descriptor, 0) is > FewFields and var count)
+        {
+            Counts.Add(request, new((int)Math.Min(count, Most)));
+        }
+
+        return request;
+    }
+
+    /// <summary>The memory of a request, which its call keeps until it ends.</summary>
+    public static int BytesOf(IMessage request)
+    {
+        var fields = Counts.TryGetValue(request, out var count) ? count.Value : 0;
+        return (int)Math.Min(int.MaxValue, request.CalculateSize() + ((long)FieldBytes * fields));
+    }
 
     /// <summary>It counts up to the first fault, which the parser will report.</summary>
     private static long Count(ReadOnlySequence<byte> message, MessageDescriptor type, int depth)
