@@ -17,13 +17,8 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
     /// <summary>Refuses a document that is too large to store.</summary>
     public static ConfigDocument From(ConfigFormat format, string content)
     {
-        var bytes = KeyText.Bytes(content);
-        return bytes <= ConfigLimits.DocumentBytes
-            ? new(format, WithoutMark(content))
-            : throw DocumentTree.TooLarge(
-                $"The document has {bytes} bytes; at most {ConfigLimits.DocumentBytes} are allowed.",
-                "Divide it into several configurations, or keep large data elsewhere and put its address here."
-            );
+        CheckSize(KeyText.Bytes(content));
+        return new(format, WithoutMark(content));
     }
 
     /// <summary>Reads the document.</summary>
@@ -35,6 +30,8 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
     public ConfigNode Parse(string name, bool isNew = false)
     {
         LongWork.Step();
+        // Users who may edit can write the key of a draft themselves, with a longer text.
+        CheckSize(Text.Length);
         var (text, tree) = (Text, new DocumentTree(KeepsReferences is true, isNew));
         if (Format == ConfigFormat.Text)
         {
@@ -70,6 +67,17 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
                 1,
                 1,
                 e
+            );
+        }
+    }
+
+    internal static void CheckSize(int bytes)
+    {
+        if (bytes > ConfigLimits.DocumentBytes)
+        {
+            throw DocumentTree.TooLarge(
+                $"The document has {bytes} bytes; at most {ConfigLimits.DocumentBytes} are allowed.",
+                "Divide it into several configurations, or keep large data elsewhere and put its address here."
             );
         }
     }

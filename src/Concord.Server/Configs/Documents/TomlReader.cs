@@ -17,11 +17,7 @@ internal sealed class TomlReader
 
     public static ConfigNode Read(string text, DocumentTree tree)
     {
-        if (tree.IsNew)
-        {
-            TomlSize.Check(text);
-        }
-
+        TomlSize.Check(text, tree.IsNew ? Model.ConfigLimits.TomlParts : Model.ConfigLimits.StoredTomlParts);
         var document = Parse(text);
         if (document.Diagnostics.FirstOrDefault(static one => one.Kind == DiagnosticMessageKind.Error) is { } fault)
         {

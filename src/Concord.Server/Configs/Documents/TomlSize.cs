@@ -18,7 +18,7 @@ internal static class TomlSize
     private const int ErrorsMax = 1000;
 
     /// <exception cref="ConfigException">The text is too large, or has very many errors.</exception>
-    public static void Check(string text)
+    public static void Check(string text, int partsMax = ConfigLimits.TomlParts)
     {
         for (
             var length = StepCharacters;
@@ -27,13 +27,13 @@ internal static class TomlSize
         )
         {
             LongWork.Step();
-            Measure(Beginning(text, length));
+            Measure(Beginning(text, length), partsMax);
         }
     }
 
     /// <summary>This is a method of its own, so that the tree is garbage before the next one is made.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void Measure(string text)
+    private static void Measure(string text, int partsMax)
     {
         var document = TomlReader.Parse(text);
         if (document.Diagnostics.Count > ErrorsMax)
@@ -47,10 +47,10 @@ internal static class TomlSize
             );
         }
 
-        if (Parts(document) > ConfigLimits.TomlParts)
+        if (Parts(document) > partsMax)
         {
             throw DocumentTree.TooLarge(
-                $"The document has more than {ConfigLimits.TomlParts} names, values, signs and comments.",
+                $"The document has more than {partsMax} names, values, signs and comments.",
                 "Divide it into several configurations."
             );
         }

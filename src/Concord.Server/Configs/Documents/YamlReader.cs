@@ -52,22 +52,23 @@ internal sealed class YamlReader
         }
     }
 
+    public static void CheckTags(DocumentStart start, int charactersMax)
+    {
+        if (start.Tags?.Any(tag => tag.Prefix.Length > charactersMax) is true)
+        {
+            throw DocumentTree.TooLarge(
+                $"The prefix in a %TAG line has more than {charactersMax} characters.",
+                "Remove the line, or shorten it."
+            );
+        }
+    }
+
     private ConfigNode ReadDocument()
     {
         _parser.Consume<StreamStart>();
         if (_parser.TryConsume<DocumentStart>(out var first))
         {
-            if (
-                _tree.IsNew
-                && first.Tags?.Any(static tag => tag.Prefix.Length > ConfigLimits.TagPrefixCharacters) is true
-            )
-            {
-                throw DocumentTree.TooLarge(
-                    $"The prefix in a %TAG line has more than {ConfigLimits.TagPrefixCharacters} characters.",
-                    "Remove the line, or shorten it."
-                );
-            }
-
+            CheckTags(first, _tree.IsNew ? ConfigLimits.TagPrefixCharacters : ConfigLimits.StoredTagPrefixCharacters);
             var top = Compose(0);
             _parser.Consume<DocumentEnd>();
             if (_parser.TryConsume<DocumentStart>(out var second))

@@ -57,8 +57,18 @@ internal static partial class CopiedValues
         var marked = DocumentEditor.EditUnchecked(document, name, texts, removed).Text;
         // The editor puts '<<' in quotes, which makes it an ordinary key.
         marked = inherited.Count == 0 ? marked : QuotedMergeKey().Replace(marked, YamlEditor.MergeKey);
-        var text = Placeholder().Replace(marked, match => literals.GetValueOrDefault(match.Value, match.Value));
+        var written = 0L;
+        var text = Placeholder().Replace(marked, Literal);
         return ConfigDocument.From(document.Format, text) with { KeepsReferences = document.KeepsReferences };
+
+        // The document itself may have the text of a placeholder, any number of times.
+        string Literal(Match match)
+        {
+            var literal = literals.GetValueOrDefault(match.Value, match.Value);
+            written += literal.Length;
+            DocumentEditor.CheckWritten(written);
+            return literal;
+        }
 
         void SetLiteral(string key, string literal)
         {

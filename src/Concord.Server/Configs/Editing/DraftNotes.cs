@@ -80,7 +80,8 @@ internal static class DraftNotes
             );
         }
 
-        notes.AddRange(HiddenGroups.Notes(state, path, tree, keys).Distinct());
+        // A document may have thousands of lower layers.
+        notes.AddRange(HiddenGroups.Notes(state, path, tree, keys).Distinct().Take(ConfigLimits.ProblemsListed));
         return notes;
     }
 

@@ -147,13 +147,18 @@ internal static partial class DraftReferences
             return false;
         }
 
-        var names = Reference()
-            .Matches(document.Content)
-            .Select(static match => match.Groups[1].Value)
-            .Distinct()
-            .ToList();
+        var names = Names(document.Content).Distinct().ToList();
         return !Views(state, path, document)
             .Any(view => Interpolation.HasAny(view.Settings.Select(static setting => setting.Key), names));
+    }
+
+    /// <summary>A collection of matches would keep several objects for each reference.</summary>
+    private static IEnumerable<string> Names(string text)
+    {
+        for (var match = Reference().Match(text); match.Success; match = match.NextMatch())
+        {
+            yield return match.Groups[1].Value;
+        }
     }
 
     /// <summary>What the services would see if all drafts of the application were published with this one.</summary>

@@ -56,9 +56,14 @@ internal sealed class YamlSyntax
         {
             var parser = new Parser(new Scanner(new StringReader(text), skipComments: true));
             parser.Consume<StreamStart>();
-            return
-                !parser.TryConsume<DocumentStart>(out _)
-                || (parser.Accept<ScalarEvent>(out var scalar) && scalar.Value.Length == 0)
+            if (!parser.TryConsume<DocumentStart>(out var start))
+            {
+                return null;
+            }
+
+            // The reader accepts longer prefixes in stored documents. It keeps no tags, but the nodes here do.
+            YamlReader.CheckTags(start, Model.ConfigLimits.TagPrefixCharacters);
+            return parser.Accept<ScalarEvent>(out var scalar) && scalar.Value.Length == 0
                 ? null
                 : ReadNode(parser, 0, field);
         }

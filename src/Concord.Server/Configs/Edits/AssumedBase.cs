@@ -17,6 +17,15 @@ internal static class AssumedBase
     /// <summary>Each release has to be parsed, so the search ends here.</summary>
     private const int ReleasesMax = 50;
 
+    /// <summary>
+    /// The search also ends when the changed keys take so much memory, because each release may have keys of its own.
+    /// It is enough for some 80,000 usual ones.
+    /// </summary>
+    private const int ChangesBytesMax = 16 << 20;
+
+    /// <summary>The memory of a changed key in addition to its text.</summary>
+    private const int KeyBytes = 80;
+
     /// <summary>The release whose text is most similar to the document.</summary>
     /// <param name="Differences">In how many keys the document differs. 0: somebody puts an old version back.</param>
     /// <param name="Since">The keys that have changed since that release.</param>
@@ -59,8 +68,9 @@ internal static class AssumedBase
         var lastChanges = new Dictionary<string, (long Release, bool IsOfOthers)>(KeyText.Identity);
         var undone = new Dictionary<string, long>(KeyText.Identity);
         var byOthers = false;
+        var changesBytes = 0L;
         Copied? best = null;
-        for (int i = 1, last = ReleasesBeyond; i < releases.Count && i <= last; i++)
+        for (int i = 1, last = ReleasesBeyond; i < releases.Count && i <= last && changesBytes <= ChangesBytesMax; i++)
         {
             var isOfOthers =
                 People.Others(state.Rights, WritersOf(state, head.Path, releases[i - 1]), author).Count > 0;
@@ -72,7 +82,14 @@ internal static class AssumedBase
             }
 
             var since = DocumentMerge.Changes(old, now);
-            since.ForEach(key => lastChanges.TryAdd(key, (releases[i - 1], isOfOthers)));
+            foreach (var key in since)
+            {
+                if (lastChanges.TryAdd(key, (releases[i - 1], isOfOthers)))
+                {
+                    changesBytes += KeyBytes + (sizeof(char) * key.Length);
+                }
+            }
+
             if (document is null)
             {
                 continue;

@@ -64,7 +64,8 @@ internal sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[]
         return one == other || (one != before && other != before && (one with { Shape = other.Shape }) == other);
     }
 
-    public Dictionary<string, Written> Of(ConfigDocument? document)
+    /// <param name="charactersMax">The limit for the full keys of all groups and values together.</param>
+    public Dictionary<string, Written> Of(ConfigDocument? document, long charactersMax = long.MaxValue)
     {
         if (path.IsImports || document is null)
         {
@@ -72,11 +73,18 @@ internal sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[]
         }
 
         var settings = new Dictionary<string, Written>(KeyText.Identity);
+        var characters = 0L;
         Add(document.Parse(path.Name), null, "");
         return _isYaml ? MarkInherited(settings, document) : settings;
 
         void Add(ConfigNode node, string? key, string groups)
         {
+            characters += key?.Length ?? 0;
+            if (characters > charactersMax)
+            {
+                throw DocumentTree.TooLarge("The keys of the document are too long to merge it.", "Shorten them.");
+            }
+
             if (key is not null && (node.Value is not null || node.IsEmpty))
             {
                 var value = node.Value ?? node.Emptiness();

@@ -68,11 +68,13 @@ internal static class DocumentMerge
             your;
         try
         {
-            (old, their, your) = (settings.Of(before), settings.Of(theirs), settings.Of(yours));
+            old = settings.Of(before, ConfigLimits.MergedKeyCharacters);
+            their = settings.Of(theirs, ConfigLimits.MergedKeyCharacters);
+            your = settings.Of(yours, ConfigLimits.MergedKeyCharacters);
         }
         catch (ConfigException)
         {
-            // Another version of the server stored a text that this one cannot read.
+            // Another version of the server stored a text that this one cannot read, or the keys are too long.
             return new(null, [], [new("", Whole(before), Whole(theirs), Whole(yours))]);
         }
 

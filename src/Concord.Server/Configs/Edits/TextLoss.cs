@@ -23,6 +23,12 @@ internal enum LossKind
 /// <param name="Change">For people.</param>
 internal sealed partial record TextLoss(LossKind Kind, string Change)
 {
+    /// <summary>
+    /// Pieces that differ between two texts. Each takes some hundred bytes in several lists. A writer who changes every
+    /// line of the largest usual document causes half as many.
+    /// </summary>
+    private const int StepsMax = 100_000;
+
     /// <summary>A document, and the words in the names and values of the keys that its writer has changed.</summary>
     public sealed record Side(ConfigDocument Document, HashSet<string> Words)
     {
@@ -67,10 +73,18 @@ internal sealed partial record TextLoss(LossKind Kind, string Change)
         string[][] spaced = [Pieces(before), Pieces(host.Document), Pieces(guest.Document), Pieces(merged)];
         var bare = Array.ConvertAll(spaced, static pieces => pieces.Where(IsText).Select(Bare).ToArray());
         var content = Array.ConvertAll(bare, static pieces => Array.FindAll(pieces, static one => !IsComment(one)));
-        return Lost(content).Select(static step => new TextLoss(LossKind.Content, Describe(step))).FirstOrDefault()
-            ?? Lost(bare).OrderBy(static step => !IsComment(step.Piece)).Select(Comment).FirstOrDefault()
-            ?? Lost(spaced).Select(Spacing).FirstOrDefault()
-            ?? LostLineBreaks(before, guest.Document, merged);
+        try
+        {
+            return Lost(content).Select(static step => new TextLoss(LossKind.Content, Describe(step))).FirstOrDefault()
+                ?? Lost(bare).OrderBy(static step => !IsComment(step.Piece)).Select(Comment).FirstOrDefault()
+                ?? Lost(spaced).Select(Spacing).FirstOrDefault()
+                ?? LostLineBreaks(before, guest.Document, merged);
+        }
+        catch (ConfigException)
+        {
+            // Nothing proves that the merged text is complete.
+            return new(LossKind.Content, "changes that are too many to compare");
+        }
 
         IEnumerable<Step> Lost(string[][] texts)
         {
@@ -154,9 +168,15 @@ internal sealed partial record TextLoss(LossKind Kind, string Change)
 
     private static List<Step> Steps(string[] old, string[] now)
     {
+        LongWork.Step();
         var steps = new List<Step>();
         foreach (var (start, end, added) in SequenceDiff.Of(old, now))
         {
+            if (steps.Count + added.Count + (end - start) > StepsMax)
+            {
+                throw DocumentTree.TooLarge("The texts differ in too many places.", "Replace the whole document.");
+            }
+
             var removed = old[start..end];
             var isCertain = !removed.Intersect(added).Any();
             steps.AddRange(added.Select(piece => new Step(true, piece, start, end, isCertain)));
@@ -241,7 +261,14 @@ internal sealed partial record TextLoss(LossKind Kind, string Change)
 
     private static bool IsComment(string piece) => CommentStart().IsMatch(piece);
 
-    private static IEnumerable<string> WordsOf(string text) => Word().Matches(text).Select(static word => word.Value);
+    /// <summary>A collection of matches would keep several objects for each word.</summary>
+    private static IEnumerable<string> WordsOf(string text)
+    {
+        for (var word = Word().Match(text); word.Success; word = word.NextMatch())
+        {
+            yield return word.Value;
+        }
+    }
 
     /// <summary>A separator, or what looks like a comment in any format.</summary>
     [GeneratedRegex(@"[,{}\[\]>]|<!--.*?(?:-->|$)|(?<!\S)(?:/\*.*?(?:\*/|$)|(?:[#;]|//).*)|!(?<=^\s*!).*")]

@@ -64,11 +64,26 @@ internal static class ConfigLimits
     /// <summary>The parser copies the prefix of a <c>%TAG</c> line for each value with that tag.</summary>
     public const int TagPrefixCharacters = 256;
 
+    /// <summary>A higher limit for stored documents, for the same reasons as <see cref="StoredTomlParts"/>.</summary>
+    public const int StoredTagPrefixCharacters = 16 * TagPrefixCharacters;
+
     /// <summary>
     /// Parts of the syntax tree of a TOML document, with about 100 bytes each. A line such as <c>a.b.c = 1</c> has 18,
     /// and a line with a comment has two.
     /// </summary>
     public const int TomlParts = 40 * KeysPerDocument;
+
+    /// <summary>
+    /// Earlier versions published documents with more than <see cref="TomlParts"/>. A stored document needs a limit
+    /// too, because users who may edit can write the key of a draft themselves.
+    /// </summary>
+    public const int StoredTomlParts = 2 * TomlParts;
+
+    /// <summary>
+    /// Characters of the full keys of all groups and values of a document that is merged. Each key repeats the names of
+    /// its groups, and a merge lists the keys of three documents several times. Large usual documents have a million.
+    /// </summary>
+    public const int MergedKeyCharacters = 4 * 1024 * 1024;
 
     /// <summary>The length of a DNS label: names end up in addresses, file names and metrics.</summary>
     public const int ApplicationCharacters = 63;

@@ -42,6 +42,12 @@ internal sealed partial class RecordsJson : JsonSerializerContext;
 
 internal static class Records
 {
+    /// <summary>
+    /// Characters of an author together with the user. Users who may edit can store longer ones, and the time to
+    /// compare authors grows with the square of their length.
+    /// </summary>
+    private const int AuthorMax = 1_000;
+
     /// <summary>Characters are not escaped for HTML, because the store is not a web page.</summary>
     private static readonly RecordsJson Json = new(
         new JsonSerializerOptions(RecordsJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
@@ -68,11 +74,20 @@ internal static class Records
         Read(value, Json.DraftRecord) is { Author: not null } draft
         && (draft.Removes || Enum.IsDefined(draft.Format))
         && draft.Others?.Contains(null!) != true
-            ? draft
+            ? draft with
+            {
+                Author = Cut(draft.Author),
+                Others = draft.Others?.Select(Cut).ToList(),
+            }
             : new(ConfigFormat.Text, "", false, "", 0, 0);
 
     public static ReleaseRecord DecodeRelease(ReadOnlySpan<byte> value) =>
         JsonSerializer.Deserialize(value, Json.ReleaseRecord)!;
+
+    private static string Cut(string author) =>
+        author.Length <= AuthorMax
+            ? author
+            : author[..(char.IsLowSurrogate(author[AuthorMax]) ? AuthorMax - 1 : AuthorMax)];
 
     private static T? Read<T>(ReadOnlySpan<byte> value, JsonTypeInfo<T> type)
         where T : class

@@ -21,6 +21,7 @@ internal static class Imports
 {
     public static IReadOnlyList<Import> Parse(ConfigDocument document, string application)
     {
+        ConfigDocument.CheckSize(document.Text.Length);
         var entries = document.Format switch
         {
             ConfigFormat.Json or ConfigFormat.Yaml => ReadList(document),

@@ -27,14 +27,20 @@ internal sealed class KeyHistory
     /// <summary>The memory of a key in addition to its text.</summary>
     private const int KeyBytes = 60;
 
+    /// <summary>The memory of an answer without keys, in addition to its path.</summary>
+    private const int AnswerBytes = 400;
+
     private readonly ConcurrentDictionary<ConfigPath, Answer> _known = new();
 
     /// <param name="Release">The release of the configuration that the answer is for.</param>
     /// <param name="Revision">The revision that wrote this release. After everything was deleted, another release gets
     /// the same number.</param>
-    private sealed record Answer(long Release, long Revision, Dictionary<string, long> Changes)
+    private sealed record Answer(ConfigPath Path, long Release, long Revision, Dictionary<string, long> Changes)
     {
-        public long Bytes { get; } = Changes.Keys.Sum(static key => KeyBytes + ((long)sizeof(char) * key.Length));
+        public long Bytes { get; } =
+            AnswerBytes
+            + (2 * Path.AnswerBytes)
+            + Changes.Keys.Sum(static key => KeyBytes + ((long)sizeof(char) * key.Length));
     }
 
     /// <summary>
@@ -65,7 +71,7 @@ internal sealed class KeyHistory
                 _known.Clear();
             }
 
-            _known[head.Path] = new(head.Release, head.Revision, changes);
+            _known[head.Path] = new(head.Path, head.Release, head.Revision, changes);
         }
 
         return changes;

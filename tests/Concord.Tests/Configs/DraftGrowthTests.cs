@@ -1,0 +1,118 @@
+using Concord.Server.Configs.Documents;
+using Concord.Server.Configs.Editing;
+using Concord.Server.Configs.Edits;
+using Concord.Server.Configs.Model;
+using Concord.Server.Configs.Releases;
+
+namespace Concord.Tests.Configs;
+
+/// <summary>Merges, notes and drafts that were stored without a check must not fill the memory.</summary>
+public sealed class DraftGrowthTests
+{
+    private static readonly ConfigPath Orders = ConfigCentre.Path("orders/prod");
+
+    [Fact]
+    public void A_merge_does_not_repeat_a_long_value_for_each_text_that_looks_like_a_placeholder()
+    {
+        var value = "1" + new string('x', 100_000);
+        var document = Yaml($"# {Repeat("\"concord literal 0\"", 1000)}\na: 1\n");
+        var source = Yaml($"a: {value}\n");
+
+        RefusedEarly(() => CopiedValues.Edit(document, source, "application", [new("a", value)], [], []));
+    }
+
+    [Fact]
+    public void Stored_documents_have_limits_too()
+    {
+        var tagged = $"%TAG !e! tag:yaml.org,2002:{new string('t', 1000)}\n---\na: !e!a 1\n";
+        var table = $"[{new string('t', 100_000)}]\n{Lines(1000, static i => $"k{i}=1")}";
+
+        RefusedEarly(() => DocumentEditor.Edit(Yaml(tagged), "application", [new("z", "1")], []));
+        RefusedEarly(() => DocumentEditor.Edit(new(ConfigFormat.Toml, table), "application", [new("z", "1")], []));
+        RefusedEarly(() => Yaml(new string('#', ConfigLimits.DocumentBytes + 1)).Parse("application"));
+        RefusedEarly(() => Yaml(tagged.Insert(30, new string('t', 4000))).Parse("application"));
+        Assert.Single(Yaml(tagged).Parse("application").Children);
+    }
+
+    [Fact]
+    public void The_authors_of_a_stored_draft_are_limited()
+    {
+        var record = new DraftRecord(ConfigFormat.Text, "", false, Repeat(" (as ", 10_000), 0, 0)
+        {
+            Others = [Repeat("ann", 10_000)],
+        };
+
+        var read = Records.DecodeDraft(Records.Encode(record));
+
+        Assert.Equal((1000, 1000), (read.Author.Length, read.Others![0].Length));
+    }
+
+    [Fact]
+    public void Documents_with_very_many_long_keys_are_not_merged()
+    {
+        var keys = $"{new string('p', 490)}:\n{Lines(3000, static i => $" k{i}: {{a: {{b: 1}}}}")}";
+
+        var merged = DocumentMerge.Merge(Orders, Yaml(keys), Yaml("a: 1\n" + keys), Yaml(keys + "b: 1\n"));
+
+        Assert.Equal("", Assert.Single(merged.Collisions).Key);
+    }
+
+    [Fact]
+    public void Texts_that_differ_in_very_many_places_are_not_compared()
+    {
+        var (before, written) = (Yaml($"a: {Repeat("a,", 60_000)}"), Yaml($"a: {Repeat("b,", 60_000)}"));
+
+        var loss = TextLoss.Find(before, new(before, []), new(written, []), written, []);
+
+        Assert.Equal(LossKind.Content, loss?.Kind);
+    }
+
+    [Fact]
+    public async Task Notes_about_lower_layers_are_limited()
+    {
+        await using var centre = new ConfigCentre();
+        var labels = Enumerable.Range(0, 12).Select(static i => $"l{i}=1").ToList();
+        foreach (var label in labels)
+        {
+            await centre.ReleaseAsync($"orders/prod@{label}", Lines(10, static i => $"k{i}.a=1"));
+        }
+
+        var draft = await centre.PutAsync($"orders/prod@{string.Join(',', labels)}", Lines(10, static i => $"k{i}=1"));
+
+        Assert.Equal(ConfigLimits.ProblemsListed, draft.Notes.Count);
+    }
+
+    [Fact]
+    public async Task The_search_for_the_base_of_a_document_ends_when_it_has_too_many_keys()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/prod", "a=1\nb=1\n");
+        for (var release = 0; release < 5; release++)
+        {
+            var text = $"[{new string('p', 490)}{release}]\n{Lines(4000, static i => $"k{i}=1")}";
+            await centre.Drafts.PutAsync(Orders, new(ConfigFormat.Ini, text), "ann", default, DraftWriter.Overwrite);
+            await centre.PublishAsync("orders/prod");
+        }
+
+        var state = centre.Store.State();
+        var found = AssumedBase.Of(state, state.Head(Orders)!, new(ConfigFormat.Properties, "a=1\nb=1\n"), "bob");
+
+        Assert.Null(found!.Base);
+    }
+
+    private static void RefusedEarly(Action work)
+    {
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var refusal = Assert.Throws<ConfigException>(work);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 32 << 20);
+        Assert.Equal(ConfigErrorCode.TooLarge, refusal.Error.Code);
+    }
+
+    private static ConfigDocument Yaml(string text) => new(ConfigFormat.Yaml, text);
+
+    private static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
+
+    private static string Lines(int count, Func<int, string> line) =>
+        string.Concat(Enumerable.Range(0, count).Select(i => line(i) + "\n"));
+}
