@@ -155,16 +155,32 @@ public sealed class ZooKeeperNodes : IMirrorStore
             nodes[path] = Encoding.UTF8.GetBytes(value);
         }
 
-        foreach (
-            var path in nodes.Keys.SelectMany(ZooKeeperPath.Above).Where(path => path.Length > _root.Length).ToList()
-        )
-        {
-            nodes.TryAdd(path, null);
-        }
+        AddParents(nodes);
 
         // While the node has children, its own data is not a setting.
         nodes.TryAdd(_root, _found.GetValueOrDefault(_root)?.Data);
         return nodes;
+    }
+
+    /// <summary>The parents of a name with many parts can take a hundred times its memory.</summary>
+    private void AddParents(SortedDictionary<string, byte[]?> nodes)
+    {
+        var characters = 0L;
+        foreach (var path in nodes.Keys.ToList())
+        {
+            var end = path.LastIndexOf('/');
+            for (; end > _root.Length && nodes.TryAdd(path[..end], null); end = path.LastIndexOf('/', end - 1))
+            {
+                characters += end - _root.Length;
+                if (nodes.Count > NodesMax || characters > MirrorStores.ReadBytesMax)
+                {
+                    throw new MirrorException(
+                        $"The settings need too many parent nodes below '{_root}'; the mirror is not changed.",
+                        "Give the settings names with fewer parts, or keep a whole document there (--document)."
+                    );
+                }
+            }
+        }
     }
 
     private Dictionary<string, string> Values(bool isOurs)
