@@ -208,12 +208,13 @@ public sealed class GossipMember : IAsyncDisposable
 
     /// <summary>
     /// Subscribes to all events from now on. If a reader is more than <paramref name="capacity"/> events behind, it
-    /// loses the newest ones.
+    /// loses the oldest ones. So all slow readers keep the same events in memory.
     /// </summary>
     public GossipEvents Listen(int capacity)
     {
         var channel = Channel.CreateBounded<GossipEvent>(
-            new BoundedChannelOptions(capacity) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait }
+            new BoundedChannelOptions(capacity) { SingleReader = true, FullMode = BoundedChannelFullMode.DropOldest },
+            _ => Traffic.Drop(GossipDrop.Event)
         );
         var key = new object();
         _readers[key] = channel.Writer;
@@ -512,10 +513,7 @@ public sealed class GossipMember : IAsyncDisposable
 
         foreach (var (_, reader) in _readers)
         {
-            if (!reader.TryWrite(happened))
-            {
-                Traffic.Drop(GossipDrop.Event);
-            }
+            reader.TryWrite(happened);
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
     : Protocol.V1.Gossip.GossipBase
 {
     /// <summary>
-    /// The number of events that wait for a slow reader. It loses further events, as the protocol says.
+    /// The number of events that wait for a slow reader. It loses older events, as the protocol says.
     /// </summary>
     private const int EventsMax = 1024;
 

@@ -54,6 +54,23 @@ public sealed class RealGroupTests
         );
     }
 
+    /// <summary>Otherwise each slow reader could keep other events in memory.</summary>
+    [Fact]
+    public async Task A_slow_reader_keeps_the_newest_events()
+    {
+        await using var group = await RealGroup.StartAsync(1);
+        using var slow = group[0].Listen(2);
+        using var fast = group[0].Listen(64);
+
+        for (var i = 0; i < 10; i++)
+        {
+            await group[0].SendEventAsync("deploy", Encoding.UTF8.GetBytes($"{i}"));
+        }
+
+        await TakeAsync(fast, 10);
+        Assert.InRange(Assert.Single(await TakeAsync(slow, 1)), 7, 9);
+    }
+
     [Fact]
     public async Task An_event_reaches_everybody_once()
     {
