@@ -263,7 +263,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// <inheritdoc cref="RequestCounter"/>
     public static void CountRequest(HttpContext http, int bytes)
     {
-        if (http.Features.Get<CallReservation>()?.TryHold(bytes) == false)
+        if (http.Features.Get<CallReservation>()?.TryHoldParsed(bytes) == false)
         {
             throw EtcdErrors.TooManyRequests();
         }

@@ -42,6 +42,8 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     private HeldStreams? _streams;
     private int _stream;
 
+    private CountedPipe? _pipe;
+
     /// <summary>The address of the client.</summary>
     public string Address => address;
 
@@ -76,7 +78,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
         _stream = http.Features.Get<IHttp2StreamIdFeature>()?.StreamId ?? 0;
         if (isGrpc)
         {
-            http.Features.Set<IRequestBodyPipeFeature>(new CountedPipe(http.Request.BodyReader, this));
+            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new CountedPipe(http.Request.BodyReader, this));
         }
         else if (http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true)
         {
@@ -91,6 +93,9 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     /// <summary>Sets how many bytes from the client are still in memory. False if there is no room for them.</summary>
     public bool TryHold(long messageBytes) =>
         TrySet(ref _request, messageBytes > LeanCall.SmallBytes ? messageBytes : 0);
+
+    /// <summary>The same for a request that has left the pipe. The requests behind it go on counting.</summary>
+    public bool TryHoldParsed(long requestBytes) => TryHold(requestBytes + (_pipe?.LeftBytes ?? 0));
 
     /// <summary>Sets how many bytes of an answer wait for the client. False if there is no room for them.</summary>
     public bool TryHoldAnswer(long bytes) =>
@@ -173,7 +178,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
         private ReadOnlySequence<byte> _shown;
 
         /// <summary>The bytes that the next read shows again.</summary>
-        private long _left;
+        public long LeftBytes { get; private set; }
 
         public PipeReader Reader => this;
 
@@ -205,7 +210,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
 
         public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
         {
-            (_left, _shown) = (_shown.Slice(consumed).Length, default);
+            (LeftBytes, _shown) = (_shown.Slice(consumed).Length, default);
             inner.AdvanceTo(consumed, examined);
         }
 
@@ -225,7 +230,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
         private void Hold(in ReadResult result)
         {
             _shown = result.Buffer;
-            share.Read(_shown.Length - _left);
+            share.Read(_shown.Length - LeftBytes);
             if (!share.TryHold(_shown.Length))
             {
                 throw EtcdErrors.TooManyRequests();

@@ -37,6 +37,12 @@ internal sealed class CountedBody(Stream inner, CallReservation share, int copie
         set => throw new NotSupportedException();
     }
 
+    /// <summary>The memory of a text and of the objects that are made of it.</summary>
+    public static long BytesOf(ReadOnlySpan<byte> text, int copies) =>
+        ((long)copies * text.Length)
+        + ((long)ObjectBytes * text.Count((byte)'{'))
+        + ((long)ElementBytes * (text.Count((byte)',') + text.Count((byte)'[')));
+
     /// <summary>
     /// The client may pause for any time and send any number of messages. The limit of a body then applies to each
     /// message. Call this before the first read.
@@ -66,11 +72,7 @@ internal sealed class CountedBody(Stream inner, CallReservation share, int copie
             );
         }
 
-        var text = buffer.Span[..read];
-        _held +=
-            ((long)copies * read)
-            + ((long)ObjectBytes * text.Count((byte)'{'))
-            + ((long)ElementBytes * (text.Count((byte)',') + text.Count((byte)'[')));
+        _held += BytesOf(buffer.Span[..read], copies);
         _heldMax = Math.Max(_heldMax, _held);
         return share.TryHold(_heldMax)
             ? read

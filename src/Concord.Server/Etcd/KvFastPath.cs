@@ -85,7 +85,8 @@ internal sealed class KvFastPath
             ),
             [nameof(KvService.Txn)] = Bind<TxnRequest, TxnResponse, MessageWriter<TxnResponse>>(
                 TxnRequest.Parser,
-                (request, http) => calls.TxnAsync(request, http, CancellationToken.None)
+                (request, http) => calls.TxnAsync(request, http, CancellationToken.None),
+                countRequest: CallGate.CountRequest
             ),
         }.ToFrozenDictionary();
     }
@@ -149,7 +150,8 @@ internal sealed class KvFastPath
     private LeanUnary<TRequest, TAnswer, TWriter> Bind<TRequest, TAnswer, TWriter>(
         MessageParser<TRequest> parser,
         Func<TRequest, HttpContext, ValueTask<TAnswer>> call,
-        bool leavesDeadline = false
+        bool leavesDeadline = false,
+        RequestCounter? countRequest = null
     )
         where TRequest : class, IMessage<TRequest>
         where TWriter : IAnswerWriter<TWriter, TAnswer> =>
@@ -159,7 +161,8 @@ internal sealed class KvFastPath
             _grpc.Value.MaxReceiveMessageSize ?? int.MaxValue,
             _gate.CountAnswer,
             _logger,
-            leavesDeadline
+            leavesDeadline,
+            countRequest
         );
 
     private bool TryBegin(HttpContext http)

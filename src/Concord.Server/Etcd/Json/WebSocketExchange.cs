@@ -62,12 +62,18 @@ internal sealed class WebSocketExchange(WebSocket socket, CallReservation? share
                 }
             }
 
+            if (share?.TryHold(CountedBody.BytesOf(buffer.AsSpan(0, length), CallReservation.CopiesOfJson)) == false)
+            {
+                throw EtcdErrors.TooManyRequests();
+            }
+
             yield return JsonSerializer.Deserialize(buffer.AsSpan(0, length), GatewayJson.Default.JsonElement);
             if (buffer.Length > BufferBytes)
             {
                 buffer = new byte[BufferBytes];
-                share?.TryHold(0);
             }
+
+            share?.TryHold(0);
         }
     }
 

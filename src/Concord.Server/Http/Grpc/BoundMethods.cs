@@ -46,7 +46,7 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
     }
 
     /// <summary>Counts each request of a stream with its real size, until the next one arrives.</summary>
-    private sealed class CompressedRequests<TRequest>(
+    private sealed class CountedRequests<TRequest>(
         IAsyncStreamReader<TRequest> input,
         HttpContext http,
         RequestCounter count
@@ -155,17 +155,11 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
             );
         }
 
-        private IAsyncStreamReader<TRequest> CountedStream<TRequest>(
+        private CountedRequests<TRequest> CountedStream<TRequest>(
             IAsyncStreamReader<TRequest> input,
             ServerCallContext call
         )
-            where TRequest : class
-        {
-            var http = call.GetHttpContext();
-            return http.Request.Headers.GrpcEncoding.Count == 0
-                ? input
-                : new CompressedRequests<TRequest>(input, http, count);
-        }
+            where TRequest : class => new(input, call.GetHttpContext(), count);
 
         private TRequest Counted<TRequest>(TRequest request, ServerCallContext call)
             where TRequest : class
@@ -216,13 +210,8 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
 
                 try
                 {
-                    return bytes.PayloadLength <= MessageFields.ShortBytes
-                        ? read(bytes)
-                        : (TRequest)
-                            MessageFields.Parse(
-                                parser ??= MessageFields.ParserOfKnown(empty),
-                                bytes.PayloadAsReadOnlySequence()
-                            );
+                    parser ??= MessageFields.ParserOfKnown(empty);
+                    return (TRequest)MessageFields.Parse(parser, bytes.PayloadAsReadOnlySequence());
                 }
                 catch (InvalidProtocolBufferException error)
                 {

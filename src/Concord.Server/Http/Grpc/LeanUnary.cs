@@ -65,17 +65,22 @@ internal interface ILeanCall
 /// Calls with a deadline are answered too, and only the client enforces the deadline. This is for reads, which end soon
 /// anyway. The framework would keep the whole answer in memory.
 /// </param>
+/// <param name="countRequest">Counts the objects of a request. Null if the type of the request has no lists.</param>
 internal sealed class LeanUnary<TRequest, TAnswer, TWriter>(
     MessageParser<TRequest> parser,
     Func<TRequest, HttpContext, ValueTask<TAnswer>> call,
     int receiveBytesMax,
     Func<HttpContext, IAsyncDisposable> countAnswer,
     ILogger logger,
-    bool leavesDeadline = false
+    bool leavesDeadline = false,
+    RequestCounter? countRequest = null
 ) : ILeanCall
     where TRequest : class, IMessage<TRequest>
     where TWriter : IAnswerWriter<TWriter, TAnswer>
 {
+    /// <summary>The objects of a shorter request are part of the fixed cost of a call.</summary>
+    private const int FewObjectsBytes = 1 << 10;
+
     private readonly TRequest _empty = parser.ParseFrom(ByteString.Empty);
 
     public bool Takes(HttpRequest request) => LeanCall.IsPlain(request, leavesDeadline);
@@ -199,9 +204,11 @@ internal sealed class LeanUnary<TRequest, TAnswer, TWriter>(
 
             if (
                 read.IsCanceled
+                || isLong
                 || !LeanCall.MayBecomeMessage(buffer, receiveBytesMax)
                 || !LeanCall.IsMessage(buffer)
                 || MessageFields.Exceed(buffer.Slice(LeanCall.PrefixBytes), _empty, MessageFields.Most)
+                || !MayTake(buffer.Slice(LeanCall.PrefixBytes), isGated, out var objectBytes)
                 || !TryParse(buffer.Slice(LeanCall.PrefixBytes), out var request)
             )
             {
@@ -209,9 +216,23 @@ internal sealed class LeanUnary<TRequest, TAnswer, TWriter>(
                 return null;
             }
 
+            var bytes = buffer.Length + objectBytes;
             input.AdvanceTo(buffer.End);
+            if (objectBytes > LeanCall.SmallBytes)
+            {
+                countRequest?.Invoke(http, (int)Math.Min(bytes, int.MaxValue));
+            }
+
             return request;
         }
+    }
+
+    /// <summary>A request with many objects must pass the gate, as a long one does.</summary>
+    private bool MayTake(ReadOnlySequence<byte> message, bool isGated, out long objectBytes)
+    {
+        var isCounted = countRequest is not null && message.Length > FewObjectsBytes;
+        objectBytes = isCounted ? MessageFields.ObjectBytes(message, _empty) : 0;
+        return isGated || objectBytes <= LeanCall.SmallBytes;
     }
 
     private bool TryParse(ReadOnlySequence<byte> message, out TRequest? request)

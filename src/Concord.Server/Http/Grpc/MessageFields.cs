@@ -12,16 +12,17 @@ namespace Concord.Server.Http.Grpc;
 /// </summary>
 internal static class MessageFields
 {
-    /// <summary>
-    /// The unknown fields of such a message take little memory. It needs no descriptor, whose first use is slow.
-    /// </summary>
-    public const int ShortBytes = 256;
+    /// <summary>The fields of such a message are not counted, because the first use of a descriptor is slow.</summary>
+    private const int ShortBytes = 256;
 
     /// <summary>The parser refuses deeper messages.</summary>
     private const int DepthMax = 100;
 
     /// <summary>A short text or a small message in a list takes about this much.</summary>
     private const int FieldBytes = 64;
+
+    /// <summary>So many bytes of packed numbers count as a field. Their list may take eight times their size.</summary>
+    private const int PackedBytes = 4;
 
     /// <summary>The objects of so many fields are part of the fixed cost of a call.</summary>
     private const int FewFields = 128;
@@ -40,13 +41,23 @@ internal static class MessageFields
     /// A parser that skips unknown fields. They would take thirty times their size for as long as their call waits.
     /// </summary>
     /// <param name="empty">Any message of the same type.</param>
-    public static MessageParser ParserOfKnown(IMessage empty) => empty.Descriptor.Parser.WithDiscardUnknownFields(true);
+    public static MessageParser ParserOfKnown(IMessage empty)
+    {
+        // The generated property needs no descriptor, but trimming may have removed it.
+        var parser = empty.GetType().GetProperty("Parser")?.GetValue(null) as MessageParser;
+        return (parser ?? empty.Descriptor.Parser).WithDiscardUnknownFields(true);
+    }
+
+    /// <summary>The memory that the objects of a request take in addition to its bytes.</summary>
+    /// <param name="empty">Any message of the same type.</param>
+    public static long ObjectBytes(ReadOnlySequence<byte> message, IMessage empty) =>
+        FieldBytes * Count(message, empty.Descriptor, 0);
 
     /// <summary>Parses a request, and remembers its number of fields for <see cref="BytesOf"/>.</summary>
     public static IMessage Parse(MessageParser parser, ReadOnlySequence<byte> bytes)
     {
         var request = parser.ParseFrom(bytes);
-        if (Count(bytes, request.Descriptor, 0) is > FewFields and var count)
+        if (bytes.Length > ShortBytes && Count(bytes, request.Descriptor, 0) is > FewFields and var count)
         {
             Counts.Add(request, new((int)Math.Min(count, Most)));
         }
@@ -83,14 +94,18 @@ internal static class MessageFields
             if (form == WireFormat.WireType.Varint)
             {
                 ReadNumber(ref reader);
+                continue;
             }
-            else if (
-                depth < DepthMax
-                && type.FindFieldByNumber(WireFormat.GetTagFieldNumber(tag)) is { FieldType: FieldType.Message } field
-            )
+
+            count += type.FindFieldByNumber(WireFormat.GetTagFieldNumber(tag)) switch
             {
-                count += Count(content, field.MessageType, depth + 1);
-            }
+                { FieldType: FieldType.Message } field => depth < DepthMax
+                    ? Count(content, field.MessageType, depth + 1)
+                    : 0,
+                { IsRepeated: true, FieldType: not (FieldType.String or FieldType.Bytes) } => content.Length
+                    / PackedBytes,
+                _ => 0,
+            };
         }
 
         return count;

@@ -1,5 +1,6 @@
 using Concord.Mvcc;
 using Concord.Protocol.V1;
+using Concord.Server.Calls;
 using Concord.Server.Configs.Rpc;
 using Concord.Server.Registry.Model;
 using Concord.Store;
@@ -13,13 +14,15 @@ namespace Concord.Server.Registry.Rpc;
 /// </summary>
 /// <param name="caller">Writes with the client's permissions.</param>
 /// <param name="server">Writes with the server's own permissions, for changes after the client is gone.</param>
+/// <param name="share">Counts the list of the instances. Null where memory is not counted.</param>
 internal sealed class RegistrationSession(
     RegistryWriter caller,
     RegistryWriter server,
     RegistryStore store,
     TimeProvider time,
     RegistryLog log,
-    IServerStreamWriter<RegisterResponse> output
+    IServerStreamWriter<RegisterResponse> output,
+    CallReservation? share = null
 ) : IDisposable
 {
     /// <summary>
@@ -32,6 +35,9 @@ internal sealed class RegistrationSession(
 
     /// <summary>How many instances are marked as lost at once when a stream breaks; they share flushes.</summary>
     private const int LossesAtOnce = 16;
+
+    /// <summary>The memory of an instance in the list of the stream, without the characters of its names.</summary>
+    private const long HeldBytes = 96;
 
     /// <summary>Pause before an instance that could not be removed is tried again.</summary>
     private static readonly TimeSpan RemovalRetry = TimeSpan.FromSeconds(1);
@@ -277,6 +283,11 @@ internal sealed class RegistrationSession(
                     "Open another stream."
                 );
             }
+
+            if (!_held.ContainsKey(key) && !TryCountHeld())
+            {
+                throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
+            }
         }
 
         var ttl = RegistryNames.Number(
@@ -334,6 +345,17 @@ internal sealed class RegistrationSession(
                 _putting.Remove(key);
             }
         }
+    }
+
+    /// <summary>
+    /// The list keeps an instance that another stream has taken over until the next renewal. So the limit of the
+    /// registry does not limit the lists. Requires the lock.
+    /// </summary>
+    private bool TryCountHeld()
+    {
+        var characters = _held.Keys.Sum(static one => one.Service.Length + one.Id.Length);
+        var bytes = (HeldBytes * Math.Max(_held.Count, _held.Capacity / 2)) + (sizeof(char) * characters);
+        return share?.TryHoldList(bytes > CallMemory.BytesPerCall / 2 ? bytes : 0) != false;
     }
 
     private async Task<long> SetStateAsync(RegisterRequest.Types.Report report, CancellationToken cancellation)

@@ -34,7 +34,8 @@ internal sealed class RegistryService(
             store,
             time,
             new(logger),
-            responseStream
+            responseStream,
+            context.GetHttpContext().Features.Get<CallReservation>()
         );
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(
             context.CancellationToken,
