@@ -1,3 +1,4 @@
+using Concord.Mvcc;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Editing;
 using Concord.Server.Configs.Edits;
@@ -32,6 +33,56 @@ public sealed class DraftGrowthTests
         RefusedEarly(() => Yaml(new string('#', ConfigLimits.DocumentBytes + 1)).Parse("application"));
         RefusedEarly(() => Yaml(tagged.Insert(30, new string('t', 4000))).Parse("application"));
         Assert.Single(Yaml(tagged).Parse("application").Children);
+    }
+
+    [Theory]
+    [InlineData("groups", 10_000)]
+    [InlineData("parts", 10_000)]
+    [InlineData("empty", 10_001)]
+    [InlineData("aliases", 21)]
+    [InlineData("tag", 1)]
+    public async Task What_an_earlier_version_has_published_is_served_and_can_be_replaced(string kind, int keys)
+    {
+        var document = kind switch
+        {
+            "groups" => new(ConfigFormat.Properties, Lines(10_000, static i => $"k{i}.a.b.c.d=1")),
+            "parts" => new(ConfigFormat.Toml, Lines(10_000, static i => $"{Repeat("a.", 21)}k{i}=1")),
+            "empty" => Yaml(Lines(10_000, static i => $"k{i}: 1") + "z: []\n"),
+            "aliases" => Yaml($"a: &a {new string('x', 60_000)}\n{Lines(20, static i => $"k{i}: *a")}"),
+            _ => Yaml($"%TAG !e! tag:yaml.org,2002:{new string('t', 5000)}\n---\na: 1\n"),
+        };
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/prod", document.Format, "");
+        var release = (await centre.PublishAsync("orders/prod")).Plan.Number;
+        var put = new PutOperation(ConfigKeys.Content(Orders, release), new ReleaseContent.Written(document).Encode());
+        await centre.Store.TryWriteAsync(new([], [put], []), [], default);
+
+        var view = centre.View("orders", "prod");
+        await centre.ReleaseAsync("orders/prod", "a=1\n");
+
+        Assert.Empty(view.Problems);
+        Assert.Equal(keys, view.Settings.Count);
+        Assert.Single(centre.View("orders", "prod").Settings);
+    }
+
+    [Fact]
+    public void A_long_text_of_TOML_is_measured_once()
+    {
+        var document = new ConfigDocument(
+            ConfigFormat.Toml,
+            Lines(5000, static i => $"k{i} = '{new string('v', 70)}'")
+        );
+
+        var (first, second) = (Allocated(), Allocated());
+
+        Assert.InRange(second, 0, first / 2);
+
+        long Allocated()
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            document.Parse("application");
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
     }
 
     [Fact]

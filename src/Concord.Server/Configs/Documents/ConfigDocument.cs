@@ -11,6 +11,12 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
     /// </summary>
     public bool? KeepsReferences { get; init; }
 
+    /// <summary>
+    /// True if it was read from a release. It has passed the limits of the version that published it, and later limits
+    /// must not take its settings away. Equal texts are equal documents, wherever they come from.
+    /// </summary>
+    public bool IsReleased { get; init; }
+
     /// <summary>The document without the byte order mark that an editor may have put before it.</summary>
     public string Text => WithoutMark(Content);
 
@@ -20,6 +26,11 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
         CheckSize(KeyText.Bytes(content));
         return new(format, WithoutMark(content));
     }
+
+    public bool Equals(ConfigDocument? other) =>
+        other is not null && (Format, KeepsReferences, Content) == (other.Format, other.KeepsReferences, other.Content);
+
+    public override int GetHashCode() => HashCode.Combine(Format, KeepsReferences, Content);
 
     /// <summary>Reads the document.</summary>
     /// <param name="name">The configuration's name: the key of a plain text.</param>
@@ -31,8 +42,12 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
     {
         LongWork.Step();
         // Users who may edit can write the key of a draft themselves, with a longer text.
-        CheckSize(Text.Length);
-        var (text, tree) = (Text, new DocumentTree(KeepsReferences is true, isNew));
+        if (!IsReleased)
+        {
+            CheckSize(Text.Length);
+        }
+
+        var (text, tree) = (Text, new DocumentTree(KeepsReferences is true, isNew) { IsReleased = IsReleased });
         if (Format == ConfigFormat.Text)
         {
             tree.SetValue(tree.Root.Child(name), text, ScalarKind.Text, 1, 1);

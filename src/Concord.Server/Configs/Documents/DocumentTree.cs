@@ -25,6 +25,9 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
 
     public bool IsNew => isNew;
 
+    /// <summary>As <see cref="ConfigDocument.IsReleased"/>.</summary>
+    public bool IsReleased { get; init; }
+
     public ConfigNode Root { get; } = new("");
 
     public void SetValue(ConfigNode node, string text, ScalarKind kind, int line, int column)
@@ -41,7 +44,7 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
 
         Count(line, column);
         _characters += text.Length;
-        if (_characters > ConfigLimits.ExpandedCharacters)
+        if (_characters > ConfigLimits.ExpandedCharacters && !IsReleased)
         {
             throw TooLarge(
                 $"The values of the document have more than {ConfigLimits.ExpandedCharacters} "
@@ -99,7 +102,7 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
             return child;
         }
 
-        if (++_nodes > ConfigLimits.NodesPerDocument)
+        if (++_nodes > ConfigLimits.NodesPerDocument && !IsReleased)
         {
             throw TooManyNodes(line, column);
         }
@@ -210,7 +213,7 @@ internal sealed class DocumentTree(bool keepsReferences, bool isNew)
     private void Check(ConfigNode node, string? key, int depth)
     {
         var (line, column) = Place(node);
-        if (node.IsEmpty && node != Root)
+        if (node.IsEmpty && node != Root && !IsReleased)
         {
             // An empty object or list is a setting too.
             Count(line, column);

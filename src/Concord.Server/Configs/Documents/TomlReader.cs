@@ -17,7 +17,11 @@ internal sealed class TomlReader
 
     public static ConfigNode Read(string text, DocumentTree tree)
     {
-        TomlSize.Check(text, tree.IsNew ? Model.ConfigLimits.TomlParts : Model.ConfigLimits.StoredTomlParts);
+        if (!tree.IsReleased)
+        {
+            TomlSize.Check(text, tree.IsNew ? Model.ConfigLimits.TomlParts : Model.ConfigLimits.StoredTomlParts);
+        }
+
         var document = Parse(text);
         if (document.Diagnostics.FirstOrDefault(static one => one.Kind == DiagnosticMessageKind.Error) is { } fault)
         {

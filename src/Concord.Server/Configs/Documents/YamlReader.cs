@@ -68,7 +68,14 @@ internal sealed class YamlReader
         _parser.Consume<StreamStart>();
         if (_parser.TryConsume<DocumentStart>(out var first))
         {
-            CheckTags(first, _tree.IsNew ? ConfigLimits.TagPrefixCharacters : ConfigLimits.StoredTagPrefixCharacters);
+            if (!_tree.IsReleased)
+            {
+                CheckTags(
+                    first,
+                    _tree.IsNew ? ConfigLimits.TagPrefixCharacters : ConfigLimits.StoredTagPrefixCharacters
+                );
+            }
+
             var top = Compose(0);
             _parser.Consume<DocumentEnd>();
             if (_parser.TryConsume<DocumentStart>(out var second))
@@ -114,7 +121,7 @@ internal sealed class YamlReader
     {
         var next = _parser.Current!;
         DocumentTree.CheckDepth(depth, (int)next.Start.Line, (int)next.Start.Column);
-        if (++_composed > ConfigLimits.YamlItems)
+        if (++_composed > ConfigLimits.YamlItems && !_tree.IsReleased)
         {
             throw DocumentTree.TooManyNodes((int)next.Start.Line, (int)next.Start.Column);
         }
@@ -295,7 +302,11 @@ internal sealed class YamlReader
                 continue;
             }
 
-            CountExpanded(key.Mark);
+            if (!_tree.IsReleased)
+            {
+                CountExpanded(key.Mark);
+            }
+
             foreach (var source in value is YamlItem.List list ? list.Items : [value])
             {
                 CountExpanded(key.Mark);

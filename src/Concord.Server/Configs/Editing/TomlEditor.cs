@@ -176,6 +176,9 @@ internal static partial class TomlEditor
         private readonly Dictionary<string, int> _elements = new(KeyText.Identity);
         private readonly Dictionary<ValueSyntax, int> _added = [];
 
+        /// <summary>A stored draft may repeat a key very often, each time with the name of its table.</summary>
+        private readonly HashSet<string> _paths = new(KeyText.Identity);
+
         public Places(DocumentSyntax document)
         {
             Add(null, null, document.KeyValues);
@@ -316,7 +319,7 @@ internal static partial class TomlEditor
                 path = KeyText.Join(Newest(path), TomlReader.Name(part.Key!));
             }
 
-            return path;
+            return _paths.Add(path) || !_paths.TryGetValue(path, out var known) ? path : known;
         }
 
         private string Newest(string path) =>

@@ -53,6 +53,7 @@ internal abstract record ReleaseContent
                 new((ConfigFormat)(format & ~KeepsReferences), Encoding.UTF8.GetString(value[1..]))
                 {
                     KeepsReferences = (format & KeepsReferences) != 0,
+                    IsReleased = true,
                 }
             ),
         };
