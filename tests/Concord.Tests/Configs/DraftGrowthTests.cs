@@ -31,7 +31,6 @@ public sealed class DraftGrowthTests
         RefusedEarly(() => DocumentEditor.Edit(Yaml(tagged), "application", [new("z", "1")], []));
         RefusedEarly(() => DocumentEditor.Edit(new(ConfigFormat.Toml, table), "application", [new("z", "1")], []));
         RefusedEarly(() => Yaml(new string('#', ConfigLimits.DocumentBytes + 1)).Parse("application"));
-        RefusedEarly(() => Yaml(tagged.Insert(30, new string('t', 4000))).Parse("application"));
         Assert.Single(Yaml(tagged).Parse("application").Children);
     }
 
@@ -63,26 +62,6 @@ public sealed class DraftGrowthTests
         Assert.Empty(view.Problems);
         Assert.Equal(keys, view.Settings.Count);
         Assert.Single(centre.View("orders", "prod").Settings);
-    }
-
-    [Fact]
-    public void A_long_text_of_TOML_is_measured_once()
-    {
-        var document = new ConfigDocument(
-            ConfigFormat.Toml,
-            Lines(5000, static i => $"k{i} = '{new string('v', 70)}'")
-        );
-
-        var (first, second) = (Allocated(), Allocated());
-
-        Assert.InRange(second, 0, first / 2);
-
-        long Allocated()
-        {
-            var before = GC.GetAllocatedBytesForCurrentThread();
-            document.Parse("application");
-            return GC.GetAllocatedBytesForCurrentThread() - before;
-        }
     }
 
     [Fact]

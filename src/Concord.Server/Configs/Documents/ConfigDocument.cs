@@ -41,7 +41,7 @@ internal sealed record ConfigDocument(ConfigFormat Format, string Content)
     public ConfigNode Parse(string name, bool isNew = false)
     {
         LongWork.Step();
-        // Users who may edit can write the key of a draft themselves, with a longer text.
+        // Root can write the key of a draft by hand, with a longer text.
         if (!IsReleased)
         {
             CheckSize(Text.Length);

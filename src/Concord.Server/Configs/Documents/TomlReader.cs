@@ -17,9 +17,9 @@ internal sealed class TomlReader
 
     public static ConfigNode Read(string text, DocumentTree tree)
     {
-        if (!tree.IsReleased)
+        if (tree.IsNew)
         {
-            TomlSize.Check(text, tree.IsNew ? Model.ConfigLimits.TomlParts : Model.ConfigLimits.StoredTomlParts);
+            TomlSize.Check(text);
         }
 
         var document = Parse(text);

@@ -17,32 +17,23 @@ internal static class TomlSize
     /// <summary>A cut through a valid text causes a few errors for each open bracket, far fewer than this.</summary>
     private const int ErrorsMax = 1000;
 
-    /// <summary>
-    /// The texts that have passed, with their limit. One call reads its document many times, and a check takes several
-    /// times as long as reading. An entry goes when its text is collected.
-    /// </summary>
-    private static readonly ConditionalWeakTable<string, StrongBox<long>> Passed = [];
-
     /// <exception cref="ConfigException">The text is too large, or has very many errors.</exception>
-    public static void Check(string text, long partsMax = ConfigLimits.TomlParts)
+    public static void Check(string text)
     {
-        if (text.Length <= StepCharacters || (Passed.TryGetValue(text, out var limit) && limit.Value <= partsMax))
-        {
-            return;
-        }
-
-        for (var length = StepCharacters; length < text.Length + StepCharacters; length += StepCharacters)
+        for (
+            var length = StepCharacters;
+            length < text.Length + StepCharacters && text.Length > StepCharacters;
+            length += StepCharacters
+        )
         {
             LongWork.Step();
-            Measure(Beginning(text, length), partsMax);
+            Measure(Beginning(text, length));
         }
-
-        Passed.AddOrUpdate(text, new(partsMax));
     }
 
     /// <summary>This is a method of its own, so that the tree is garbage before the next one is made.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void Measure(string text, long partsMax)
+    private static void Measure(string text)
     {
         var document = TomlReader.Parse(text);
         if (document.Diagnostics.Count > ErrorsMax)
@@ -56,10 +47,10 @@ internal static class TomlSize
             );
         }
 
-        if (Parts(document) > partsMax)
+        if (Parts(document) > ConfigLimits.TomlParts)
         {
             throw DocumentTree.TooLarge(
-                $"The document has more than {partsMax} names, values, signs and comments.",
+                $"The document has more than {ConfigLimits.TomlParts} names, values, signs and comments.",
                 "Divide it into several configurations."
             );
         }

@@ -52,12 +52,12 @@ internal sealed class YamlReader
         }
     }
 
-    public static void CheckTags(DocumentStart start, int charactersMax)
+    public static void CheckTags(DocumentStart start)
     {
-        if (start.Tags?.Any(tag => tag.Prefix.Length > charactersMax) is true)
+        if (start.Tags?.Any(tag => tag.Prefix.Length > ConfigLimits.TagPrefixCharacters) is true)
         {
             throw DocumentTree.TooLarge(
-                $"The prefix in a %TAG line has more than {charactersMax} characters.",
+                $"The prefix in a %TAG line has more than {ConfigLimits.TagPrefixCharacters} characters.",
                 "Remove the line, or shorten it."
             );
         }
@@ -68,12 +68,9 @@ internal sealed class YamlReader
         _parser.Consume<StreamStart>();
         if (_parser.TryConsume<DocumentStart>(out var first))
         {
-            if (!_tree.IsReleased)
+            if (_tree.IsNew)
             {
-                CheckTags(
-                    first,
-                    _tree.IsNew ? ConfigLimits.TagPrefixCharacters : ConfigLimits.StoredTagPrefixCharacters
-                );
+                CheckTags(first);
             }
 
             var top = Compose(0);

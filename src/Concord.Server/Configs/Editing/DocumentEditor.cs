@@ -47,7 +47,7 @@ internal static class DocumentEditor
 
         CheckWritten(set.Sum(static pair => (long)pair.Value.Length));
         CheckKeys(document, name, set, remove);
-        // The editors rely on the limits of the readers. Users who may edit can store a draft that nothing has checked.
+        // The editors rely on the limits of the readers. Root can store a draft that nothing has checked.
         document.Parse(name);
         var text = document.Text;
         if (remove.Count > 0)

@@ -62,7 +62,7 @@ internal sealed class YamlSyntax
             }
 
             // The reader accepts longer prefixes in stored documents. It keeps no tags, but the nodes here do.
-            YamlReader.CheckTags(start, Model.ConfigLimits.TagPrefixCharacters);
+            YamlReader.CheckTags(start);
             return parser.Accept<ScalarEvent>(out var scalar) && scalar.Value.Length == 0
                 ? null
                 : ReadNode(parser, 0, field);

@@ -64,20 +64,11 @@ internal static class ConfigLimits
     /// <summary>The parser copies the prefix of a <c>%TAG</c> line for each value with that tag.</summary>
     public const int TagPrefixCharacters = 256;
 
-    /// <summary>A higher limit for stored drafts, for the same reasons as <see cref="StoredTomlParts"/>.</summary>
-    public const int StoredTagPrefixCharacters = 16 * TagPrefixCharacters;
-
     /// <summary>
     /// Parts of the syntax tree of a TOML document, with about 100 bytes each. A line such as <c>a.b.c = 1</c> has 18,
     /// and a line with a comment has two.
     /// </summary>
     public const int TomlParts = 40 * KeysPerDocument;
-
-    /// <summary>
-    /// Earlier versions stored drafts with more than <see cref="TomlParts"/>. A stored draft needs a limit too, because
-    /// users who may edit can write its key themselves. Several calls may read it at once, so it follows the memory.
-    /// </summary>
-    public static readonly long StoredTomlParts = Math.Max(TomlParts, ProcessLimits.MemoryBytes / 2048);
 
     /// <summary>
     /// Characters of the full keys of all groups and values of a document that is merged. Each key repeats the names of

@@ -43,8 +43,8 @@ internal sealed partial class RecordsJson : JsonSerializerContext;
 internal static class Records
 {
     /// <summary>
-    /// Characters of an author together with the user. Users who may edit can store longer ones, and the time to
-    /// compare authors grows with the square of their length.
+    /// Characters of an author together with the user. Root can store longer ones by hand, and the time to compare
+    /// authors grows with the square of their length.
     /// </summary>
     private const int AuthorMax = 1_000;
 
@@ -61,8 +61,7 @@ internal static class Records
         JsonSerializer.SerializeToUtf8Bytes(release, Json.ReleaseRecord);
 
     /// <summary>
-    /// Null if it is not a valid record. Users who may publish can write anything there, and one bad record must not
-    /// hide the others.
+    /// Null if it is not a valid record. Root can write anything there, and one bad record must not hide the others.
     /// </summary>
     public static ConfigHead? DecodeHead(ReadOnlySpan<byte> value) =>
         Read(value, Json.ConfigHead) is { } head && (head.Removed || Enum.IsDefined(head.Format)) ? head : null;
