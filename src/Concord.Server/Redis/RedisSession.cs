@@ -457,8 +457,8 @@ internal sealed class RedisSession(
     private async ValueTask<T> InPlaceAsync<T>(Func<T> work)
     {
         _needsPlace = false;
-        var entering = new ValueTask(redisPort.Hub.Resolving.EnterAsync(caller.Address, closed));
-        await (_pinned is null ? entering : WaitPinnedAsync(entering)).ConfigureAwait(false);
+        var entering = redisPort.Hub.Resolving.EnterAsync(caller.Address, closed);
+        await (_pinned is null ? entering : WaitPinnedAsync(new(entering)).AsTask()).ConfigureAwait(false);
         _hasPlace = true;
         try
         {

@@ -8,7 +8,6 @@ using Concord.Server.Configs.Push;
 using Concord.Server.Http.Grpc;
 using Concord.Store;
 using Google.Protobuf;
-using Grpc.Core;
 
 namespace Concord.Server.Configs.Rpc;
 
