@@ -23,6 +23,17 @@ public sealed class DraftGrowthTests
     }
 
     [Fact]
+    public void A_merge_measures_TOML_again_after_it_has_replaced_its_placeholders()
+    {
+        var text = $"a = 1\nb = \"\"\"concord literal 0\"\nc = [{Repeat("1,", 200_000)}]\n\"\"\"\n";
+        var (document, source) = (new ConfigDocument(ConfigFormat.Toml, text), Yaml("a: 2\n"));
+
+        Assert.Throws<ConfigException>(() =>
+            CopiedValues.Edit(document, source, "application", [new("a", "2")], [], [])
+        );
+    }
+
+    [Fact]
     public void Stored_documents_have_limits_too()
     {
         var tagged = $"%TAG !e! tag:yaml.org,2002:{new string('t', 1000)}\n---\na: !e!a 1\n";

@@ -59,7 +59,16 @@ internal static partial class CopiedValues
         marked = inherited.Count == 0 ? marked : QuotedMergeKey().Replace(marked, YamlEditor.MergeKey);
         var written = 0L;
         var text = Placeholder().Replace(marked, Literal);
-        return ConfigDocument.From(document.Format, text) with { KeepsReferences = document.KeepsReferences };
+        if (document.Format == ConfigFormat.Toml && literals.Count > 0)
+        {
+            // A replacement within a text in triple quotes ends that text, and the parser reads its rest as TOML.
+            TomlSize.Check(text);
+        }
+
+        return ConfigDocument.From(document.Format, text) with
+        {
+            KeepsReferences = document.KeepsReferences,
+        };
 
         // The document itself may have the text of a placeholder, any number of times.
         string Literal(Match match)
