@@ -21,6 +21,11 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
 
     private const string SchemeName = "provider";
 
+    /// <summary>
+    /// Anybody can make the server ask the provider, and each connection takes a file descriptor. The others wait.
+    /// </summary>
+    internal const int ConnectionsMax = 16;
+
     /// <summary>Somebody waits for the page, so a provider that needs longer counts as unavailable.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
@@ -122,6 +127,7 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
         options.ClaimActions.MapJsonKey(settings.NameClaim, settings.NameClaim);
         options.ClaimActions.MapJsonKey(settings.GroupsClaim, settings.GroupsClaim);
         options.BackchannelTimeout = TimeLimit;
+        options.BackchannelHttpHandler = new SocketsHttpHandler { MaxConnectionsPerServer = ConnectionsMax };
 
         // The handler requires a scheme although it signs nobody in.
         options.SignInScheme = "none";

@@ -3,6 +3,11 @@ using System.Net.Sockets;
 using AngleSharp.Html.Dom;
 using Concord.Protocol.Etcd;
 using Concord.Tests.Auth;
+using Concord.WebConsole.Identity;
+using Microsoft.AspNetCore.Authentication.OpenIdConnect;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace Concord.Tests.WebConsole;
 
@@ -126,6 +131,22 @@ public sealed class ProviderTests : IAsyncLifetime
 
         Assert.Equal("/console/apps/shop/prod/changes", ann.Place.AbsolutePath);
         Assert.Equal("hello\nworld", page.QuerySelector(".diff ins")!.TextContent.Trim());
+    }
+
+    [Fact]
+    public void The_connections_to_the_provider_are_limited()
+    {
+        var services = new ServiceCollection().AddLogging();
+        IdentityProvider.AddTo(services, new(_provider.Url, "c", static () => "s", [], "name", "groups", null));
+        services.AddDataProtection().UseEphemeralDataProtectionProvider();
+        using var built = services.BuildServiceProvider();
+
+        var options = built.GetRequiredService<IOptionsMonitor<OpenIdConnectOptions>>().Get("provider");
+
+        Assert.Equal(
+            IdentityProvider.ConnectionsMax,
+            Assert.IsType<SocketsHttpHandler>(options.BackchannelHttpHandler).MaxConnectionsPerServer
+        );
     }
 
     /// <summary>Starts a server with a setting in shop/prod, which the role r may change.</summary>
