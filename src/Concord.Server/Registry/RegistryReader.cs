@@ -15,6 +15,12 @@ internal sealed class RegistryReader(RegistryStore store)
     /// <summary>The same for each endpoint and each entry of the metadata.</summary>
     private const long EntryBytes = 100;
 
+    /// <summary>The same for a service.</summary>
+    private const long ServiceBytes = 256;
+
+    /// <summary>The same for each tag of a service, which has those of all its instances.</summary>
+    private const long TagBytes = 16;
+
     /// <summary>
     /// Lists the services whose names begin with a prefix. If a tag is given, a service must have an instance with that
     /// tag. Also returns where the page ends.
@@ -29,7 +35,12 @@ internal sealed class RegistryReader(RegistryStore store)
         var query = InstanceQuery.From("", prefix, tag.Length == 0 ? [] : [tag], "", "", [], healthy: false, "");
         var state = await store.ReadToServeAsync(cancellation);
         var (services, next) = page.Of(ResolvedInstances.ServicesOf(state, query), static one => one.Name);
-        return (services, next, state.Revision);
+        return TryHold(BytesOf(services))
+            ? (services, next, state.Revision)
+            : throw new StoreException(
+                StoreFailure.TooManyRequests,
+                $"{CallGate.Message} A list of fewer than {services.Count} services needs less."
+            );
     }
 
     /// <summary>The zones that have instances, and every zone that is out of service.</summary>
@@ -68,11 +79,16 @@ internal sealed class RegistryReader(RegistryStore store)
         var bytes = found.Instances.Sum(static one =>
             InstanceBytes + (EntryBytes * (one.Record.Endpoints.Count + one.Record.Metadata.Count))
         );
-        return bytes <= CallMemory.BytesPerCall || store.Call?.TryHoldList(bytes) != false
+        return TryHold(Math.Max(bytes, BytesOf(found.Services)))
             ? (found, next)
             : throw new StoreException(
                 StoreFailure.TooManyRequests,
                 $"{CallGate.Message} A list of fewer than {found.Instances.Count} instances needs less."
             );
     }
+
+    private static long BytesOf(IReadOnlyList<ServiceView> services) =>
+        services.Sum(static one => ServiceBytes + (TagBytes * one.Tags.Count));
+
+    private bool TryHold(long bytes) => bytes <= CallMemory.BytesPerCall || store.Call?.TryHoldList(bytes) != false;
 }

@@ -219,7 +219,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
     }
 
     /// <summary>Each look at the clock takes 20 ms, so time passes with the steps of the work.</summary>
-    private sealed class SlowWork : TimeProvider
+    internal sealed class SlowWork : TimeProvider
     {
         private long _now;
 

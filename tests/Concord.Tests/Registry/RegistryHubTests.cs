@@ -1,7 +1,9 @@
 using Concord.Mvcc;
 using Concord.Protocol.V1;
 using Concord.Server.Calls;
+using Concord.Server.Configs.Model;
 using Concord.Server.Http.Grpc;
+using Concord.Server.Registry;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Push;
 using Concord.Server.Registry.Records;
@@ -9,6 +11,7 @@ using Concord.Server.Registry.Views;
 using Concord.Store;
 using Concord.Tests.Client;
 using InstanceState = Concord.Server.Registry.Model.InstanceState;
+using SlowWork = Concord.Tests.Configs.FollowedMemoryTests.SlowWork;
 
 namespace Concord.Tests.Registry;
 
@@ -174,6 +177,43 @@ public sealed class RegistryHubTests : IAsyncDisposable
 
         await Assert.ThrowsAsync<StoreException>(() => following.NextAsync().AsTask());
         Assert.Equal((0L, 0), (memory.Taken, _centre.Hub.ViewCount));
+    }
+
+    [Fact]
+    public async Task The_tags_of_instances_that_are_not_selected_count_too()
+    {
+        for (var i = 0; i < 100; i++)
+        {
+            await _centre.RegisterAsync("orders", $"i{i}", tags: [.. Enumerable.Range(0, 32).Select(n => $"t{i}-{n}")]);
+        }
+
+        var query = RegistryCentre.Query("orders", zone: "nowhere");
+        using var call = new CallReservation(new(40_000), "here");
+        var reader = new RegistryReader(_centre.Store.For(null, call));
+
+        Assert.Throws<StoreException>(() => _centre.Hub.Join(query, new(), call));
+        await Assert.ThrowsAsync<StoreException>(() => reader.InstancesAsync(query, Patience));
+        await Assert.ThrowsAsync<StoreException>(() => reader.ServicesAsync("", "", Page.All, Patience));
+    }
+
+    [Fact]
+    public async Task Views_that_take_too_long_end_only_for_their_address()
+    {
+        using var hub = new RegistryHub(_centre.Store, new SlowWork());
+        var memory = new CallMemory(1 << 20);
+        using CallReservation greedy = new(memory, "here"),
+            modest = new(memory, "there");
+        var many = Enumerable
+            .Range(0, 300)
+            .Select(n => hub.Join(RegistryCentre.Query("orders", zone: $"z{n}"), new(), greedy))
+            .ToList();
+        var one = hub.Join(RegistryCentre.Query("orders"), new(), modest);
+        await _centre.RegisterAsync("orders", "a");
+
+        hub.Refresh(null, _centre.View.Revision);
+
+        Assert.Throws<StoreException>(many[^1].ThrowIfFailed);
+        Assert.Equal("a", Assert.Single(one.Published.View.Instances).Id);
     }
 
     [Fact]

@@ -374,8 +374,11 @@ internal sealed class PublishedInstances
     /// <summary>A long record counts in each version, because each of them may have another one.</summary>
     private static long RecentBytesOf(ResolvedInstances version) =>
         RecentInstanceBytes
-        + version.Instances.Sum(static one =>
-            Math.Max(RecentInstanceBytes, 2 * (one.StoredBytes - RecentInstanceBytes))
+        + Math.Max(
+            InstancesEntry.TagBytesOf(version),
+            version.Instances.Sum(static one =>
+                Math.Max(RecentInstanceBytes, 2 * (one.StoredBytes - RecentInstanceBytes))
+            )
         );
 
     /// <summary>The view of a follower with this revision; null if the history is compacted.</summary>
@@ -407,10 +410,15 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
     /// <summary>The estimated size of a usual instance: its texts, and its encoding for the followers.</summary>
     private const long InstanceBytes = 1024;
 
+    /// <summary>The object of a tag and its place in a list, without its characters.</summary>
+    private const long TagBytes = 32;
+
     private volatile PublishedInstances _published = first;
     private volatile Exception? _failure;
 
     public InstanceQuery Query => query;
+
+    public SharedReservation? Memory => memory;
 
     public PublishedInstances Published => _published;
 
@@ -438,12 +446,19 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
         }
     }
 
-    /// <summary>The estimated memory of a view.</summary>
+    /// <summary>The estimated memory of a view. The size of the instances usually covers the tags too.</summary>
     public static long BytesOf(ResolvedInstances view) =>
         InstanceBytes
-        + view.Instances.Sum(static one =>
-            Math.Max(InstanceBytes, 2L * (one.StoredBytes + (one.Maintenance?.Length ?? 0)))
+        + Math.Max(
+            TagBytesOf(view),
+            view.Instances.Sum(static one =>
+                Math.Max(InstanceBytes, 2L * (one.StoredBytes + (one.Maintenance?.Length ?? 0)))
+            )
         );
+
+    /// <summary>A service has the tags of all its instances, even if the view selects none of them.</summary>
+    public static long TagBytesOf(ResolvedInstances view) =>
+        view.Services.Sum(static one => one.Tags.Sum(static tag => TagBytes + (sizeof(char) * tag.Length)));
 
     /// <summary>Called when the last follower is gone.</summary>
     public void End() => memory?.End();

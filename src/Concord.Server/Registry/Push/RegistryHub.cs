@@ -1,5 +1,6 @@
 using Concord.Mvcc;
 using Concord.Server.Calls;
+using Concord.Server.Configs.Push;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Records;
 using Concord.Server.Registry.Views;
@@ -121,7 +122,7 @@ internal sealed class RegistryHub : IDisposable
             }
             else if (known > Math.Max(Revision, entry.Checked))
             {
-                Refresh(entry, _store.State());
+                Refresh(entry, _store.State(), new(Time));
             }
 
             entry.Followers.Add(signal);
@@ -160,6 +161,7 @@ internal sealed class RegistryHub : IDisposable
         lock (_lock)
         {
             var state = _store.State();
+            var time = new RefreshTime(Time);
             _rounds.Enqueue((state.Revision, services));
             if (_rounds.Count > RoundsMax)
             {
@@ -183,7 +185,7 @@ internal sealed class RegistryHub : IDisposable
                     .ToList()
             )
             {
-                if (Refresh(entry, state) is { } failure)
+                if (Refresh(entry, state, time) is { } failure)
                 {
                     failed.Add((entry.Query, failure));
                 }
@@ -302,11 +304,20 @@ internal sealed class RegistryHub : IDisposable
 
     /// <summary>Called under the lock.</summary>
     /// <returns>Why the view could not be resolved.</returns>
-    private Exception? Refresh(InstancesEntry entry, RegistryState state)
+    private Exception? Refresh(InstancesEntry entry, RegistryState state, RefreshTime time)
     {
         try
         {
-            if (entry.Refresh(state))
+            var hasChanged = false;
+            if (!time.TryRun(entry.Memory, () => hasChanged = entry.Refresh(state)))
+            {
+                throw new StoreException(
+                    StoreFailure.TooManyRequests,
+                    "The views that one client address follows need too much memory or time."
+                );
+            }
+
+            if (hasChanged)
             {
                 Wake(entry.Followers);
             }
