@@ -36,6 +36,20 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Refusals_count_while_they_wait_for_their_client()
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        var connection = Connect("here");
+
+        for (var i = 0; i < 60; i++)
+        {
+            await SubscribeAsync(connection, i, "no name");
+        }
+
+        Assert.InRange(_memory.Taken, CallMemory.BytesPerCall + (60 * 256), _memory.Most);
+    }
+
+    [Fact]
     public async Task The_texts_of_subscriptions_count()
     {
         await _centre.ReleaseAsync("orders/default", "a=1\n");

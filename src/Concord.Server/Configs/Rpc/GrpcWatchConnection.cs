@@ -18,7 +18,10 @@ namespace Concord.Server.Configs.Rpc;
 internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, TimeProvider time, PipeWriter output)
     : WatchConnection
 {
-    private readonly Queue<(int, WatchEvent)> _refusals = new();
+    /// <summary>The objects of a refusal, without its texts.</summary>
+    private const int RefusalBytes = 256;
+
+    private readonly Queue<(int Subscription, WatchEvent.Refusal Event)> _refusals = new();
     private readonly Lock _refusalsLock = new();
 
     public async ValueTask TakeAsync(WatchConfigRequest request, CancellationToken cancellation)
@@ -50,7 +53,7 @@ internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, Time
                 );
         }
 
-        if (store.Call?.TryHoldList(Subscriptions.Sum(static one => one.HeldBytes)) == false)
+        if (store.Call?.TryHoldList(Subscriptions.Sum(static one => one.HeldBytes) + WaitingBytes()) == false)
         {
             throw RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, CallGate.Message));
         }
@@ -135,6 +138,17 @@ internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, Time
         }
 
         hub.Signal(this);
+    }
+
+    /// <summary>The refusals that wait for a slow client. Each may list the names that exist.</summary>
+    private long WaitingBytes()
+    {
+        lock (_refusalsLock)
+        {
+            return _refusals.Sum(static one =>
+                RefusalBytes + (sizeof(char) * (one.Event.Error.Message.Length + one.Event.Error.Remedy.Length))
+            );
+        }
     }
 
     private ViewSubscription? Find(int number) =>
