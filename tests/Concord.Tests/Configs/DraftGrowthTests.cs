@@ -34,6 +34,17 @@ public sealed class DraftGrowthTests
     }
 
     [Fact]
+    public void The_YAML_editor_counts_the_nodes_of_a_text_that_the_reader_has_not_seen()
+    {
+        var text = $"a: 1 #\rb: \"\n c: {{{Repeat("a,", ConfigLimits.YamlItems / 2)}}}\n #\"\n";
+        var removed = YamlEditor.Remove(text, ["a"]);
+
+        var refusal = Assert.Throws<ConfigException>(() => YamlEditor.Set(removed, [new("d", "1")]));
+
+        Assert.Equal(ConfigErrorCode.TooLarge, refusal.Error.Code);
+    }
+
+    [Fact]
     public void Stored_documents_have_limits_too()
     {
         var tagged = $"%TAG !e! tag:yaml.org,2002:{new string('t', 1000)}\n---\na: !e!a 1\n";

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Concord.Server.Configs.Documents;
+using Concord.Server.Configs.Model;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 using ScalarEvent = YamlDotNet.Core.Events.Scalar;
@@ -63,9 +64,10 @@ internal sealed class YamlSyntax
 
             // The reader accepts longer prefixes in stored documents. It keeps no tags, but the nodes here do.
             YamlReader.CheckTags(start);
+            var items = 0;
             return parser.Accept<ScalarEvent>(out var scalar) && scalar.Value.Length == 0
                 ? null
-                : ReadNode(parser, 0, field);
+                : ReadNode(parser, 0, field, ref items);
         }
         catch (YamlException e)
         {
@@ -117,12 +119,18 @@ internal sealed class YamlSyntax
         return best;
     }
 
-    private static YamlSyntax ReadNode(Parser parser, int depth, string field)
+    private static YamlSyntax ReadNode(Parser parser, int depth, string field, ref int items)
     {
         var start = parser.Current is NodeEvent or AnchorAlias
             ? parser.Current
             : throw DocumentEditor.CannotEdit("A key of the document has no value.", field);
         DocumentTree.CheckDepth(depth, (int)start.Start.Line, (int)start.Start.Column);
+        // The reader has not seen the text between two steps of an edit. A removed line may have opened a quoted text.
+        if (++items > ConfigLimits.YamlItems)
+        {
+            throw DocumentTree.TooManyNodes((int)start.Start.Line, (int)start.Start.Column);
+        }
+
         var node = new YamlSyntax(start);
         parser.MoveNext();
         switch (start)
@@ -132,11 +140,14 @@ internal sealed class YamlSyntax
                 {
                     var key = parser.Current!;
                     var name = (
-                        ReadNode(parser, depth + 1, field).Scalar
+                        ReadNode(parser, depth + 1, field, ref items).Scalar
                         ?? throw DocumentEditor.CannotEdit("A key of the document is not a text.", field)
                     ).Value;
                     node.Members.Add(
-                        new(name, key.Start, ReadNode(parser, depth + 1, field)) { KeyEnd = (int)key.End.Index }
+                        new(name, key.Start, ReadNode(parser, depth + 1, field, ref items))
+                        {
+                            KeyEnd = (int)key.End.Index,
+                        }
                     );
                 }
 
@@ -146,7 +157,7 @@ internal sealed class YamlSyntax
                 while (!parser.Accept<SequenceEnd>(out _))
                 {
                     var index = node.Members.Count.ToString(CultureInfo.InvariantCulture);
-                    node.Members.Add(new(index, parser.Current!.Start, ReadNode(parser, depth + 1, field)));
+                    node.Members.Add(new(index, parser.Current!.Start, ReadNode(parser, depth + 1, field, ref items)));
                 }
 
                 node.EndAt(parser, node.IsBlockSequence);
