@@ -238,6 +238,21 @@ public sealed class RegistryHubTests : IAsyncDisposable
         ReadOnlyMemory<byte> From(long revision) => published.From(revision, _centre.Hub.History)!.Value;
     }
 
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(2_000, false)]
+    public async Task A_follower_that_missed_very_many_changes_gets_the_whole_view(int replaced, bool isDelta)
+    {
+        await _centre.FillAsync("orders", 2_000);
+        var known = _centre.View.Revision;
+        await _centre.FillAsync("orders", replaced);
+        using var following = await FollowAsync(RegistryCentre.Query("orders"), known);
+
+        var message = await NextAsync(following);
+
+        Assert.Equal(replaced, isDelta ? message.Delta?.Set.Count : message.Full?.Instances.Count);
+    }
+
     [Fact]
     public async Task Changes_within_the_window_come_as_one()
     {

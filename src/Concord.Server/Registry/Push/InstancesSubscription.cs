@@ -395,7 +395,7 @@ internal sealed class PublishedInstances
         }
         catch (Exception unknown) when (unknown is HistoryCompactedException or RegistryException)
         {
-            // The revision is compacted, or the view was too large then.
+            // The revision is compacted or too different, or the view was too large then.
             return null;
         }
     }

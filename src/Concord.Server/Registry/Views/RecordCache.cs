@@ -20,6 +20,8 @@ internal static class RecordCache
     public static InstanceRecord? Earlier(KeyVersion item) =>
         Instances.TryGetValue(item, out var known) ? known.Record : RegistryRecords.DecodeInstance(item.ValueSpan);
 
+    public static bool Has(KeyVersion item) => Instances.TryGetValue(item, out _);
+
     /// <summary>Forgets the version that a change has replaced.</summary>
     public static void ForgetBefore(KeyVersion change)
     {

@@ -8,6 +8,13 @@ namespace Concord.Server.Registry.Views;
 /// <param name="revision">An earlier revision, or 0 for the revision of the view.</param>
 internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, long revision = 0)
 {
+    /// <summary>
+    /// The stored size of the replaced records that an earlier state may decode: some hundred usual ones. Nothing
+    /// counts their memory, and many followers may return at once. Beyond this size, a follower gets the whole view.
+    /// </summary>
+    public const int ReplacedBytesMax = 256 << 10;
+
+    private long _replacedBytes;
     private Dictionary<string, string>? _zones;
     private Chosen? _chosen;
 
@@ -182,9 +189,7 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
         KeyVersion? beat,
         string? maintenance
     ) =>
-        IsName(service)
-        && IsName(id)
-        && (revision == 0 ? RecordCache.Instance(item) : RecordCache.Earlier(item)) is { } record
+        IsName(service) && IsName(id) && (revision == 0 ? RecordCache.Instance(item) : Earlier(item)) is { } record
             ? new(
                 service,
                 id,
@@ -199,6 +204,13 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
             }
             : null;
 
+    /// <exception cref="HistoryCompactedException">Too many records were replaced since the revision.</exception>
+    private InstanceRecord? Earlier(KeyVersion item)
+    {
+        _replacedBytes += RecordCache.Has(item) ? 0 : item.ValueSpan.Length;
+        return _replacedBytes <= ReplacedBytesMax ? RecordCache.Earlier(item) : throw new HistoryCompactedException();
+    }
+
     private sealed record Chosen(string Service, string Prefix, IReadOnlyList<RegistryInstance> Instances);
 
     private static bool IsName(string name) => name.Length > 0 && !name.Contains('\uFFFD', StringComparison.Ordinal);
@@ -208,5 +220,5 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
     private string? ZoneReason(string zone) => zone.Length > 0 ? ZonesOut.GetValueOrDefault(zone) : null;
 }
 
-/// <summary>A compaction has removed the revision that was asked for.</summary>
+/// <summary>The revision that was asked for is compacted, or too much has changed since.</summary>
 internal sealed class HistoryCompactedException : Exception;
