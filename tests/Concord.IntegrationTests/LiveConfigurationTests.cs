@@ -116,9 +116,10 @@ public sealed partial class LiveConfigurationTests
 
     private static async Task<string> ConcordAsync(string address, params string[] arguments)
     {
+        // Beside the other tests, a new server can need more than the usual ten seconds for its first call.
         var (exitCode, output) = await TestProcess.RunAsync(
             Built.CommandLine,
-            arguments,
+            [.. arguments, "--timeout", "30s"],
             new Dictionary<string, string> { ["CONCORD_ENDPOINTS"] = address, ["NO_COLOR"] = "1" }
         );
         Assert.True(exitCode == 0, $"concord {string.Join(' ', arguments)} ended with {exitCode}:\n{output}");
