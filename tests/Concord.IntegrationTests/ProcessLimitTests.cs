@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using Concord.Protocol.Etcd;
 using Google.Protobuf;
 using Grpc.Core;
@@ -55,25 +56,71 @@ public sealed class ProcessLimitTests
             ["--data-dir", folder["data"], "--listen-client-urls", "http://127.0.0.1:0", "--quota-backend-bytes", "-1"],
             new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x6000000" }
         );
-        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(await AddressAsync(process));
-        var kv = new KV.KVClient(channel);
-        await Assert.ThrowsAsync<RpcException>(async () =>
+        var url = await AddressAsync(process);
+        using var retries = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        for (var i = 0; i < 1000 && !process.HasExited; i++)
         {
-            for (var i = 0; i < 1000; i++)
+            try
             {
-                await kv.PutAsync(
-                    new PutRequest
-                    {
-                        Key = ByteString.CopyFromUtf8($"{i}"),
-                        Value = ByteString.CopyFrom(new byte[1_000_000]),
-                    }
-                );
+                await PutMegabyteAsync(url, i);
             }
-        });
+            catch (RpcException)
+            {
+                // The server closes the connection first, but that frees none of the data.
+                await retries.WaitForNextTickAsync(TestContext.Current.CancellationToken);
+            }
+        }
 
         await process.WaitForExitAsync();
         Assert.Contains("its memory is used up", process.Output, StringComparison.Ordinal);
         Assert.Equal(8, process.ExitCode);
+    }
+
+    [Fact]
+    public async Task Clients_that_would_use_up_the_memory_together_are_closed_and_it_goes_on()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "the clients need several loopback addresses");
+        using var folder = new TemporaryFolder();
+        await using var process = TestProcess.Start(
+            Built.Server,
+            ["--data-dir", folder["data"], "--listen-client-urls", "http://127.0.0.1:0", "--quota-backend-bytes", "-1"],
+            new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x8000000" }
+        );
+        var url = await AddressAsync(process);
+        for (var i = 0; i < 77; i++)
+        {
+            await PutMegabyteAsync(url, i);
+        }
+
+        // Each client begins a request and does not end it. All of them stay within the limit of their address.
+        var begun = Encoding.ASCII.GetBytes(
+            "POST /v3/kv/put HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
+                + $"Content-Length: 100000\r\nFiller: {new string('a', 20_000)}\r\n"
+        );
+        var clients = new List<Socket>();
+        for (var i = 0; i < 2000 && !process.HasExited; i++)
+        {
+            var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            clients.Add(socket);
+            socket.Bind(new IPEndPoint(new IPAddress([127, 0, 1, (byte)(1 + (i % 20))]), 0));
+            try
+            {
+                await socket.ConnectAsync(IPAddress.Loopback, new Uri(url).Port, TestContext.Current.CancellationToken);
+                await socket.SendAsync(begun, TestContext.Current.CancellationToken);
+            }
+            catch (SocketException)
+            {
+                // The server has refused the connection.
+            }
+        }
+
+        await process.WaitForLineAsync(line => line.Contains("among the busiest clients", StringComparison.Ordinal));
+        clients.ForEach(socket => socket.Dispose());
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(url);
+        Assert.Equal(
+            1,
+            (await new KV.KVClient(channel).RangeAsync(new() { Key = ByteString.CopyFromUtf8("1") })).Count
+        );
     }
 
     /// <summary>
@@ -93,13 +140,7 @@ public sealed class ProcessLimitTests
         var kv = new KV.KVClient(channel);
         for (var i = 0; i < 20; i++)
         {
-            await kv.PutAsync(
-                new PutRequest
-                {
-                    Key = ByteString.CopyFromUtf8($"{i}"),
-                    Value = ByteString.CopyFrom(new byte[1_000_000]),
-                }
-            );
+            await PutMegabyteAsync(url, i);
         }
 
         using var http = new HttpClient { BaseAddress = new(url) };
@@ -144,6 +185,14 @@ public sealed class ProcessLimitTests
             line.Contains("Serving clients on", StringComparison.Ordinal)
         );
         return line[line.IndexOf("http://", StringComparison.Ordinal)..].Trim();
+    }
+
+    private static async Task PutMegabyteAsync(string url, int i)
+    {
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(url);
+        await new KV.KVClient(channel).PutAsync(
+            new PutRequest { Key = ByteString.CopyFromUtf8($"{i}"), Value = ByteString.CopyFrom(new byte[1_000_000]) }
+        );
     }
 
     private static async Task PutAsync(ServerProcess server, int i) =>

@@ -22,6 +22,15 @@ internal sealed class CallMemory(long most)
 
     public long Taken => Interlocked.Read(ref _taken);
 
+    /// <summary>The bytes that count for one address.</summary>
+    public long Of(string address)
+    {
+        lock (_lock)
+        {
+            return _ofAddress.GetValueOrDefault(address);
+        }
+    }
+
     /// <summary>False if there was no room and nothing was counted.</summary>
     public bool TryTake(string address, long bytes) => TryTake(address, bytes, Most);
 

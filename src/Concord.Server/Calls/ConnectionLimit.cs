@@ -16,11 +16,17 @@ namespace Concord.Server.Calls;
 /// <param name="most">Connections that may be open at once.</param>
 internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logger)
 {
+    /// <summary>The memory of a connection without calls and without TLS.</summary>
+    private const long IdleBytes = 16 << 10;
+
     /// <summary>A client sends its first bytes within this time, also over a slow line.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(5);
 
     /// <summary>At most 64 KiB wait when a connection ends. A slow line needs far less time for them.</summary>
     private static readonly TimeSpan LastAnswerMax = TimeSpan.FromSeconds(60);
+
+    /// <summary>The calls of closed connections need a moment to end. No new ones may come meanwhile.</summary>
+    private static readonly TimeSpan BarTime = TimeSpan.FromSeconds(1);
 
     private readonly ConnectionsLog _log = new(logger);
     private readonly Lock _lock = new();
@@ -28,6 +34,8 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
     // Both lists are in the order in which the connections were made.
     private readonly LinkedList<ConnectionSlot> _silent = [];
     private readonly Dictionary<string, LinkedList<ConnectionSlot>> _ofAddress = [];
+    private readonly HashSet<string> _barred = [];
+    private long _barredSince;
     private int _open;
     private long _refused;
 
@@ -45,6 +53,12 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
         ConnectionSlot? displaced = null;
         lock (_lock)
         {
+            if (IsBarring() && _barred.Contains(address))
+            {
+                Interlocked.Increment(ref _refused);
+                return false;
+            }
+
             if (_open >= Most)
             {
                 displaced = LongestSilent() ?? NewestOfCrowd(address);
@@ -79,6 +93,44 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// Closes all connections of the addresses that use the most memory, until these make up a quarter of what all use.
+    /// Returns the addresses with the numbers of their connections.
+    /// </summary>
+    /// <param name="callBytes">Returns the memory that counts for the calls of an address.</param>
+    public List<(string Address, int Connections)> CloseBusiest(Func<string, long> callBytes)
+    {
+        List<(string, int)> closed = [];
+        List<ConnectionSlot> places = [];
+        lock (_lock)
+        {
+            var all = _ofAddress
+                .Select(one => (one.Key, one.Value, Bytes: callBytes(one.Key) + (IdleBytes * one.Value.Count)))
+                .OrderByDescending(static one => one.Bytes)
+                .ToList();
+            var wanted = all.Sum(static one => one.Bytes) / 4;
+            if (!IsBarring())
+            {
+                _barred.Clear();
+            }
+
+            foreach (var (address, own, bytes) in all.TakeWhile(_ => wanted > 0))
+            {
+                wanted -= bytes;
+                closed.Add((address, own.Count));
+                places.AddRange(own);
+                _barred.Add(address);
+            }
+
+            places.ForEach(Unlist);
+            _barredSince = time.GetTimestamp();
+        }
+
+        Interlocked.Add(ref _refused, places.Count);
+        places.ForEach(static place => place.Connection.Abort(new("The memory of the server is nearly used up.")));
+        return closed;
     }
 
     /// <summary>
@@ -120,6 +172,8 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
             _open--;
         }
     }
+
+    private bool IsBarring() => time.GetElapsedTime(_barredSince) < BarTime;
 
     private ConnectionSlot? LongestSilent()
     {

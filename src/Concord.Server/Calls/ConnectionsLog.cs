@@ -65,4 +65,12 @@ internal sealed partial class ConnectionsLog(ILogger logger)
             + "Check why the client sends so much"
     )]
     public partial void HandshakeTooLong(string address, int most);
+
+    [LoggerMessage(
+        1118,
+        LogLevel.Warning,
+        "Closed {Connections} connections from {Address}, which is among the busiest clients: {Used} of {Most} bytes "
+            + "of memory are in use. Give the server more memory, or check what this client does"
+    )]
+    public partial void HeapNearlyFull(int connections, string address, long used, long most);
 }

@@ -40,6 +40,7 @@ internal static class Slices
         services.AddGrpcReflection();
         services.AddSingleton(new CallMemory(MemoryShare.CallBytes(ProcessLimits.MemoryBytes)));
         services.AddSingleton<CallGate>();
+        services.AddHostedService(HeapGuard.Of);
         services.AddSingleton(static all => new Handshakes(
             new(MemoryShare.HandshakeBytes(ProcessLimits.MemoryBytes)),
             TimeProvider.System,

@@ -60,7 +60,7 @@ internal static class ProcessInstruments
         meter.CreateObservableCounter(
             "concord_connections_refused_total",
             () => connections.Refused,
-            description: "Connections that were refused, or closed while they were silent, because too many were open."
+            description: "Connections that were refused or closed, because too many were open or memory was short."
         );
         meter.CreateObservableGauge(
             "concord_call_memory_bytes",

@@ -31,6 +31,37 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
+    public void The_busiest_address_loses_its_connections_and_cannot_return_at_once()
+    {
+        var limit = new ConnectionLimit(10, _time, NullLogger.Instance);
+        TestConnection[] busy = [Connection("10.0.0.1"), Connection("10.0.0.1")];
+        TestConnection[] others = [Connection("10.0.0.2"), Connection("10.0.0.2"), Connection("10.0.0.2")];
+        Assert.All([.. others, .. busy], (TestConnection one) => Assert.True(limit.TryAdmit(one)));
+
+        var closed = limit.CloseBusiest(static address => address == "10.0.0.1" ? 1 << 20 : 0);
+
+        Assert.Equal([("10.0.0.1", 2)], closed);
+        Assert.All(busy, static one => Assert.True(one.IsAborted));
+        Assert.All(others, static one => Assert.False(one.IsAborted));
+        Assert.False(limit.TryAdmit(Connection("10.0.0.1")));
+        Assert.True(limit.TryAdmit(Connection("10.0.0.2")));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(limit.TryAdmit(Connection("10.0.0.1")));
+    }
+
+    [Fact]
+    public void Of_equally_busy_addresses_a_quarter_loses_its_connections()
+    {
+        var limit = new ConnectionLimit(100, _time, NullLogger.Instance);
+        var all = Enumerable.Range(1, 20).Select(static i => Connection($"10.0.0.{i}")).ToList();
+        all.ForEach(one => limit.TryAdmit(one));
+
+        limit.CloseBusiest(static _ => 1 << 20);
+
+        Assert.Equal(5, all.Count(static one => one.IsAborted));
+    }
+
+    [Fact]
     public void A_silent_connection_is_closed_for_a_new_one_and_an_active_one_stays()
     {
         var limit = new ConnectionLimit(2, _time, NullLogger.Instance);

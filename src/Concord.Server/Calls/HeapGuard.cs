@@ -1,0 +1,132 @@
+using Concord.Server.Settings;
+
+namespace Concord.Server.Calls;
+
+/// <summary>
+/// Closes the connections of the busiest clients when the heap is nearly full, so that the process need not end.
+/// </summary>
+/// <remarks>
+/// All other limits work with estimates, and each has its own share. This one measures the heap. So it also works if
+/// several shares are full at once, or if a call keeps more than it counts.
+/// </remarks>
+internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedService, IDisposable
+{
+    /// <summary>The rest must last until the calls have ended, and the garbage collector needs room to work.</summary>
+    private const double FullShare = 0.75;
+
+    /// <summary>
+    /// The heap must grow by this share before it is collected again, or before more clients are closed. If the stored
+    /// data fills it, closing clients does not help.
+    /// </summary>
+    private const double StepShare = 0.03;
+
+    /// <summary>Clients cannot fill the heap faster. So a server with much room is seldom woken.</summary>
+    private const double BytesPerSecondMax = 500e6;
+
+    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(10);
+
+    private readonly long _full = (long)(FullShare * heap.Most);
+    private readonly long _step = (long)(StepShare * heap.Most);
+    private readonly ManualResetEventSlim _stop = new(false, spinCount: 0);
+    private Thread? _thread;
+
+    /// <summary>What was alive at the last full collection, or the smallest size since.</summary>
+    private long _alive;
+
+    /// <summary>What was alive when clients were last closed, or the smallest size since.</summary>
+    private long _closedAt;
+
+    public static HeapGuard Of(IServiceProvider services)
+    {
+        var connections = services.GetRequiredService<ConnectionLimit>();
+        var calls = services.GetRequiredService<CallMemory>();
+        var streams = services.GetRequiredService<CallGate>().OfStreams;
+        var log = new ConnectionsLog(services.GetRequiredService<ILogger<HeapGuard>>());
+        var heap = new ProcessHeap();
+        return new(heap, alive =>
+        {
+            foreach (var (address, count) in connections.CloseBusiest(one => calls.Of(one) + streams.Of(one)))
+            {
+                log.HeapNearlyFull(count, address, alive, heap.Most);
+            }
+        });
+    }
+
+    /// <summary>Returns the time until the next check.</summary>
+    public TimeSpan Check()
+    {
+        var used = heap.UsedBytes;
+        (_alive, _closedAt) = (Math.Min(_alive, used), Math.Min(_closedAt, used));
+
+        // A full collection stops all threads, so it comes only if that of the young objects frees too little.
+        if (used > Mark && (used = heap.Collect(isFull: false)) > Mark - (_step / 2))
+        {
+            _alive = used = heap.Collect(isFull: true);
+            if (_alive >= Math.Max(_full, _closedAt + (_step / 2)))
+            {
+                _closedAt = _alive;
+                makeRoom(_alive);
+            }
+        }
+
+        _closedAt = Math.Min(_closedAt, used);
+        var pause = TimeSpan.FromSeconds((Mark - used) / BytesPerSecondMax);
+        return TimeSpan.FromTicks(Math.Clamp(pause.Ticks, PauseMin.Ticks, PauseMax.Ticks));
+    }
+
+    /// <summary>Above this size, the heap is collected to learn how much of it is alive.</summary>
+    private long Mark => Math.Max(_full, _alive) + _step;
+
+    /// <summary>The guard has its own thread, because the pool is busy when it is needed.</summary>
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        _thread = new(Run) { IsBackground = true, Name = "concord heap" };
+        _thread.Start();
+        return Task.CompletedTask;
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken)
+    {
+        _stop.Set();
+        return Task.CompletedTask;
+    }
+
+    public void Dispose()
+    {
+        _stop.Set();
+        _thread?.Join();
+        _stop.Dispose();
+    }
+
+    private void Run()
+    {
+        while (!_stop.Wait(Check())) { }
+    }
+
+    private sealed class ProcessHeap : IHeap
+    {
+        public long Most { get; } = ProcessLimits.MemoryBytes;
+
+        public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);
+
+        public long Collect(bool isFull)
+        {
+            GC.Collect(isFull ? GC.MaxGeneration : 1, GCCollectionMode.Forced, blocking: true);
+            return UsedBytes;
+        }
+    }
+}
+
+/// <summary>The managed heap of the process.</summary>
+internal interface IHeap
+{
+    long Most { get; }
+
+    /// <summary>Includes garbage.</summary>
+    long UsedBytes { get; }
+
+    /// <summary>Returns the bytes that are used afterwards.</summary>
+    /// <param name="isFull">False to collect only the young objects.</param>
+    long Collect(bool isFull);
+}

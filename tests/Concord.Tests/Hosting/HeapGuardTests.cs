@@ -1,0 +1,101 @@
+using Concord.Server.Calls;
+
+namespace Concord.Tests.Hosting;
+
+public sealed class HeapGuardTests : IDisposable
+{
+    private readonly TestHeap _heap = new();
+    private readonly List<long> _closedAt = [];
+    private readonly HeapGuard _guard;
+
+    public HeapGuardTests() => _guard = new(_heap, alive => _closedAt.Add(alive / TestHeap.Percent));
+
+    public void Dispose() => _guard.Dispose();
+
+    [Fact]
+    public void A_heap_with_room_is_not_collected_and_is_checked_less_often_than_a_fuller_one()
+    {
+        var (empty, fuller) = (Check(alive: 5), Check(alive: 70));
+
+        Assert.Equal((0, 0), (_heap.YoungCollections, _heap.FullCollections));
+        Assert.True(empty > 5 * fuller);
+    }
+
+    [Fact]
+    public void Garbage_closes_no_client()
+    {
+        Check(alive: 40, young: 50);
+        Assert.Equal((1, 0), (_heap.YoungCollections, _heap.FullCollections));
+
+        Check(alive: 40, old: 50);
+        Assert.Equal(1, _heap.FullCollections);
+        Assert.Empty(_closedAt);
+    }
+
+    [Fact]
+    public void Data_that_fills_the_heap_closes_clients_only_when_it_grows()
+    {
+        foreach (var alive in (int[])[80, 80, 81, 80, 84, 84, 85])
+        {
+            Check(alive);
+        }
+
+        Check(alive: 85, young: 5);
+
+        Assert.Equal([80, 84], _closedAt);
+        Assert.Equal(2, _heap.FullCollections);
+    }
+
+    [Fact]
+    public void A_client_that_fills_the_heap_again_is_closed_at_the_same_size()
+    {
+        for (var i = 0; i < 3; i++)
+        {
+            Check(alive: 80);
+            Check(alive: 76, old: 8);
+        }
+
+        Assert.Equal([80, 80, 80], _closedAt);
+    }
+
+    private TimeSpan Check(int alive, int young = 0, int old = 0)
+    {
+        (_heap.Alive, _heap.YoungGarbage, _heap.OldGarbage) = (alive, young, old);
+        return _guard.Check();
+    }
+
+    /// <summary>Its parts are given in percent.</summary>
+    private sealed class TestHeap : IHeap
+    {
+        public const long Percent = 10 << 20;
+
+        public int Alive { get; set; }
+
+        public int YoungGarbage { get; set; }
+
+        public int OldGarbage { get; set; }
+
+        public int YoungCollections { get; private set; }
+
+        public int FullCollections { get; private set; }
+
+        public long Most => 100 * Percent;
+
+        public long UsedBytes => (Alive + YoungGarbage + OldGarbage) * Percent;
+
+        public long Collect(bool isFull)
+        {
+            YoungGarbage = 0;
+            if (isFull)
+            {
+                (OldGarbage, FullCollections) = (0, FullCollections + 1);
+            }
+            else
+            {
+                YoungCollections++;
+            }
+
+            return UsedBytes;
+        }
+    }
+}
