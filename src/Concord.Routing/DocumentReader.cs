@@ -5,14 +5,13 @@ namespace Concord.Routing;
 /// <summary>Reads fields and collects the errors, not only the first.</summary>
 /// <param name="isLayer">The document is one layer of several: what is missing may be in another one, and a reference
 /// <c>${…}</c> is filled in later. Names of fields and values that are there are still validated.</param>
-internal sealed class DocumentReader(bool isLayer)
+/// <param name="isPublished">The server has accepted the document, so later limits do not apply.</param>
+internal sealed class DocumentReader(bool isLayer, bool isPublished = false)
 {
     /// <summary>Each word of a list can be an error, and a million of them would fill the memory.</summary>
     private const int FaultsMax = 1_000;
 
-    /// <summary>
-    /// Elements of all lists that are written with commas. One document has fewer, but references can repeat a list.
-    /// </summary>
+    /// <summary>Elements of all lists that are written with commas. References can repeat a list many times.</summary>
     private const int WordsMax = 200_000;
 
     private readonly List<DocumentFault> _faults = [];
@@ -100,7 +99,7 @@ internal sealed class DocumentReader(bool isLayer)
 
         if (node.Children.Count == 0)
         {
-            return TextOf(node) is { } text && TryCountWords(node, text)
+            return TextOf(node) is { } text && (isPublished || TryCountWords(node, text))
                 ?
                 [
                     .. text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)

@@ -68,7 +68,7 @@ public static class TrafficDocuments
     public static (RouteRules Rules, IReadOnlyList<DocumentFault> Faults) ReadRules(DocumentNode root)
     {
         ArgumentNullException.ThrowIfNull(root);
-        var reader = new DocumentReader(isLayer: false);
+        var reader = new DocumentReader(isLayer: false, isPublished: true);
         return (RouteRulesReader.Read(reader, root, isForAll: false), reader.Faults);
     }
 
@@ -81,7 +81,7 @@ public static class TrafficDocuments
     public static (Gateway.GatewayRoutes Routes, IReadOnlyList<DocumentFault> Faults) ReadRoutes(DocumentNode root)
     {
         ArgumentNullException.ThrowIfNull(root);
-        var reader = new DocumentReader(isLayer: false);
+        var reader = new DocumentReader(isLayer: false, isPublished: true);
         return (Gateway.GatewayRoutesReader.Read(reader, root, refusesOverlaps: false), reader.Faults);
     }
 }

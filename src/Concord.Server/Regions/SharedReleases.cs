@@ -250,6 +250,11 @@ internal sealed class SharedReleases(
         }
     }
 
+    /// <summary>The other region has published it, perhaps with an earlier version that had fewer limits.</summary>
     private static ConfigDocument Document(SharedDocument document) =>
-        new(Enum.Parse<ConfigFormat>(document.Format), document.Content) { KeepsReferences = document.KeepsReferences };
+        new(Enum.Parse<ConfigFormat>(document.Format), document.Content)
+        {
+            KeepsReferences = document.KeepsReferences,
+            IsReleased = true,
+        };
 }

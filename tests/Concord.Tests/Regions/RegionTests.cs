@@ -3,9 +3,13 @@ using System.Text.Json;
 using Concord.Client;
 using Concord.Client.Cluster;
 using Concord.Client.Configs;
+using Concord.Server.Configs.Documents;
 using Concord.Server.Regions;
 using Concord.Tests.Client;
+using Concord.Tests.Configs;
 using Microsoft.Extensions.DependencyInjection;
+using ConfigKeys = Concord.Server.Configs.Releases.ConfigKeys;
+using ReleaseContent = Concord.Server.Configs.Releases.ReleaseContent;
 
 namespace Concord.Tests.Regions;
 
@@ -282,6 +286,21 @@ public sealed class RegionTests
 
         await ReleaseAsync(world[1], "limit=10", "shop");
         await Wait.UntilAsync(() => HasAsync(world[0], "10", "shop"), "the release is published");
+    }
+
+    [Fact]
+    public async Task A_region_takes_a_document_that_only_an_earlier_version_could_publish()
+    {
+        await using var world = await RegionWorld.StartAsync(2);
+        await PublishAsync(world[0], "limit=0");
+        var groups = string.Concat(Enumerable.Range(0, 9_000).Select(static i => $"k{i}.a.b.c.d=1\n"));
+        var content = new ReleaseContent.Written(new(ConfigFormat.Properties, groups + "limit=1"));
+        var key = ConfigKeys.Content(ConfigCentre.Path("orders/prod"), 1);
+        await world[0].Kv.PutAsync(Encoding.UTF8.GetString(key.Span), Encoding.UTF8.GetString(content.Encode()));
+
+        await world[0].Regions.SpreadReleaseAsync("orders", "prod");
+
+        await Wait.UntilAsync(() => HasAsync(world[1], "1"), "the other region has published it");
     }
 
     private static async Task PublishAsync(

@@ -203,17 +203,22 @@ public sealed class GatewayRoutesTests
     }
 
     [Fact]
-    public void The_elements_of_all_lists_together_are_limited()
+    public void The_elements_of_all_lists_together_are_limited_only_before_they_are_published()
     {
         var values = string.Join(',', Enumerable.Repeat("x", 120_000));
 
-        var (_, faults) = Read(
+        var document = RouteRulesTests.Document([
             "routes:a:service=a",
             "routes:a:match:path=/a",
             $"routes:a:match:headers:one={values}",
-            $"routes:a:match:headers:two={values}"
-        );
+            $"routes:a:match:headers:two={values}",
+        ]);
+        var split = RouteRulesTests.Document([$"split:0:tags={values},{values}", "split:0:percent=100"]);
 
+        var faults = TrafficDocuments.FaultsOf("gateway", "application", document, isLayer: false);
+
+        Assert.Empty(TrafficDocuments.ReadRoutes(document).Faults);
+        Assert.Empty(TrafficDocuments.ReadRules(split).Faults);
         Assert.Equal(
             "With 'routes:a:match:headers:two', the lists have more than 200000 elements.",
             faults.Select(fault => fault.Message).FirstOrDefault()

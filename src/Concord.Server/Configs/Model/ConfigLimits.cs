@@ -39,6 +39,12 @@ internal static class ConfigLimits
     /// </summary>
     public const int MergedKeys = 2 * KeysPerView;
 
+    /// <summary>
+    /// Memory for a view that is beyond the fixed limits because of releases of older servers. The estimate for a view
+    /// is about what those servers needed, so they could not serve a larger one either.
+    /// </summary>
+    public static readonly long MergedBytes = ProcessLimits.MemoryBytes;
+
     /// <summary>Deeper nesting than this is a mistake or an attack on a recursive reader.</summary>
     public const int NestingDepth = 32;
 
@@ -122,8 +128,9 @@ internal static class ConfigLimits
     public const int HiddenValues = 3 * KeysPerView;
 
     /// <summary>
-    /// Memory of the heads that one state keeps, and so of those of one environment. A head with labels takes many
-    /// times the size of its key. With 1 GiB, this is enough for 150,000 usual configurations.
+    /// Memory of the heads of one environment. A head with labels takes many times the size of its key. With 1 GiB,
+    /// this is enough for 150,000 usual configurations. Only a release that adds a head is refused: what is stored
+    /// is always read.
     /// </summary>
     public static readonly long HeadBytes = ProcessLimits.MemoryBytes / 16;
 

@@ -54,12 +54,18 @@ internal sealed record ReleaseRecord(
     IReadOnlyList<ReleaseItem> Items
 )
 {
+    /// <summary>
+    /// False in releases of older servers. These served views of any size, so their settings do not count towards
+    /// <see cref="ConfigLimits.MergedKeys"/> and the other fixed limits of a view.
+    /// </summary>
+    public bool LimitsViews { get; init; }
+
     public static ReleaseRecord Of(
         long number,
         ReleaseOrigin origin,
         long rollbackTo,
         IReadOnlyList<ReleaseItem> items
-    ) => new(number, origin.Author, origin.TimeUnixMs, origin.Message, rollbackTo, items);
+    ) => new(number, origin.Author, origin.TimeUnixMs, origin.Message, rollbackTo, items) { LimitsViews = true };
 }
 
 /// <param name="PreviousRelease">The release that the configuration was at before; 0 if it was new.</param>

@@ -64,6 +64,9 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
     /// <summary>The memory of the heads that are remembered.</summary>
     private long _headBytes;
 
+    /// <summary>The memory of the heads of the largest environment that was read.</summary>
+    private long _largestBytes;
+
     /// <summary>Null for a state without planned changes.</summary>
     private ConfigState? _published;
 
@@ -74,6 +77,9 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
 
     /// <summary>What the caller may do in this state.</summary>
     public ConfigRights Rights => rights;
+
+    /// <inheritdoc cref="ConfigLimits.MergedBytes"/>
+    public long MergedBytes => caches.MergedBytes;
 
     /// <summary>This state with planned changes.</summary>
     public ConfigState With(IEnumerable<PlannedChange> changes)
@@ -188,18 +194,13 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
             return known;
         }
 
-        var (heads, bytes) = (new List<PublishedHead>(), 0L);
-        foreach (
-            var head in Items(ConfigKeys.Heads(application, environment))
-                .Select(Published)
-                .OfType<PublishedHead>()
-                .Select(AsItWas)
-                .OfType<PublishedHead>()
-        )
-        {
-            Add(head);
-        }
-
+        var heads = Items(ConfigKeys.Heads(application, environment))
+            .Select(Published)
+            .OfType<PublishedHead>()
+            .Select(AsItWas)
+            .OfType<PublishedHead>()
+            .ToList();
+        var stored = heads.Count;
         foreach (
             var change in _planned.Values.Where(change =>
                 change.Path.Application == application && change.Path.Environment == environment
@@ -213,12 +214,20 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
                 change.Document is null,
                 0
             );
-            bytes -= heads.RemoveAll(head => head.Path.Equals(change.Path)) * planned.HeldBytes;
-            Add(planned);
+            heads.RemoveAll(head => head.Path.Equals(change.Path));
+            heads.Add(planned);
         }
 
+        var bytes = heads.Sum(static head => head.HeldBytes);
+        if (bytes > caches.HeadBytes && heads.Count > stored)
+        {
+            throw TooManyHeads();
+        }
+
+        // A view reads an environment and its defaults in turn. If one is above the limit, they must both stay.
         _headBytes += bytes;
-        if (_headBytes > ConfigLimits.HeadBytes)
+        _largestBytes = Math.Max(_largestBytes, bytes);
+        if (_headBytes > caches.HeadBytes + (_largestBytes > caches.HeadBytes ? 2 * _largestBytes : 0))
         {
             _heads.Clear();
             _headBytes = bytes;
@@ -226,12 +235,6 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
 
         _heads[(application, environment)] = heads;
         return heads;
-
-        void Add(PublishedHead head)
-        {
-            bytes += head.HeldBytes;
-            heads.Add(bytes <= ConfigLimits.HeadBytes ? head : throw TooManyHeads());
-        }
     }
 
     private static ConfigException TooManyHeads() =>

@@ -132,19 +132,12 @@ internal sealed class ResolvedView
         }
 
         var tree = new ConfigNode("");
-        var uncounted = 0;
+        var size = new ViewSize(state, layers);
         for (var i = 0; i < layers.Layers.Count; i++)
         {
             if (!withoutHidden || maySee?.Invoke(layers.Layers[i].Head.Path) != false)
             {
-                uncounted += Apply(state, layers.Layers[i].Head, tree, i, problems);
-            }
-
-            // To count after each small layer would take longer than the merge.
-            if (uncounted > ConfigLimits.KeysPerDocument)
-            {
-                CheckSize(tree);
-                uncounted = 0;
+                size.Add(layers.Layers[i], Apply(state, layers.Layers[i].Head, tree, i, problems), tree);
             }
         }
 
@@ -248,48 +241,7 @@ internal sealed class ResolvedView
         return count;
     }
 
-    private static void CheckSize(ConfigNode tree)
-    {
-        if (
-            Keys(tree) > ConfigLimits.MergedKeys
-            || tree.Nodes > ConfigLimits.NodesPerRelease
-            || Characters(tree, 0) > ConfigLimits.HeldCharacters
-        )
-        {
-            throw new ConfigException(
-                new ConfigError(
-                    ConfigErrorCode.TooLarge,
-                    $"The configurations of a view together have more than {ConfigLimits.MergedKeys} keys, "
-                        + $"more than {ConfigLimits.HeldCharacters} characters, "
-                        + $"or more than {ConfigLimits.NodesPerRelease} groups and values.",
-                    "view",
-                    $"Use fewer or smaller configurations. A view may have {ConfigLimits.KeysPerView} keys "
-                        + $"and {ConfigLimits.ViewBytes} bytes."
-                )
-            );
-        }
-
-        static int Keys(ConfigNode node) => (node.Value is null ? 0 : 1) + node.Children.Sum(Keys);
-    }
-
-    /// <summary>The length of all values and of their whole keys.</summary>
-    /// <param name="above">The length of the key above the node.</param>
-    private static long Characters(ConfigNode node, int above)
-    {
-        var key = above + node.Name.Length;
-        long sum =
-            node.Value is { } value ? key + value.Text.Length
-            : node.IsEmpty ? key
-            : 0;
-        foreach (var child in node.Children)
-        {
-            sum += Characters(child, key);
-        }
-
-        return sum;
-    }
-
-    /// <returns>The size of the layer: its groups and values, and one more for each hundred characters.</returns>
+    /// <returns>The <see cref="ViewSize.Weight"/> of the layer.</returns>
     private static int Apply(
         ConfigState state,
         PublishedHead head,
@@ -302,7 +254,7 @@ internal sealed class ResolvedView
         {
             var upper = state.Tree(head);
             LayerMerge.Apply(tree, upper, layer);
-            return upper.Nodes + (int)(Characters(upper, 0) / 100);
+            return ViewSize.Weight(upper);
         }
         catch (ConfigException e)
         {

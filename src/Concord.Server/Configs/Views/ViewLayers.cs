@@ -40,6 +40,9 @@ internal sealed class ViewLayers
     /// <summary>The imports that exist, at least as overlays.</summary>
     public IReadOnlyList<Import> FoundImports => _imports;
 
+    /// <summary>The release of the list of imports. 0 if there is none, or if it is only planned.</summary>
+    public long ImportsRelease { get; private set; }
+
     /// <summary>Imports that do not exist.</summary>
     public IReadOnlyList<ViewProblem> Problems => _problems;
 
@@ -87,6 +90,7 @@ internal sealed class ViewLayers
             return;
         }
 
+        ImportsRelease = head.Release;
         foreach (var import in ReadImports(state, head))
         {
             if (Add(state, import.Application, import.Name, LayerKind.ImportedDefault))
