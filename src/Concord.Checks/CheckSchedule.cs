@@ -7,7 +7,7 @@ namespace Concord.Checks;
 /// <param name="fault">Gets the exception of a check that failed because of a bug. The checks continue.</param>
 public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
 {
-    /// <summary>The maximum number of concurrent checks. Each of them needs a socket or a thread.</summary>
+    /// <summary>The maximum number of concurrent checks. Each needs a socket, a thread or a write.</summary>
     private const int ChecksMax = 128;
 
     private readonly FairPlaces _places = new(ChecksMax);
@@ -16,7 +16,8 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
     /// <param name="service">The service of the instance. Services take turns, so a service whose instances do not
     /// answer does not delay the checks of the others.</param>
     /// <param name="probe">Runs one check.</param>
-    /// <param name="take">Handles the result. The next check waits for it.</param>
+    /// <param name="take">Handles the result. The check keeps its place meanwhile, because thousands of instances may
+    /// fail at once and each result may need a write.</param>
     public async Task RunAsync(
         string service,
         CheckSpec check,
@@ -37,7 +38,7 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
             {
                 try
                 {
-                    await take(await ProbeAsync(service, probe, stop), stop);
+                    await CheckAsync(service, probe, take, stop);
                 }
                 catch (Exception error)
                 {
@@ -59,16 +60,17 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
         }
     }
 
-    private async Task<ProbeResult> ProbeAsync(
+    private async Task CheckAsync(
         string service,
         Func<CancellationToken, Task<ProbeResult>> probe,
+        Func<ProbeResult, CancellationToken, Task> take,
         CancellationToken stop
     )
     {
         await _places.EnterAsync(service, stop);
         try
         {
-            return await probe(stop);
+            await take(await probe(stop), stop);
         }
         finally
         {

@@ -1,4 +1,5 @@
 using Concord.Server.Registry.Model;
+using Concord.Server.Registry.Views;
 
 namespace Concord.Server.Registry;
 
@@ -11,11 +12,12 @@ internal sealed class RegistryMetrics(RegistryStore store)
     private static readonly int States = Enum.GetValues<InstanceState>().Max(static state => (int)state) + 1;
     private static readonly int Kinds = Enum.GetValues<HealthCheckKind>().Max(static kind => (int)kind) + 1;
 
+    private readonly Lock _counting = new();
     private readonly long[] _looks = new long[Kinds * States];
     private readonly long[] _transitions = new long[Kinds * States];
     private long _expiredCritical;
     private long _expiredRemoved;
-    private volatile InstanceCounts? _counted;
+    private InstanceCounts? _counted;
 
     public long ExpiredCritical => Interlocked.Read(ref _expiredCritical);
 
@@ -43,7 +45,15 @@ internal sealed class RegistryMetrics(RegistryStore store)
     /// </summary>
     public InstanceCounts Count()
     {
-        var state = store.State();
+        // Requests for metrics are never refused, and each count makes a list of all instances.
+        lock (_counting)
+        {
+            return Count(store.State());
+        }
+    }
+
+    private InstanceCounts Count(RegistryState state)
+    {
         if (_counted is { } counted && counted.Revision == state.Revision)
         {
             return counted;

@@ -18,37 +18,59 @@ internal sealed class RegistryReader(RegistryStore store)
     /// <summary>The same for a service.</summary>
     private const long ServiceBytes = 256;
 
-    /// <summary>The same for each tag of a service, which has those of all its instances.</summary>
+    /// <summary>The same for each tag of an instance or a service. A service has those of all its instances.</summary>
     private const long TagBytes = 16;
+
+    /// <summary>The same for a zone.</summary>
+    private const long ZoneBytes = 128;
+
+    /// <summary>An instance in a version of a followed view, without the characters of its names.</summary>
+    private const long ViewedBytes = 128;
 
     /// <summary>
     /// Lists the services whose names begin with a prefix. If a tag is given, a service must have an instance with that
-    /// tag. Also returns where the page ends.
+    /// tag.
     /// </summary>
-    public async Task<(IReadOnlyList<ServiceView> Services, string Next, long Revision)> ServicesAsync(
+    /// <param name="withZones">Also lists the zones that have instances, and every zone that is out of service.</param>
+    public async Task<ServicesPage> ServicesAsync(
         string prefix,
         string tag,
         Page page,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        bool withZones = false
     )
     {
         var query = InstanceQuery.From("", prefix, tag.Length == 0 ? [] : [tag], "", "", [], healthy: false, "");
-        var state = await store.ReadToServeAsync(cancellation);
-        var (services, next) = page.Of(ResolvedInstances.ServicesOf(state, query), static one => one.Name);
-        return TryHold(BytesOf(services))
-            ? (services, next, state.Revision)
-            : throw new StoreException(
-                StoreFailure.TooManyRequests,
-                $"{CallGate.Message} A list of fewer than {services.Count} services needs less."
-            );
+        return await store.Places.RunAsync(
+            store,
+            await store.ReadToServeAsync(cancellation),
+            query,
+            List,
+            cancellation
+        );
+
+        ServicesPage List(RegistryState state)
+        {
+            var (services, next) = page.Of(ResolvedInstances.ServicesOf(state, query), static one => one.Name);
+            var zones = withZones
+                ? ZoneView.Of(state.InstancesFor(query).Where(one => state.Rights.MaySee(one.Service)), state.ZonesOut)
+                : [];
+            return TryHold(BytesOf(services) + (ZoneBytes * zones.Count))
+                ? new(services, zones, next, state.Revision)
+                : throw new StoreException(
+                    StoreFailure.TooManyRequests,
+                    $"{CallGate.Message} A list of fewer than {services.Count} services needs less."
+                );
+        }
     }
 
-    /// <summary>The zones that have instances, and every zone that is out of service.</summary>
-    public async Task<IReadOnlyList<ZoneView>> ZonesAsync(string prefix, CancellationToken cancellation)
-    {
-        var state = await store.ReadToServeAsync(cancellation);
-        return ZoneView.Of(state.InstancesFrom(prefix).Where(one => state.Rights.MaySee(one.Service)), state.ZonesOut);
-    }
+    /// <summary>
+    /// Counts a version of a followed view from which an answer is written. The hub counts only the newest versions,
+    /// and the client may read slowly.
+    /// </summary>
+    /// <exception cref="StoreException">There is no room.</exception>
+    public void Keep(ResolvedInstances view) =>
+        Hold(view, view.Instances.Sum(static one => ViewedBytes + NameBytesOf(one)));
 
     public async Task<ResolvedInstances> InstancesAsync(InstanceQuery query, CancellationToken cancellation) =>
         (await InstancesAsync(query, Page.All, cancellation)).Found;
@@ -58,7 +80,14 @@ internal sealed class RegistryReader(RegistryStore store)
         InstanceQuery query,
         Page page,
         CancellationToken cancellation
-    ) => Resolve(await store.ReadToServeAsync(cancellation), query, page);
+    ) =>
+        await store.Places.RunAsync(
+            store,
+            await store.ReadToServeAsync(cancellation),
+            query,
+            state => Resolve(state, query, page),
+            cancellation
+        );
 
     public async Task<RegistryInstance> InstanceAsync(string service, string id, CancellationToken cancellation)
     {
@@ -76,19 +105,43 @@ internal sealed class RegistryReader(RegistryStore store)
 
         // The answer counts before it is made, because a few long ones at the same time could use up the memory.
         var (found, next) = ResolvedInstances.Of(state, query, page);
-        var bytes = found.Instances.Sum(static one =>
-            InstanceBytes + (EntryBytes * (one.Record.Endpoints.Count + one.Record.Metadata.Count))
+        Hold(
+            found,
+            found.Instances.Sum(static one =>
+                InstanceBytes
+                + NameBytesOf(one)
+                + (TagBytes * one.Record.Tags.Count)
+                + (EntryBytes * (one.Record.Endpoints.Count + one.Record.Metadata.Count))
+            )
         );
-        return TryHold(Math.Max(bytes, BytesOf(found.Services)))
-            ? (found, next)
-            : throw new StoreException(
+        return (found, next);
+    }
+
+    private void Hold(ResolvedInstances found, long instanceBytes)
+    {
+        if (!TryHold(Math.Max(instanceBytes, BytesOf(found.Services))))
+        {
+            throw new StoreException(
                 StoreFailure.TooManyRequests,
                 $"{CallGate.Message} A list of fewer than {found.Instances.Count} instances needs less."
             );
+        }
     }
+
+    /// <summary>Each list decodes these texts for itself.</summary>
+    private static long NameBytesOf(RegistryInstance one) =>
+        sizeof(char) * (one.Service.Length + one.Id.Length + (one.Maintenance?.Length ?? 0));
 
     private static long BytesOf(IReadOnlyList<ServiceView> services) =>
         services.Sum(static one => ServiceBytes + (TagBytes * one.Tags.Count));
 
     private bool TryHold(long bytes) => bytes <= CallMemory.BytesPerCall || store.Call?.TryHoldList(bytes) != false;
 }
+
+/// <param name="Next">Where the page ends. Empty if nothing follows.</param>
+internal sealed record ServicesPage(
+    IReadOnlyList<ServiceView> Services,
+    IReadOnlyList<ZoneView> Zones,
+    string Next,
+    long Revision
+);

@@ -17,10 +17,13 @@ internal sealed class RegistryStore : CallerStore
 
     /// <summary>For the server itself.</summary>
     public RegistryStore(IStore store, OtherGossip? others = null)
-        : this(store, null, isServer: true, others) { }
+        : this(store, null, isServer: true, others, new()) { }
 
-    private RegistryStore(IStore store, Caller? caller, bool isServer, OtherGossip? others)
-        : base(store, caller, isServer) => _others = others;
+    private RegistryStore(IStore store, Caller? caller, bool isServer, OtherGossip? others, RegistryPlaces places)
+        : base(store, caller, isServer) => (_others, Places) = (others, places);
+
+    /// <summary>All callers share them.</summary>
+    public RegistryPlaces Places { get; }
 
     /// <summary>The call that uses the store, to account for kept memory; null if calls are not counted.</summary>
     public CallReservation? Call { get; private init; }
@@ -54,7 +57,7 @@ internal sealed class RegistryStore : CallerStore
 
     /// <summary>The store as one caller may use it.</summary>
     public RegistryStore For(Caller? caller, CallReservation? call = null, bool isForPage = false) =>
-        new(Store, caller, isServer: false, _others) { Call = call, IsForPage = isForPage };
+        new(Store, caller, isServer: false, _others, Places) { Call = call, IsForPage = isForPage };
 
     /// <summary>The permissions of the caller in a state.</summary>
     /// <exception cref="Model.RegistryException">The caller's credentials were rejected.</exception>

@@ -185,7 +185,7 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         var said = InstanceStates.Said(next, "state");
         RegistryNames.Text(reason, RegistryLimits.ReasonCharacters, "reason");
         return WriteAsync(
-            state => RegistryPlanner.SetState(state, service, id, generation, said, reason, Now, isOwn),
+            state => RegistryPlanner.SetState(state, service, id, generation, said, Fit(reason), Now, isOwn),
             $"{service}/{id}",
             cancellation
         );
@@ -235,7 +235,7 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
 
         RegistryNames.Text(reason, RegistryLimits.ReasonCharacters, "reason");
         return WriteAsync(
-            state => RegistryPlanner.CheckReport(state, node, service, id, generation, next, reason, Now),
+            state => RegistryPlanner.CheckReport(state, node, service, id, generation, next, Fit(reason), Now),
             $"{service}/{id}",
             cancellation
         );
@@ -274,7 +274,13 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     {
         var record = enabled ? Maintenance(reason, author) : null;
         return WriteAsync(
-            state => RegistryPlanner.Maintain(state, service, id, record),
+            state =>
+                RegistryPlanner.Maintain(
+                    state,
+                    service,
+                    id,
+                    record is null ? null : record with { Reason = Fit(record.Reason) }
+                ),
             $"{service}/{id}",
             cancellation
         );
@@ -301,6 +307,8 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
                 "panic_percent",
                 "Use 0 to 100; 0 switches it off."
             );
+
+    private string Fit(string reason) => Room?.Fit(store.View(), reason) ?? reason;
 
     private MaintenanceRecord Maintenance(string reason, string author) =>
         new(

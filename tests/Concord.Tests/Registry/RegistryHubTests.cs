@@ -119,6 +119,34 @@ public sealed class RegistryHubTests : IAsyncDisposable
         Assert.Equal(2, entry.Published.View.Instances.Count);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Others_can_use_the_hub_while_a_view_catches_up(bool isNew)
+    {
+        var query = RegistryCentre.Query("orders");
+        await _centre.RegisterAsync("orders", "a");
+        var (before, seen) = (_centre.View, -1);
+        var first = isNew ? null : _centre.Hub.Join(query, new(), null);
+        await _centre.RegisterAsync("orders", "b");
+        if (isNew)
+        {
+            _centre.Hub.Refresh(null, _centre.View.Revision);
+            _centre.Bare.Lagging = before;
+            _centre.Bare.BeforeLook = () => _centre.Bare.BeforeLook = Look;
+        }
+        else
+        {
+            _centre.Bare.BeforeLook = Look;
+        }
+
+        var entry = _centre.Hub.Join(query, new(), null, first is null ? 0 : _centre.View.Revision);
+
+        Assert.Equal((1, 2), (seen, entry.Published.View.Instances.Count));
+
+        void Look() => (_centre.Bare.Lagging, seen) = (null, Elsewhere(() => _centre.Hub.ViewCount));
+    }
+
     [Fact]
     public async Task Equal_queries_share_a_view_and_its_bytes()
     {

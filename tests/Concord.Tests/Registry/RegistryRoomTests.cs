@@ -45,6 +45,57 @@ public sealed class RegistryRoomTests : IAsyncDisposable
         await RegisterAsync(writer, "new");
     }
 
+    [Theory]
+    [InlineData("Tcp", 5, 15)]
+    [InlineData("Ttl", 20, 40)]
+    public async Task Checks_that_a_server_may_have_to_run_count(string kind, int least, int most)
+    {
+        var writer = new RegistryWriter(_centre.Store, _centre.Time) { Room = new(50_000, _centre.Time) };
+
+        await Assert.ThrowsAsync<StoreException>(async () =>
+        {
+            for (var i = 0; i < 100; i++)
+            {
+                await writer.RegisterAsync(Checked($"i{i}", Enum.Parse<HealthCheckKind>(kind)), 0, 0, default);
+                _centre.Time.Advance(TimeSpan.FromSeconds(1));
+            }
+        });
+
+        Assert.InRange(_centre.Store.State().CountInstances("web"), least, most);
+    }
+
+    [Fact]
+    public async Task Instances_with_more_checks_than_fit_can_still_register_again()
+    {
+        for (var i = 0; i < 25; i++)
+        {
+            await _centre.Writer.RegisterAsync(Checked($"i{i}", HealthCheckKind.Tcp), 0, 0, default);
+        }
+
+        var writer = new RegistryWriter(_centre.Store, _centre.Time) { Room = new(50_000, _centre.Time) };
+
+        await Assert.ThrowsAsync<StoreException>(() => RegisterAsync(writer, "new"));
+        await writer.RegisterAsync(Checked("i0", HealthCheckKind.Tcp) with { Version = "1.2.3" }, 0, 0, default);
+    }
+
+    [Theory]
+    [InlineData(1_000_000, 500)]
+    [InlineData(1_000, 64)]
+    public async Task A_full_registry_changes_states_and_cuts_their_reasons(int room, int length)
+    {
+        await RegisterAsync(_centre.Writer, "a");
+        var writer = new RegistryWriter(_centre.Store, _centre.Time) { Room = new(room, _centre.Time) };
+
+        await writer.SetStateAsync("web", "a", 0, InstanceState.Critical, new('r', 500), default);
+        await writer.MaintainAsync("web", "a", true, new('m', 500), "", default);
+
+        var one = _centre.Find("web", "a")!;
+        Assert.Equal(
+            (InstanceState.Critical, length, length),
+            (one.Record.State, one.Record.Reason.Length, one.Maintenance!.Length)
+        );
+    }
+
     [Fact]
     public async Task A_replaced_record_leaves_the_cache_before_it_leaves_the_history()
     {
@@ -188,6 +239,14 @@ public sealed class RegistryRoomTests : IAsyncDisposable
         Assert.Empty(state.ZonesOut);
         Assert.Empty(state.Checkers());
     }
+
+    private static Registration Checked(string id, HealthCheckKind kind) =>
+        RegistryCentre.Instance(
+            "web",
+            id,
+            persistent: true,
+            check: HealthCheck.From(kind, "127.0.0.1:1", "", "", 10, 0, 0, 0, 0, [], "check")
+        );
 
     private static PutRequest Put(string service, string id) =>
         new()

@@ -18,8 +18,17 @@ internal sealed class RegistryRoom(long mostBytes, TimeProvider time)
     /// <summary>The object of a text, without its characters.</summary>
     private const long ElementBytes = 32;
 
+    /// <summary>
+    /// A running check with its timer and its entries in tables, as measured. Every member counts every check, because
+    /// it takes over those of members and agents that fail.
+    /// </summary>
+    private const long CheckBytes = 2560;
+
+    /// <summary>A reason of this length is stored also in a full registry.</summary>
+    private const int ShortReasonCharacters = 64;
+
     /// <summary>No record grows more when it is decoded. So a small store needs no measurement.</summary>
-    private const int FactorMax = 12;
+    private const int FactorMax = 14;
 
     /// <summary>
     /// A known instance may grow so much in a full registry, because its times and its state change. All such steps
@@ -37,6 +46,7 @@ internal sealed class RegistryRoom(long mostBytes, TimeProvider time)
     private readonly Lock _lock = new();
     private long? _measuredAt;
     private long _bytes;
+    private long _checkBytes;
 
     /// <summary>The limit in bytes. Only tests change it.</summary>
     public long Most { get; set; } = mostBytes;
@@ -66,10 +76,46 @@ internal sealed class RegistryRoom(long mostBytes, TimeProvider time)
     /// <exception cref="StoreException">There is no room.</exception>
     public void Require(KeySpaceView view, ReadOnlySpan<byte> record, KeyVersion? present)
     {
+        var checks = CheckBytesOf(record) - (present is null ? 0 : CheckBytesOf(present.ValueSpan));
         var growth = BytesOf(record) - (present is null ? 0 : BytesOf(present.ValueSpan));
-        if (growth <= 0 || FactorMax * view.SizeBytes < Most)
+        if (!TryGrow(view, growth, checks, isUsual: present is not null && growth + checks <= UsualGrowthBytes))
         {
-            return;
+            // Clients try again after this failure, so their instances appear when there is room.
+            throw new StoreException(
+                StoreFailure.TooManyRequests,
+                $"The instances take {_bytes + _checkBytes} of {Most} bytes, so this server has no memory for more. "
+                    + "Remove instances, use less metadata, or give the servers more memory."
+            );
+        }
+    }
+
+    /// <summary>
+    /// The reason for a state or a maintenance, cut short if there is no room for it. The change itself must succeed,
+    /// or callers would go on using the instance.
+    /// </summary>
+    public string Fit(KeySpaceView view, string reason)
+    {
+        if (
+            reason.Length <= ShortReasonCharacters
+            || TryGrow(view, sizeof(char) * Encoding.UTF8.GetByteCount(reason), 0, isUsual: true)
+        )
+        {
+            return reason;
+        }
+
+        var end = ShortReasonCharacters - 1;
+        return $"{reason.AsSpan(0, char.IsLowSurrogate(reason[end]) ? end - 1 : end)}…";
+    }
+
+    /// <param name="isUsual">
+    /// A known instance changes as instances do. Checks do not count then, because earlier versions have accepted more
+    /// of them.
+    /// </param>
+    private bool TryGrow(KeySpaceView view, long bytes, long checkBytes, bool isUsual)
+    {
+        if (bytes + checkBytes <= 0 || FactorMax * view.SizeBytes < Most)
+        {
+            return true;
         }
 
         lock (_lock)
@@ -77,23 +123,30 @@ internal sealed class RegistryRoom(long mostBytes, TimeProvider time)
             if (_measuredAt is not { } at || time.GetElapsedTime(at) >= MeasurementAge)
             {
                 view.Range(new(RegistryKeys.InstancesFrom("")), out var all);
-                _bytes = all!.Items.Sum(static one => BytesOf(one.ValueSpan));
+                view.Range(new(RegistryKeys.MaintenancesFrom("")), out var maintenances);
+                _bytes =
+                    all!.Items.Sum(static one => BytesOf(one.ValueSpan))
+                    + maintenances!.Items.Sum(static one => (long)sizeof(char) * one.ValueSpan.Length);
+                _checkBytes = all.Items.Sum(static one => CheckBytesOf(one.ValueSpan));
                 _measuredAt = time.GetTimestamp();
             }
 
-            if (_bytes + growth > (present is not null && growth <= UsualGrowthBytes ? Most + (Most / 4) : Most))
+            if (isUsual ? _bytes + bytes > Most + (Most / 4) : _bytes + _checkBytes + bytes + checkBytes > Most)
             {
-                // Clients try again after this failure, so their instances appear when there is room.
-                throw new StoreException(
-                    StoreFailure.TooManyRequests,
-                    $"The instances take {_bytes} of {Most} bytes, so this server has no memory for more. "
-                        + "Remove instances, use less metadata, or give the servers more memory."
-                );
+                return false;
             }
 
-            _bytes += growth;
+            _bytes += bytes;
+            _checkBytes += checkBytes;
+            return true;
         }
     }
+
+    /// <summary>Texts in a record cannot look like this, because their quotes are escaped.</summary>
+    private static long CheckBytesOf(ReadOnlySpan<byte> record) =>
+        record.IndexOf("\"check\":{"u8) is >= 0 and var at && !record[at..].StartsWith("\"check\":{\"kind\":\"Ttl\""u8)
+            ? CheckBytes
+            : 0;
 
     private static long BytesOf(ReadOnlySpan<byte> record) =>
         RecordBytes + ((long)sizeof(char) * record.Length) + (ElementBytes * record.Count((byte)','));

@@ -90,23 +90,40 @@ internal sealed class InstancesSubscription : IDisposable
     {
         var (state, isNewest) = await store.ReadIfKnownAsync(cancellation);
         state.Rights.RequireSee(query);
-        if (
-            !isNewest
-            && knownRevision > state.Revision
-            && (fingerprint == 0 || ResolvedInstances.Of(state, query).Fingerprint != fingerprint)
-        )
-        {
-            throw StoreFailures.BehindClient();
-        }
+        var isAhead = knownRevision > state.Revision;
+        var known = knownRevision > 0 && !isAhead ? knownRevision : 0;
+        return (isNewest || !isAhead) && hub.IsReadyFor(query, known)
+            ? new(hub, store, query, known, fingerprint, cancellation)
+            : await store.Places.RunAsync(store, state, query, Begin, cancellation);
 
-        return new(
-            hub,
-            store,
-            query,
-            knownRevision > 0 && knownRevision <= state.Revision ? knownRevision : 0,
-            fingerprint,
-            cancellation
-        );
+        InstancesSubscription Begin(RegistryState present)
+        {
+            if (
+                !isNewest
+                && isAhead
+                && (fingerprint == 0 || ResolvedInstances.Of(present, query).Fingerprint != fingerprint)
+            )
+            {
+                throw StoreFailures.BehindClient();
+            }
+
+            var following = new InstancesSubscription(hub, store, query, known, fingerprint, cancellation);
+            try
+            {
+                // The first message may need the history. It is made in this place, and the view keeps it.
+                if (following.Revision > 0)
+                {
+                    following.Published.From(following.Revision, hub.History);
+                }
+
+                return following;
+            }
+            catch
+            {
+                following.Dispose();
+                throw;
+            }
+        }
     }
 
     public void Dispose()
@@ -371,6 +388,9 @@ internal sealed class PublishedInstances
     public bool IsOurs(long revision, ulong fingerprint, Func<long, RegistryState?> history) =>
         (revision >= Revision ? View : KnownAt(revision, history))?.Fingerprint == fingerprint;
 
+    /// <summary>True if the view at this revision is known without the history of the store.</summary>
+    public bool Remembers(long revision) => revision >= (_recent.Count > 0 ? _recent[0] : View).Revision;
+
     /// <summary>A long record counts in each version, because each of them may have another one.</summary>
     private static long RecentBytesOf(ResolvedInstances version) =>
         RecentInstanceBytes
@@ -425,6 +445,12 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
     /// <summary>The revision of the newest state that the view was resolved from, even if it looked the same.</summary>
     public long Checked { get; private set; } = first.Revision;
 
+    /// <summary>
+    /// The hub has passed a change while the view was first resolved. The view must reach this revision before anybody
+    /// uses it. 0 if there was no such change.
+    /// </summary>
+    public long Missed { get; init; }
+
     /// <summary>All followers, both waiting and busy ones.</summary>
     public HashSet<FollowerSignal> Followers { get; } = [];
 
@@ -465,10 +491,9 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
 
     /// <summary>True if the view has changed, so that its followers must be woken.</summary>
     /// <exception cref="StoreException">The view has grown, and there is no memory for that.</exception>
-    public bool Refresh(RegistryState state)
+    public bool Refresh(ResolvedInstances view)
     {
         var before = _published;
-        var view = ResolvedInstances.Of(state, query);
         if (memory?.TryFollow(BytesOf(view)) == false)
         {
             throw SharedReservation.NoRoom();
@@ -476,7 +501,7 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
 
         var after = before.Follow(view, memory);
         _published = after;
-        Checked = state.Revision;
+        Checked = view.Revision;
         return !ReferenceEquals(before, after);
     }
 }

@@ -105,28 +105,31 @@ internal sealed class RegistryHub : IDisposable
     /// <exception cref="StoreException">There is no memory for another view.</exception>
     public InstancesEntry Join(InstanceQuery query, FollowerSignal signal, CallReservation? call, long known = 0)
     {
-        var ready = Resolve(query);
+        // Views are resolved outside of the lock, because clients may ask for any number of them and everybody else
+        // waits for the lock.
+        InstancesEntry? entry;
+        ResolvedInstances? ready = null;
+        while ((entry = TryEnter(query, signal, call, ready)) is null)
+        {
+            ready = ResolvedInstances.Of(_store.State(), query);
+        }
+
+        if (IsBehind(entry, known))
+        {
+            CatchUp(entry);
+        }
+
+        return entry;
+    }
+
+    /// <summary>True if a follower with this revision (0: none) can begin without reading instances.</summary>
+    public bool IsReadyFor(InstanceQuery query, long known)
+    {
         lock (_lock)
         {
-            if (!_entries.TryGetValue(query, out var entry))
-            {
-                RequirePlace(query);
-                var view =
-                    ready is null || HasChanged(query, ready.Revision)
-                        ? ResolvedInstances.Of(_store.State(), query)
-                        : ready;
-                var memory = call?.Keep();
-                memory?.Begin(InstancesEntry.BytesOf(view));
-                entry = new(query, PublishedInstances.First(view), memory);
-                _entries.Add(query, entry);
-            }
-            else if (known > Math.Max(Revision, entry.Checked))
-            {
-                Refresh(entry, _store.State(), new(Time));
-            }
-
-            entry.Followers.Add(signal);
-            return entry;
+            return _entries.TryGetValue(query, out var entry)
+                && !IsBehind(entry, known)
+                && (known == 0 || entry.Published.Remembers(known));
         }
     }
 
@@ -185,7 +188,7 @@ internal sealed class RegistryHub : IDisposable
                     .ToList()
             )
             {
-                if (Refresh(entry, state, time) is { } failure)
+                if (Refresh(entry, () => ResolvedInstances.Of(state, entry.Query), time) is { } failure)
                 {
                     failed.Add((entry.Query, failure));
                 }
@@ -256,23 +259,69 @@ internal sealed class RegistryHub : IDisposable
         }
     }
 
-    /// <summary>
-    /// Resolves a view that nobody follows yet. This is done before the lock is taken, because clients may ask for any
-    /// number of views and everybody else waits for the lock.
-    /// </summary>
-    private ResolvedInstances? Resolve(InstanceQuery query)
+    /// <summary>Adds a follower. Null if nobody follows the view yet and it is not resolved.</summary>
+    private InstancesEntry? TryEnter(
+        InstanceQuery query,
+        FollowerSignal signal,
+        CallReservation? call,
+        ResolvedInstances? ready
+    )
     {
         lock (_lock)
         {
-            if (_entries.ContainsKey(query))
+            if (!_entries.TryGetValue(query, out var entry))
             {
-                return null;
+                RequirePlace(query);
+                if (ready is null)
+                {
+                    return null;
+                }
+
+                var memory = call?.Keep();
+                memory?.Begin(InstancesEntry.BytesOf(ready));
+                entry = new(query, PublishedInstances.First(ready), memory)
+                {
+                    Missed = HasChanged(query, ready.Revision) ? _rounds.Last().Revision : 0,
+                };
+                _entries.Add(query, entry);
             }
 
-            RequirePlace(query);
+            entry.Followers.Add(signal);
+            return entry;
+        }
+    }
+
+    /// <summary>No follower may use the view as long as this is true for it.</summary>
+    private bool IsBehind(InstancesEntry entry, long known)
+    {
+        lock (_lock)
+        {
+            return entry.Checked < entry.Missed || known > Math.Max(Revision, entry.Checked);
+        }
+    }
+
+    /// <summary>One attempt is enough, because the view is in the hub now and gets all later changes.</summary>
+    private void CatchUp(InstancesEntry entry)
+    {
+        var view = new Lazy<ResolvedInstances>(() => ResolvedInstances.Of(_store.State(), entry.Query));
+        long revision;
+        try
+        {
+            revision = view.Value.Revision;
+        }
+        catch (Exception)
+        {
+            // The refresh gets the same failure, and passes it on to all followers.
+            revision = long.MaxValue;
         }
 
-        return ResolvedInstances.Of(_store.State(), query);
+        lock (_lock)
+        {
+            if (_entries.GetValueOrDefault(entry.Query) == entry && revision > entry.Checked)
+            {
+                Refresh(entry, () => view.Value, new(Time));
+            }
+        }
     }
 
     /// <summary>
@@ -304,12 +353,12 @@ internal sealed class RegistryHub : IDisposable
 
     /// <summary>Called under the lock.</summary>
     /// <returns>Why the view could not be resolved.</returns>
-    private Exception? Refresh(InstancesEntry entry, RegistryState state, RefreshTime time)
+    private Exception? Refresh(InstancesEntry entry, Func<ResolvedInstances> resolve, RefreshTime time)
     {
         try
         {
             var hasChanged = false;
-            if (!time.TryRun(entry.Memory, () => hasChanged = entry.Refresh(state)))
+            if (!time.TryRun(entry.Memory, () => hasChanged = entry.Refresh(resolve())))
             {
                 throw new StoreException(
                     StoreFailure.TooManyRequests,

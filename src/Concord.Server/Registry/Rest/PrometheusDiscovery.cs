@@ -16,18 +16,17 @@ internal static class PrometheusDiscovery
     private const string Prefix = "__meta_concord_";
 
     /// <summary>Critical instances are included. Prometheus itself finds out whether it can scrape them.</summary>
-    public static IReadOnlyList<PrometheusTargets> Of(ResolvedInstances found) =>
-        [
-            .. found
-                .Instances.Where(static one => one.State != InstanceState.Maintenance && one.Record.Endpoints.Count > 0)
-                .Select(static one =>
-                    Target(
-                        one,
-                        one.Record.Endpoints.FirstOrDefault(static endpoint => endpoint.Name == MetricsEndpoint)
-                            ?? one.Record.Endpoints[0]
-                    )
-                ),
-        ];
+    /// <remarks>The targets are made while they are written, because their labels copy the tags and keys.</remarks>
+    public static IEnumerable<PrometheusTargets> Of(ResolvedInstances found) =>
+        found
+            .Instances.Where(static one => one.State != InstanceState.Maintenance && one.Record.Endpoints.Count > 0)
+            .Select(static one =>
+                Target(
+                    one,
+                    one.Record.Endpoints.FirstOrDefault(static endpoint => endpoint.Name == MetricsEndpoint)
+                        ?? one.Record.Endpoints[0]
+                )
+            );
 
     private static PrometheusTargets Target(RegistryInstance one, InstanceEndpoint endpoint)
     {

@@ -195,7 +195,7 @@ internal sealed record ServiceList(
 );
 
 internal sealed record ServiceInstancesBody(
-    IReadOnlyList<ServiceInstanceBody> Instances,
+    IEnumerable<ServiceInstanceBody> Instances,
     IReadOnlyList<ServiceBody> Services,
     [property: Description("Pass it as 'since' to wait for the next change.")] long Revision,
     [property: Description(
@@ -208,9 +208,10 @@ internal sealed record ServiceInstancesBody(
         string? Next
 )
 {
+    /// <summary>The instances are converted while they are written, because all long polls answer at once.</summary>
     public static ServiceInstancesBody Of(ResolvedInstances found, long revision, string next) =>
         new(
-            [.. found.Instances.Select(ServiceInstanceBody.Of)],
+            found.Instances.Select(ServiceInstanceBody.Of),
             [.. found.Services.Select(ServiceBody.Of)],
             revision,
             found.Fingerprint.ToString("x16", CultureInfo.InvariantCulture),
@@ -238,7 +239,7 @@ internal sealed record PrometheusTargets(IReadOnlyList<string> Targets, IReadOnl
 [JsonSerializable(typeof(ServiceInstanceBody))]
 [JsonSerializable(typeof(ServiceList))]
 [JsonSerializable(typeof(ServiceInstancesBody))]
-[JsonSerializable(typeof(IReadOnlyList<PrometheusTargets>))]
+[JsonSerializable(typeof(IEnumerable<PrometheusTargets>))]
 [JsonSerializable(typeof(long?))]
 [JsonSerializable(typeof(bool?))]
 [JsonSerializable(typeof(string[]))]

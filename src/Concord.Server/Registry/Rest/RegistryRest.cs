@@ -105,7 +105,7 @@ internal static class RegistryRest
     )
     {
         var page = Page.From(limit ?? 0, after ?? "");
-        var (services, next, revision) = await access
+        var (services, _, next, revision) = await access
             .Reader(http)
             .ServicesAsync(prefix ?? "", tag ?? "", page, http.RequestAborted);
         return TypedResults.Ok(
@@ -189,6 +189,7 @@ internal static class RegistryRest
         }
 
         var (present, revision) = following.Present(since.Value);
+        access.Reader(http).Keep(present);
         return Answer(http, present, revision);
     }
 
@@ -412,7 +413,7 @@ internal static class RegistryRest
             store
         );
 
-    private static async Task<Ok<IReadOnlyList<PrometheusTargets>>> PrometheusAsync(
+    private static async Task<Ok<IEnumerable<PrometheusTargets>>> PrometheusAsync(
         string? prefix,
         [FromQuery] string[]? tag,
         RegistryAccess access,

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using Concord.Protocol.V1;
 using Concord.Server.Calls;
 using Concord.Server.Configs.Rpc;
@@ -171,20 +172,23 @@ internal sealed class RegistryService(
     )
     {
         var page = RegistryRequests.Page(request.Limit, request.After);
-        var (services, next, revision) = await access
+        var (services, zones, next, revision) = await access
             .Reader(context.GetHttpContext())
-            .ServicesAsync(request.Prefix, request.Tag, page, context.CancellationToken);
-        var zones =
-            request.After.Length > 0
-                ? []
-                : await access.Reader(context.GetHttpContext()).ZonesAsync(request.Prefix, context.CancellationToken);
-        return new()
+            .ServicesAsync(
+                request.Prefix,
+                request.Tag,
+                page,
+                context.CancellationToken,
+                withZones: request.After.Length == 0
+            );
+        var answer = new ListServicesResponse
         {
             Services = { services.Select(RegistryMessages.Service) },
             Revision = revision,
             Next = next,
             Zones = { zones.Select(RegistryMessages.Zone) },
         };
+        return RegistryAnswers.Counted(answer, Call(context));
     }
 
     public override async Task<ListServiceInstancesResponse> ListServiceInstances(
@@ -201,7 +205,7 @@ internal sealed class RegistryService(
             .InstancesAsync(query, page, context.CancellationToken);
         var answer = RegistryMessages.Instances(found);
         answer.Next = next;
-        return answer;
+        return RegistryAnswers.Counted(answer, Call(context));
     }
 
     /// <summary>
@@ -240,7 +244,11 @@ internal sealed class RegistryService(
                 ending.Token,
                 request.KnownView
             );
-            while (!(await body.WriteAsync(await following.NextAsync(), context.CancellationToken)).IsCompleted) { }
+            var call = Call(context);
+            while (!(await WriteAsync(await following.NextAsync())).IsCompleted) { }
+
+            ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> message) =>
+                RegistryAnswers.WriteAsync(body, message, call, context.CancellationToken);
         }
         catch (RegistryException e)
         {
@@ -325,6 +333,9 @@ internal sealed class RegistryService(
         new(new Status(StatusCode.Unavailable, "The server is stopping; use another member."));
 
     private RegistryWriter Writer(ServerCallContext context) => access.Writer(context.GetHttpContext());
+
+    private static CallReservation? Call(ServerCallContext context) =>
+        context.GetHttpContext().Features.Get<CallReservation>();
 
     private static string Service(string text) => RegistryNames.Service(text, "service");
 

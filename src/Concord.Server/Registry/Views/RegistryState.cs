@@ -72,13 +72,11 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
         return chosen.Instances;
     }
 
-    public long CountInstances(string service) =>
-        store.Range(
-            new RangeOperation(RegistryKeys.Instances(service)) { CountOnly = true, Revision = revision },
-            out var found
-        ) == StoreError.None
-            ? found!.Count
-            : 0;
+    public long CountInstances(string service) => Count(RegistryKeys.Instances(service));
+
+    /// <summary>The length of <see cref="InstancesFor"/>, without making the list.</summary>
+    public long CountInstancesFor(InstanceQuery query) =>
+        query.Service.Length > 0 ? CountInstances(query.Service) : Count(RegistryKeys.InstancesFrom(query.Prefix));
 
     public int PanicPercent(string service) =>
         Get(RegistryKeys.Service(service)) is { } item && RegistryRecords.DecodeService(item.ValueSpan) is { } settings
@@ -113,6 +111,12 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
 
         return agents;
     }
+
+    private long Count(KeyRange range) =>
+        store.Range(new RangeOperation(range) { CountOnly = true, Revision = revision }, out var found)
+        == StoreError.None
+            ? found!.Count
+            : 0;
 
     /// <exception cref="HistoryCompactedException">The state was asked for at a revision that history does not
     /// hold.</exception>

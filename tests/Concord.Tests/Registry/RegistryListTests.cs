@@ -1,0 +1,195 @@
+using System.IO.Pipelines;
+using Concord.Checks;
+using Concord.Server.Calls;
+using Concord.Server.Configs.Model;
+using Concord.Server.Http.Grpc;
+using Concord.Server.Registry;
+using Concord.Server.Registry.Push;
+using Concord.Server.Registry.Rest;
+using Concord.Server.Registry.Rpc;
+using Concord.Store;
+using Concord.Tests.Client;
+
+namespace Concord.Tests.Registry;
+
+/// <summary>Long lists and many checks must not add up to more memory than the process has.</summary>
+public sealed class RegistryListTests : IAsyncDisposable
+{
+    private readonly RegistryCentre _centre = new();
+
+    private RegistryReader Reader => new(_centre.Store.For(null));
+
+    public ValueTask DisposeAsync() => _centre.DisposeAsync();
+
+    [Fact]
+    public async Task Lists_of_many_services_wait_for_a_place_and_lookups_do_not_wait_for_them()
+    {
+        await _centre.FillAsync("large", RegistryPlaces.FewInstances + 1);
+        await _centre.FillAsync("small", 3);
+        var places = await TakeAllAsync(_centre.Store.Places.OfManyServices);
+
+        var following = FollowAsync("");
+        Task[] lists =
+        [
+            Reader.ServicesAsync("", "", Page.All, default),
+            Reader.InstancesAsync(RegistryCentre.Query(), new(1, ""), default),
+            following,
+        ];
+        await Reader.ServicesAsync("sm", "", Page.All, default).WaitAsync(Wait.Bound);
+        await Reader.InstancesAsync(RegistryCentre.Query("large"), default).WaitAsync(Wait.Bound);
+
+        Assert.DoesNotContain(lists, static one => one.IsCompleted);
+        places.Leave();
+        await Task.WhenAll(lists).WaitAsync(Wait.Bound);
+        (await following).Dispose();
+    }
+
+    [Fact]
+    public async Task Only_a_follower_that_needs_the_history_of_a_followed_view_waits()
+    {
+        await _centre.FillAsync("large", RegistryPlaces.FewInstances + 1);
+        using var first = await FollowAsync("large");
+        var places = await TakeAllAsync(_centre.Store.Places.OfOneService);
+
+        var behind = FollowAsync("large", _centre.View.Revision - 1);
+        using var fresh = await FollowAsync("large").WaitAsync(Wait.Bound);
+        using var present = await FollowAsync("large", _centre.View.Revision).WaitAsync(Wait.Bound);
+        using var small = await FollowAsync("small").WaitAsync(Wait.Bound);
+
+        Assert.False(behind.IsCompleted);
+        places.Leave();
+        (await behind.WaitAsync(Wait.Bound)).Dispose();
+    }
+
+    [Fact]
+    public async Task The_zones_in_a_list_of_services_count()
+    {
+        for (var i = 0; i < 300; i++)
+        {
+            await _centre.RegisterAsync("orders", $"i{i}", zone: $"z{i}");
+        }
+
+        using var call = new CallReservation(new(40_000), "here");
+        var reader = new RegistryReader(_centre.Store.For(null, call));
+
+        await reader.ServicesAsync("", "", Page.All, default);
+        await Assert.ThrowsAsync<StoreException>(() =>
+            reader.ServicesAsync("", "", Page.All, default, withZones: true)
+        );
+    }
+
+    [Fact]
+    public async Task The_view_that_a_long_poll_answers_with_counts()
+    {
+        await _centre.FillAsync("orders", 300);
+        using var call = new CallReservation(new(40_000), "here");
+        var view = _centre.Resolve(RegistryCentre.Query("orders"));
+
+        Assert.Throws<StoreException>(() => new RegistryReader(_centre.Store.For(null, call)).Keep(view));
+    }
+
+    [Fact]
+    public async Task Answers_in_JSON_do_not_copy_their_instances_before_they_are_written()
+    {
+        await _centre.FillAsync("orders", 2_000);
+        var view = _centre.Resolve(RegistryCentre.Query("orders"));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var (body, targets) = (ServiceInstancesBody.Of(view, 1, ""), PrometheusDiscovery.Of(view));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+        Assert.Equal((2_000, 2_000), (body.Instances.Count(), targets.Count()));
+    }
+
+    [Fact]
+    public async Task A_long_message_is_copied_only_as_far_as_its_follower_has_read()
+    {
+        var (pipe, message, memory) = (new Pipe(), new byte[1_000_000], new CallMemory(10 << 20));
+        new Random(1).NextBytes(message);
+        using var call = new CallReservation(memory, "here");
+
+        var writing = RegistryAnswers.WriteAsync(pipe.Writer, message, call, default).AsTask();
+
+        var first = await pipe.Reader.ReadAsync();
+        Assert.InRange(first.Buffer.Length, 1, LeanCall.PartBytes);
+        Assert.True(memory.Taken > message.Length);
+        pipe.Reader.AdvanceTo(first.Buffer.Start);
+        var read = new byte[message.Length];
+        await pipe.Reader.AsStream().ReadExactlyAsync(read).AsTask().WaitAsync(Wait.Bound);
+        await writing.WaitAsync(Wait.Bound);
+        Assert.Equal(message, read);
+        Assert.Equal(CallMemory.BytesPerCall, memory.Taken);
+    }
+
+    [Fact]
+    public async Task Long_messages_without_room_are_refused_before_they_are_copied()
+    {
+        await _centre.FillAsync("orders", 2_000);
+        var list = RegistryMessages.Instances(_centre.Resolve(RegistryCentre.Query("orders")));
+        using var call = new CallReservation(new(40_000), "here");
+        var pipe = new Pipe();
+
+        Assert.Throws<StoreException>(() => RegistryAnswers.Counted(list, call));
+        await Assert.ThrowsAsync<StoreException>(() =>
+            RegistryAnswers.WriteAsync(pipe.Writer, new byte[1_000_000], call, default).AsTask()
+        );
+        Assert.False(pipe.Reader.TryRead(out _));
+    }
+
+    [Fact]
+    public async Task Checks_do_not_go_on_while_many_results_wait_for_the_store()
+    {
+        var schedule = new CheckSchedule(_centre.Time, static _ => { });
+        var check = new CheckSpec(CheckKind.Tcp, "", "", 1000, 1000, 1, 1);
+        var (stored, writing) = (new TaskCompletionSource(), 0);
+        using var stop = new CancellationTokenSource();
+
+        // On this thread of the pool, the timers run their checks before the clock returns.
+        var checks = await Task.Run(() =>
+        {
+            var all = Enumerable
+                .Range(0, 500)
+                .Select(_ =>
+                    schedule.RunAsync(
+                        "web",
+                        check,
+                        static _ => Task.FromResult(ProbeResult.Passing),
+                        (_, _) =>
+                        {
+                            Interlocked.Increment(ref writing);
+                            return stored.Task;
+                        },
+                        stop.Token
+                    )
+                )
+                .ToList();
+            _centre.Time.Advance(TimeSpan.FromSeconds(1));
+            return all;
+        });
+
+        Assert.InRange(Volatile.Read(ref writing), 1, 128);
+        stored.SetResult();
+        await Wait.UntilAsync(() => Volatile.Read(ref writing) == 500, "all results are written");
+        await stop.CancelAsync();
+        await Task.WhenAll(checks).WaitAsync(Wait.Bound);
+    }
+
+    private static async Task<FairPlaces> TakeAllAsync(FairPlaces places)
+    {
+        for (var i = 0; i < RegistryPlaces.Count; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        return places;
+    }
+
+    private Task<InstancesSubscription> FollowAsync(string service, long known = 0) =>
+        InstancesSubscription.StartAsync(
+            _centre.Hub,
+            _centre.Store.For(null),
+            RegistryCentre.Query(service),
+            known,
+            default
+        );
+}
