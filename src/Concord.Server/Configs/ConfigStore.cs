@@ -57,10 +57,11 @@ internal sealed class ConfigStore : CallerStore
         : new(rights, User);
 
     /// <summary>Counts the items of a list for the call, one by one while the list is made.</summary>
+    /// <param name="earlier">The bytes of the lists that the call keeps already.</param>
     /// <exception cref="StoreException">There is no room for the next item.</exception>
-    public IEnumerable<T> Counted<T>(IEnumerable<T> items, Func<T, long> bytes)
+    public IEnumerable<T> Counted<T>(IEnumerable<T> items, Func<T, long> bytes, long earlier = 0)
     {
-        var sum = 0L;
+        var sum = earlier;
         foreach (var item in items)
         {
             sum += bytes(item);

@@ -78,17 +78,24 @@ internal sealed class ConfigViews(ConfigStore store)
             state = state.After(release);
         }
 
+        // Heads and drafts come in the order of the page. A path with labels takes far more memory than its key in the
+        // store, so only those of the page are kept.
         var heads = environment is null
-            ? state.Environments(application).SelectMany(one => state.Heads(application, one))
+            ? state
+                .Environments(application)
+                .OrderBy(static one => one + '/', StringComparer.Ordinal)
+                .SelectMany(one => state.Heads(application, one))
             : state.Heads(application, environment);
-
-        // Drafts come in the order of the page. A path with labels takes far more memory than its key in the store.
         var drafted = (release != 0 ? [] : state.DraftPaths(application, environment))
             .Where(path => string.CompareOrdinal(path.Text, page.After) > 0 && state.Rights.MayReadDraft(path))
             .Take(page.Needed);
-        var drafts = store.Counted(drafted, static path => EntryBytes + path.AnswerBytes).ToHashSet();
-        var published = heads
-            .Where(head => !head.Removed && state.Rights.MayRead(head.Path))
+        var drafts = store.Counted(drafted, DraftBytes).ToHashSet();
+        var listed = heads
+            .Where(head => !head.Removed && string.CompareOrdinal(head.Path.Text, page.After) > 0)
+            .Where(head => state.Rights.MayRead(head.Path))
+            .Take(page.Needed);
+        var published = store
+            .Counted(listed, static head => head.HeldBytes, drafts.Sum(DraftBytes))
             .ToDictionary(static head => head.Path);
         var (paths, next) = page.Of(
             published.Keys.Union(drafts).OrderBy(static path => path.Text, StringComparer.Ordinal),
@@ -107,6 +114,8 @@ internal sealed class ConfigViews(ConfigStore store)
                 .ToList(),
             next
         );
+
+        static long DraftBytes(ConfigPath path) => EntryBytes + path.AnswerBytes;
     }
 
     /// <summary>

@@ -5,6 +5,7 @@ using Concord.Server.Configs.Editing;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Releases;
+using Concord.Server.Configs.Views;
 using Concord.Store;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
@@ -145,6 +146,82 @@ public sealed class ConfigWorkTests
             (await views.ConfigurationsAsync("shop", null, new(10, ""), Cancellation)).Configurations.Count
         );
         await Assert.ThrowsAsync<StoreException>(() => views.ConfigurationsAsync("shop", null, Page.All, Cancellation));
+    }
+
+    [Fact]
+    public async Task The_configurations_of_many_environments_can_be_read_only_in_pages()
+    {
+        await using var centre = new ConfigCentre();
+        // A '-' comes before the '/' that ends the name of an environment.
+        var environments = Enumerable.Range(0, 100).SelectMany(static i => (string[])[$"e{i}", $"e{i}-b"]).ToList();
+        foreach (var environment in environments)
+        {
+            await centre.ReleaseAsync($"shop/{environment}", "a=1");
+        }
+
+        using var call = new CallReservation(new(50_000), "here");
+        var views = new ConfigViews(centre.Store.For(null, call));
+        var (listed, after) = (new List<string>(), "");
+        do
+        {
+            (var entries, after) = await views.ConfigurationsAsync("shop", null, new(3, after), Cancellation);
+            listed.AddRange(entries.Select(static one => one.Path.Environment));
+        } while (after.Length > 0);
+
+        Assert.Equal(environments.OrderBy(static one => one + '/', StringComparer.Ordinal), listed);
+        await Assert.ThrowsAsync<StoreException>(() => views.ConfigurationsAsync("shop", null, Page.All, Cancellation));
+    }
+
+    [Fact]
+    public async Task The_labels_of_empty_overlays_count_for_a_rollback()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod", "a=1");
+        await centre.ReleaseAsync("shop/prod", "a=2");
+        var labels = string.Join(',', Enumerable.Range(0, 16).Select(static i => $"l{i:D62}={i:D63}"));
+        var head = Records.Encode(new ConfigHead(2, ConfigFormat.Properties, false));
+        var content = new ReleaseContent.Written(new(ConfigFormat.Properties, "")).Encode();
+        foreach (var path in Enumerable.Range(0, 2_000).Select(i => ConfigCentre.Path($"shop/e{i % 50}/n{i}@{labels}")))
+        {
+            await centre.WriteAsync(ConfigKeys.Content(path, 2), content);
+            await centre.WriteAsync(ConfigKeys.Head(path), head);
+        }
+
+        var targets = Enumerable.Range(0, 50).Select(static i => ConfigCentre.Target($"shop/e{i}")).ToList();
+
+        await ConfigErrors.Of(
+            () => centre.Releases.RollbackAsync(1, targets, new("ann", "", DryRun: true), Cancellation),
+            ConfigErrorCode.TooLarge,
+            "targets"
+        );
+    }
+
+    [Fact]
+    public async Task The_index_of_imports_takes_little_more_than_reading_them()
+    {
+        await using var centre = new ConfigCentre();
+        var imports = string.Join('\n', Enumerable.Range(0, 32).Select(static i => $"s{i}"));
+        var head = Records.Encode(new ConfigHead(1, ConfigFormat.Text, false));
+        var content = new ReleaseContent.Written(new(ConfigFormat.Text, imports)).Encode();
+        foreach (var path in Enumerable.Range(0, 500).Select(static i => ConfigCentre.Path($"a{i}/prod/imports")))
+        {
+            await centre.WriteAsync(ConfigKeys.Content(path, 1), content);
+            await centre.WriteAsync(ConfigKeys.Head(path), head);
+        }
+
+        var reading = Allocated(static state =>
+            state.ImportLists().Sum(list => state.Imports(state.Head(list)!).Count)
+        );
+        var indexing = Allocated(static state => new ImportIndex().Candidates(state, "s0").Count);
+
+        Assert.InRange(indexing - reading, long.MinValue, 500 * 32 * 32);
+
+        long Allocated(Func<ConfigState, int> work)
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.InRange(work(centre.Store.State()), 500, 500 * 32);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
     }
 
     [Fact]

@@ -18,14 +18,14 @@ internal static class ImportCheck
         foreach (var import in imports.Except(known))
         {
             var heads = Heads(after, path, import.Application);
-            var named = heads.FindAll(head => head.Path.Name == import.Name);
+            var named = heads.Where(head => head.Path.Name == import.Name);
             sight.Rights.RequireImport(path, import, named);
-            if (named.Count == 0)
+            if (!named.Any())
             {
                 throw Unknown(after, path, import, heads, sight);
             }
 
-            if (heads.Exists(static head => head.Path.IsImports))
+            if (heads.Any(static head => head.Path.IsImports))
             {
                 throw new ConfigException(
                     new ConfigError(
@@ -78,8 +78,11 @@ internal static class ImportCheck
         }
     }
 
-    /// <summary>The configurations of an application that can be in views with these imports.</summary>
-    private static List<PublishedHead> Heads(ConfigState after, ConfigPath path, string application)
+    /// <summary>
+    /// The configurations of an application that can be in views with these imports. They are not kept, because those
+    /// of all environments together could fill the memory.
+    /// </summary>
+    private static IEnumerable<PublishedHead> Heads(ConfigState after, ConfigPath path, string application)
     {
         var environments =
             path.Environment == ConfigNames.DefaultEnvironment
@@ -88,15 +91,14 @@ internal static class ImportCheck
         return environments
             .Distinct()
             .SelectMany(environment => after.Heads(application, environment))
-            .Where(static head => !head.Removed)
-            .ToList();
+            .Where(static head => !head.Removed);
     }
 
     private static ConfigException Unknown(
         ConfigState after,
         ConfigPath path,
         Import import,
-        List<PublishedHead> heads,
+        IEnumerable<PublishedHead> heads,
         PublisherVisibility sight
     )
     {
@@ -104,7 +106,7 @@ internal static class ImportCheck
             .Select(static head => head.Path)
             .Where(path => sight.MaySee(path))
             .Select(static path => path.Name)
-            .ToList();
+            .ToHashSet();
         var nearest =
             names.Count > 0
                 ? NearestName.Of(import.Name, names)

@@ -10,6 +10,9 @@ namespace Concord.Server.Configs.Releases;
 /// </summary>
 internal static class RollbackPlanner
 {
+    /// <summary>The objects of a step, without its labels and texts.</summary>
+    private const int StepBytes = 400;
+
     /// <param name="targets">
     /// Empty means everything that <paramref name="toRelease"/> and the releases after it touched.
     /// </param>
@@ -46,12 +49,10 @@ internal static class RollbackPlanner
                     .Heads(target.Application, target.Environment)
                     .Where(head => target.Includes(head.Path) && head.Release > toRelease)
             )
-            .DistinctBy(static head => head.Path)
             .Select(head => Step(state, head, toRelease))
             .OfType<ReleaseStep>()
-            .ToBoundedList(static step =>
-                Math.Max(step.Before.Document?.Content.Length ?? 0, step.After?.Content.Length ?? 0)
-            )
+            .DistinctBy(static step => step.Path)
+            .ToBoundedList(Characters)
             .OrderBy(static step => step.Path.Text, StringComparer.Ordinal)
             .ToList();
         if (steps.Count == 0)
@@ -109,6 +110,13 @@ internal static class RollbackPlanner
             .Select(static scope => new ReleaseTarget(scope.Item1, scope.Item2, null, Labels.Empty, null))
             .ToList();
     }
+
+    /// <summary>A step with short documents counts for its objects and labels.</summary>
+    private static int? Characters(ReleaseStep step) =>
+        Math.Max(
+            (StepBytes + step.Path.Selector.HeldBytes) / sizeof(char),
+            Math.Max(step.Before.Document?.Content.Length ?? 0, step.After?.Content.Length ?? 0)
+        );
 
     private static ReleaseStep? Step(ConfigState state, PublishedHead head, long toRelease)
     {

@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Concord.Server.Configs.Model;
 
 namespace Concord.Server.Configs.Views;
@@ -9,67 +9,70 @@ namespace Concord.Server.Configs.Views;
 /// </summary>
 internal sealed class ImportIndex
 {
-    private volatile Known? _known;
+    private readonly Lock _lock = new();
 
-    /// <param name="Release">The last release that the index knows.</param>
-    /// <param name="Revision">The revision that wrote this release. It shows whether the store is still the same
-    /// one.</param>
-    /// <param name="Importing">For each imported application, the lists of imports that name it.</param>
-    private sealed record Known(
-        long Release,
-        long Revision,
-        ImmutableDictionary<string, ImmutableHashSet<ConfigPath>> Importing
-    );
+    /// <summary>
+    /// For each imported application, the lists of imports that name it. An import may take two bytes in the store. So
+    /// sets would take several times the memory of the stored data, which is all that the quota limits.
+    /// </summary>
+    private Dictionary<string, List<ConfigPath>>? _importing;
+
+    /// <summary>The last release that the index knows.</summary>
+    private long _release;
+
+    /// <summary>The revision that wrote this release. It shows whether the store is still the same one.</summary>
+    private long _revision;
 
     /// <summary>Lists of imports that name an application, or did so earlier. The caller checks each.</summary>
     /// <param name="state">The state without planned changes.</param>
-    public IReadOnlyCollection<ConfigPath> Candidates(ConfigState state, string application) =>
-        At(state).Importing.GetValueOrDefault(application, []);
-
-    private Known At(ConfigState state)
+    public IReadOnlyCollection<ConfigPath> Candidates(ConfigState state, string application)
     {
-        var (release, revision) = state.LastRelease();
-        var known = _known;
-        if (
-            known is null
-            || (
-                known.Release > 0
-                && known.Revision <= state.Store.Revision
-                && state.Release(known.Release)?.Revision != known.Revision
-            )
-        )
+        lock (_lock)
         {
-            known = new(
-                release,
-                revision,
-                Add(ImmutableDictionary<string, ImmutableHashSet<ConfigPath>>.Empty, state, state.ImportLists())
-            );
-        }
-        else if (known.Release < release)
-        {
-            var touched = new HashSet<ConfigPath>();
-            for (var number = known.Release + 1; number <= release; number++)
+            var importing = At(state);
+            if (!importing.TryGetValue(application, out var lists))
             {
-                touched.UnionWith(
-                    (state.Release(number)?.Record.Items ?? [])
-                        .Select(static item => item.ConfigPath)
-                        .Where(static path => path.IsImports)
-                );
+                return [];
             }
 
-            known = new(release, revision, Add(known.Importing, state, touched));
+            // A list is added again with each of its releases.
+            var distinct = lists.Distinct().ToArray();
+            importing[application] = [.. distinct];
+            return distinct;
+        }
+    }
+
+    /// <summary>An older state may find too many lists, but the caller checks each.</summary>
+    private Dictionary<string, List<ConfigPath>> At(ConfigState state)
+    {
+        var (release, revision) = state.LastRelease();
+        if (
+            _importing is null
+            || (_release > 0 && _revision <= state.Store.Revision && state.Release(_release)?.Revision != _revision)
+        )
+        {
+            var importing = new Dictionary<string, List<ConfigPath>>(StringComparer.Ordinal);
+            Add(importing, state, state.ImportLists());
+            (_importing, _release, _revision) = (importing, release, revision);
         }
 
-        // An older state may find too many lists, but the caller checks each. If two threads write at the same time,
-        // both results are right.
-        return _known = known;
+        while (_release < release)
+        {
+            // The progress is kept, so a call that has to give way leaves few lists that are added twice.
+            var next = state.Release(_release + 1);
+            var paths = (next?.Record.Items ?? []).Select(static item => item.ConfigPath);
+            Add(_importing, state, paths.Where(static path => path.IsImports));
+            (_release, _revision) = (_release + 1, next?.Revision ?? revision);
+        }
+
+        return _importing;
     }
 
     /// <summary>
     /// Nothing is removed: a list that no longer names an application is found and checked, which costs little.
     /// </summary>
-    private static ImmutableDictionary<string, ImmutableHashSet<ConfigPath>> Add(
-        ImmutableDictionary<string, ImmutableHashSet<ConfigPath>> importing,
+    private static void Add(
+        Dictionary<string, List<ConfigPath>> importing,
         ConfigState state,
         IEnumerable<ConfigPath> lists
     )
@@ -80,14 +83,9 @@ internal sealed class ImportIndex
             {
                 foreach (var import in state.Imports(head))
                 {
-                    importing = importing.SetItem(
-                        import.Application,
-                        importing.GetValueOrDefault(import.Application, []).Add(list)
-                    );
+                    (CollectionsMarshal.GetValueRefOrAddDefault(importing, import.Application, out _) ??= []).Add(list);
                 }
             }
         }
-
-        return importing;
     }
 }
