@@ -34,6 +34,14 @@ internal sealed class RegistryPlaces
             ? new(work(state))
             : InPlaceAsync(query.Service.Length > 0 ? OfOneService : OfManyServices, store, work, cancellation);
 
+    /// <summary>Runs work that reads this number of instances, which may belong to any services.</summary>
+    public ValueTask<T> RunAsync<T>(
+        RegistryStore store,
+        int instances,
+        Func<RegistryState, T> work,
+        CancellationToken cancellation
+    ) => instances <= FewInstances ? new(work(store.State())) : InPlaceAsync(OfManyServices, store, work, cancellation);
+
     private static async ValueTask<T> InPlaceAsync<T>(
         FairPlaces places,
         RegistryStore store,

@@ -11,6 +11,7 @@ using Concord.Server.Registry.Checks;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Push;
 using Concord.Server.Registry.Records;
+using Concord.Store;
 using Concord.Tests.Client;
 using Concord.Tests.Store;
 using Grpc.Core;
@@ -452,6 +453,34 @@ public sealed class AgentChecksTests : IAsyncDisposable
             (InstanceState.Critical, "HTTP 500"),
             (_centre.Find("web", "a")!.State, _centre.Find("web", "a")!.Reason)
         );
+    }
+
+    [Fact]
+    public async Task A_long_list_of_checks_waits_for_a_place_and_a_stream_without_room_ends_before_that()
+    {
+        await RegisterAsync("a", "host-a");
+        var instance = _centre.Find("web", "a")!;
+        _board.Set([instance, .. Enumerable.Range(0, RegistryPlaces.FewInstances).Select(Numbered)]);
+        var places = _centre.Store.Places.OfManyServices;
+        for (var i = 0; i < RegistryPlaces.Count; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        using var stream = Watch("host-a");
+        await Wait.UntilAsync(() => places.HasWaitingBesides("other"), "the stream waits for a place");
+
+        using var call = new CallReservation(new(100_000), "here");
+        var crowded = new AgentChecks("host-a", _board, _centre.Store, _centre.Time, share: call);
+        var refusal = await Assert.ThrowsAsync<StoreException>(() =>
+            crowded.RunAsync(stream, default).WaitAsync(Wait.Bound)
+        );
+        Assert.Equal(StoreFailure.TooManyRequests, refusal.Failure);
+
+        places.Leave();
+        Assert.Equal("a", Assert.Single((await stream.NextAsync()).Set).Id);
+
+        RegistryInstance Numbered(int number) => instance with { Id = $"i{number}" };
     }
 
     private Task StartAsync()

@@ -8,6 +8,7 @@ using Concord.Server.Registry.Planning;
 using Concord.Server.Registry.Push;
 using Concord.Server.Registry.Records;
 using Concord.Server.Registry.Rpc;
+using Concord.Server.Registry.Views;
 using Concord.Store;
 using Grpc.Core;
 
@@ -53,12 +54,14 @@ internal sealed class AgentChecks(
         {
             var rights = store.AuthChange();
             var (instances, changed) = following.Look();
-            var news = News(instances);
+
+            // Any caller may name any host, so a stream without room must end before it has read the instances.
+            Hold(0);
+            var news = await store.Places.RunAsync(store, instances.Count, CountedNews, cancellation);
             if (isFirst || news.Set.Count + news.Removed.Count > 0 || news.Hidden != _hidden)
             {
                 news.Full = isFirst;
                 _hidden = news.Hidden;
-                Hold((NewsBytes * news.Set.Count) + (sizeof(char) * (long)news.CalculateSize()));
                 await WriteAsync(news, output, cancellation);
                 news.Set.Clear();
                 await Task.Delay(RegistryFollower.Window, time, cancellation);
@@ -82,6 +85,13 @@ internal sealed class AgentChecks(
                 await output.WriteAsync(new() { Hidden = _hidden }, cancellation);
             }
 
+            WatchChecksResponse CountedNews(RegistryState state)
+            {
+                var made = News(state, instances);
+                Hold((NewsBytes * made.Set.Count) + (sizeof(char) * (long)made.CalculateSize()));
+                return made;
+            }
+
             void Hold(long newsBytes)
             {
                 if (
@@ -94,9 +104,8 @@ internal sealed class AgentChecks(
         }
     }
 
-    private WatchChecksResponse News(IReadOnlyList<(string Service, string Id)> instances)
+    private WatchChecksResponse News(RegistryState state, IReadOnlyList<(string Service, string Id)> instances)
     {
-        var state = store.State();
         var news = new WatchChecksResponse();
         var gone = _told.Keys.ToHashSet();
         foreach (var (service, id) in instances)
