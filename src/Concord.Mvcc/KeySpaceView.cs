@@ -217,6 +217,9 @@ public sealed class KeySpaceView
     /// <summary>All leases, in the order of their numbers.</summary>
     public IReadOnlyList<LeaseId> Leases() => [.. _leases.Keys];
 
+    /// <summary>The length of <see cref="LeaseKeys"/>, without making the list.</summary>
+    public int CountLeaseKeys(LeaseId lease) => _leases.TryGetValue(lease, out var found) ? found.Keys.Count : 0;
+
     /// <summary>The keys attached to a lease, in key order. Empty if the lease does not exist.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> LeaseKeys(LeaseId lease)
     {

@@ -8,6 +8,9 @@ namespace Concord.Mvcc;
 /// </summary>
 internal readonly struct RangeOrder(RangeOperation range)
 {
+    /// <summary>So little unused room is not worth a copy of the list.</summary>
+    private const int SpareItemsMax = 64;
+
     /// <summary>The number of keys to read, in key order.</summary>
     public long ItemsMax =>
         range.CountOnly ? 0
@@ -30,13 +33,19 @@ internal readonly struct RangeOrder(RangeOperation range)
         }
 
         Sort(items);
-        if (range.Limit <= 0 || items.Count <= range.Limit)
+        var isCut = range.Limit > 0 && items.Count > range.Limit;
+        if (isCut)
         {
-            return false;
+            items.RemoveRange((int)range.Limit, items.Count - (int)range.Limit);
         }
 
-        items.RemoveRange((int)range.Limit, items.Count - (int)range.Limit);
-        return true;
+        // A result may be kept for long, as by a caller that waits for a lock. It must not keep room for all keys.
+        if (items.Capacity > (2L * items.Count) + SpareItemsMax)
+        {
+            items.TrimExcess();
+        }
+
+        return isCut;
     }
 
     private void Filter(List<KeyVersion> items)

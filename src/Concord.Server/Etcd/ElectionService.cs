@@ -90,10 +90,12 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
     public override async Task<LeaderResponse> Leader(LeaderRequest request, ServerCallContext context)
     {
         var caller = store.Enter(context);
-        var view = await store.ReadAsync(serializable: false, context.CancellationToken).ConfigureAwait(false);
-        var head = Head(caller, view, new LeaseQueue(store, request.Name.Memory))
+        var queue = new LeaseQueue(store, request.Name.Memory, context.GetHttpContext());
+        await store.ReadAsync(serializable: false, context.CancellationToken).ConfigureAwait(false);
+        return await queue
+            .SortAsync(() => Answer(caller, store.View, queue), context.CancellationToken)
+            .ConfigureAwait(false)
             ?? throw EtcdErrors.ElectionNoLeader();
-        return new LeaderResponse { Header = store.Header(view.Revision), Kv = EtcdAnswers.ToPair(head) };
     }
 
     public override async Task Observe(
@@ -140,7 +142,8 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
     )
     {
         using var stream = store.Raw.Watches.OpenStream();
-        var answer = Begin(await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false));
+        await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
+        var answer = await queue.SortAsync(Begin, cancellation).ConfigureAwait(false);
         while (true)
         {
             if (answer is not null && answer.Kv.ModRevision != sent)
@@ -181,25 +184,29 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
 
             return await notice.ConfigureAwait(false) switch
             {
-                WatchNotice.Events events => Answer(events.View!),
+                WatchNotice.Events events => await AnswerAsync(events.View!).ConfigureAwait(false),
 
                 // A compaction has removed history that was not read yet, so this continues with the present state.
-                WatchNotice.Canceled => Begin(store.View),
+                WatchNotice.Canceled => await queue.SortAsync(Begin, cancellation).ConfigureAwait(false),
                 _ => null,
             };
         }
 
-        LeaderResponse? Begin(KeySpaceView view)
+        LeaderResponse? Begin()
         {
+            var view = store.View;
             stream.Create(new WatchOptions(queue.Range, view.Revision + 1) { WithViews = true });
-            return Answer(view);
+            return Answer(caller, view, queue);
         }
 
-        LeaderResponse? Answer(KeySpaceView view) =>
-            Head(caller, view, queue) is { } head
-                ? new LeaderResponse { Header = store.Header(view.Revision), Kv = EtcdAnswers.ToPair(head) }
-                : null;
+        ValueTask<LeaderResponse?> AnswerAsync(KeySpaceView view) =>
+            queue.SortAsync(() => Answer(caller, view, queue), cancellation, view);
     }
+
+    private LeaderResponse? Answer(Caller? caller, KeySpaceView view, LeaseQueue queue) =>
+        Head(caller, view, queue) is { } head
+            ? new LeaderResponse { Header = store.Header(view.Revision), Kv = EtcdAnswers.ToPair(head) }
+            : null;
 
     private static KeyVersion? Head(Caller? caller, KeySpaceView view, LeaseQueue queue)
     {

@@ -28,6 +28,8 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
 
     public EtcdLimits Limits { get; } = limits;
 
+    public LongReads LongReads { get; } = new();
+
     /// <summary>The ranges that were read from views, including those of read-only transactions.</summary>
     public long RangesRead => _reads[Ranges];
 

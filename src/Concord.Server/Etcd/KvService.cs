@@ -27,6 +27,13 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     {
         var caller = store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
+        if (LongReads.IsLong(store.View, operation))
+        {
+            var (found, header) = await FindLongAsync(request, caller, operation, http, cancellation)
+                .ConfigureAwait(false);
+            return new(found, request.KeysOnly, header);
+        }
+
         var view = await store.ReadAsync(request.Serializable, cancellation).ConfigureAwait(false);
         return new(Find(view, caller, operation, http), request.KeysOnly, store.Header(view.Revision));
     }
@@ -67,11 +74,10 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         CommandResult result;
         if (OnlyReads(request))
         {
-            var view = await store.ReadAsync(IsSerializable(request), cancellation).ConfigureAwait(false);
-            EtcdStore.Require(view.CheckAccess(caller, transaction));
-            StoredSecrets.RequireNoComparison(view, caller, transaction);
-            RequireRoom(view, transaction, http);
-            result = store.Read(view, transaction);
+            await store.ReadAsync(IsSerializable(request), cancellation).ConfigureAwait(false);
+            result = LongReads.IsLong(store.View, transaction)
+                ? await ReadLongAsync(caller, transaction, http, cancellation).ConfigureAwait(false)
+                : Read(store.View, caller, transaction, http);
         }
         else
         {
@@ -122,9 +128,14 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             );
         }
 
-        var view = await store.ReadAsync(request.Serializable, context.CancellationToken).ConfigureAwait(false);
-        var found = Find(view, caller, operation, context.GetHttpContext());
-        var header = store.Header(view.Revision);
+        var (found, header) = await FindLongAsync(
+                request,
+                caller,
+                operation,
+                context.GetHttpContext(),
+                context.CancellationToken
+            )
+            .ConfigureAwait(false);
         if (isOwn)
         {
             var largest = request.KeysOnly ? 0 : found.Items.Max(static item => (long?)item.ValueSpan.Length) ?? 0;
@@ -184,6 +195,42 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         return new CompactionResponse { Header = store.Header(result.Revision) };
     }
 
+    /// <summary>Reads a range that may be long. The call keeps no state of the store while it waits.</summary>
+    private async ValueTask<(RangeResult Found, ResponseHeader Header)> FindLongAsync(
+        RangeRequest request,
+        Caller? caller,
+        RangeOperation operation,
+        HttpContext? http,
+        CancellationToken cancellation
+    )
+    {
+        await store.ReadAsync(request.Serializable, cancellation).ConfigureAwait(false);
+        return await store
+            .LongReads.RunAsync(LongReads.IsLong(store.View, operation), http, FindNow, cancellation)
+            .ConfigureAwait(false);
+
+        (RangeResult, ResponseHeader) FindNow()
+        {
+            var view = store.View;
+            return (Find(view, caller, operation, http), store.Header(view.Revision));
+        }
+    }
+
+    private ValueTask<CommandResult> ReadLongAsync(
+        Caller? caller,
+        TransactionOperation transaction,
+        HttpContext? http,
+        CancellationToken cancellation
+    ) => store.LongReads.RunAsync(http, () => Read(store.View, caller, transaction, http), cancellation);
+
+    private CommandResult Read(KeySpaceView view, Caller? caller, TransactionOperation transaction, HttpContext? http)
+    {
+        EtcdStore.Require(view.CheckAccess(caller, transaction));
+        StoredSecrets.RequireNoComparison(view, caller, transaction);
+        RequireRoom(view, transaction, http);
+        return store.Read(view, transaction);
+    }
+
     /// <summary>
     /// Reads a range with the rights of the caller. It counts the memory of the list, which is kept while the client
     /// reads, and of the pairs in it that the store drops meanwhile.
@@ -198,7 +245,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             return found;
         }
 
-        // A list that was sorted and then cut to a limit still has room for the whole range.
+        // A list may have room for twice as many pairs.
         var bytes = (long)IntPtr.Size * (found.Items is List<KeyVersion> list ? list.Capacity : found.Items.Count);
         if (bytes > LeanCall.SmallBytes && !gate.TryHoldList(http, bytes))
         {
@@ -226,7 +273,15 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     )
     {
         await store.RequireAsync(view => view.CheckAccess(caller, transaction), cancellation).ConfigureAwait(false);
-        RequireRoom(store.View, transaction, http);
+        await store
+            .LongReads.RunAsync(LongReads.IsLong(store.View, transaction), http, Measure, cancellation)
+            .ConfigureAwait(false);
+
+        bool Measure()
+        {
+            RequireRoom(store.View, transaction, http);
+            return true;
+        }
     }
 
     /// <summary>

@@ -47,6 +47,11 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, Htt
         TransactionCost.Measure(store.View, new([], [head], []), store.Limits);
     }
 
+    /// <summary>Runs work that sorts the queue. It waits for a place if the queue is long.</summary>
+    /// <param name="view">The state that the work reads, if it is not the present one.</param>
+    public ValueTask<T> SortAsync<T>(Func<T> work, CancellationToken cancellation, KeySpaceView? view = null) =>
+        store.LongReads.RunAsync(LongReads.IsLong(view ?? store.View, Head(Range)), http, work, cancellation);
+
     /// <summary>Reads the head of the queue.</summary>
     public static RangeOperation Head(KeyRange range) =>
         new(range)
@@ -96,7 +101,12 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, Htt
         // copied, because a stored key shares its array with its value.
         async Task<(byte[]? Ahead, long Revision)> LookAsync()
         {
-            var view = await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
+            await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
+            return await SortAsync(() => Look(store.View), cancellation).ConfigureAwait(false);
+        }
+
+        (byte[]? Ahead, long Revision) Look(KeySpaceView view)
+        {
             if (view.Get(own.Span)?.CreateRevision != createRevision)
             {
                 throw EtcdErrors.SessionExpired();

@@ -153,8 +153,9 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
         answer.GrantedTTL = granted.Value;
         if (request.Keys)
         {
+            // The list counts before it is made, because many calls may ask for it at once.
+            CallGate.CountKept(context.GetHttpContext(), ListedBytes * view.CountLeaseKeys(lease));
             answer.Keys.AddRange(KeysOf(view, lease, store.Limits.AnswerBytesMax));
-            CallGate.CountKept(context.GetHttpContext(), ListedBytes * answer.Keys.Count);
         }
 
         return answer;

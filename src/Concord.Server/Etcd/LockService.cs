@@ -26,7 +26,10 @@ internal sealed class LockService(EtcdStore store, IHostApplicationLifetime life
             [new PutOperation(key, default) { Lease = lease }, head],
             [new RangeOperation(KeyRange.Single(key)), head]
         );
-        var (result, revision) = await CoordinationCall.EnterAsync(store, caller, enter).ConfigureAwait(false);
+        ValueTask<(TransactionResult, long)> EnterAsync() => CoordinationCall.EnterAsync(store, caller, enter);
+        var (result, revision) = LongReads.IsLong(store.View, enter)
+            ? await store.LongReads.WriteAsync(context.GetHttpContext(), EnterAsync, cancellation).ConfigureAwait(false)
+            : await EnterAsync().ConfigureAwait(false);
         var mine = result.Succeeded ? revision : ((RangeResult)result.Results[0]).Items[0].CreateRevision;
 
         // If the client has disconnected, this only leaves the queue.

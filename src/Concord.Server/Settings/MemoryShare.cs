@@ -87,6 +87,12 @@ internal static class MemoryShare
     public static int ConfigCalls(long memoryBytes) => (int)Math.Clamp(memoryBytes / 8 / (60 << 20), 1, 64);
 
     /// <summary>
+    /// How many long lists of keys are made at the same time. The key space grows with the memory, so each list may
+    /// take a twentieth of it, however large it is.
+    /// </summary>
+    public static int LongReads(long memoryBytes) => Math.Min(ConfigCalls(memoryBytes), 4);
+
+    /// <summary>
     /// The hashes of one release for Redis clients. Those of the release before are kept too, so together they may take
     /// an eighth of the memory.
     /// </summary>

@@ -1,0 +1,137 @@
+using Concord.Protocol.Etcd;
+using Concord.Server.Etcd;
+using Concord.Tests.Client;
+using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
+using static Concord.Protocol.Etcd.RangeRequest.Types;
+
+namespace Concord.Tests.Etcd;
+
+/// <summary>Many lists of a large range at the same time would use up the memory and the threads.</summary>
+public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFixture<LongReadTests.FilledServer>
+{
+    private static RangeRequest All => new() { Key = EtcdServer.Bytes("many/"), RangeEnd = EtcdServer.Bytes("many0") };
+
+    private static RangeRequest Newest =>
+        new(All)
+        {
+            Limit = 1,
+            SortTarget = SortTarget.Mod,
+            SortOrder = SortOrder.Descend,
+        };
+
+    [Theory]
+    [InlineData("all")]
+    [InlineData("sorted")]
+    [InlineData("filtered")]
+    [InlineData("stream")]
+    [InlineData("reading transaction")]
+    [InlineData("writing transaction")]
+    [InlineData("leader")]
+    [InlineData("observer")]
+    public async Task A_long_read_waits_for_a_place_and_short_reads_do_not(string kind)
+    {
+        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Places;
+        for (var i = 0; i < LongReads.Count; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        var read = ReadAsync(kind);
+        try
+        {
+            await Wait.UntilAsync(() => places.HasWaitingBesides("other") || read.IsCompleted, "the read arrives");
+            await server.Kv.RangeAsync(new(All) { Limit = 500 }).ResponseAsync.WaitAsync(Wait.Bound);
+            await server.Kv.RangeAsync(new(All) { CountOnly = true }).ResponseAsync.WaitAsync(Wait.Bound);
+            await server.ListAsync("many/999").WaitAsync(Wait.Bound);
+
+            Assert.False(read.IsCompleted);
+        }
+        finally
+        {
+            for (var i = 0; i < LongReads.Count; i++)
+            {
+                places.Leave();
+            }
+        }
+
+        await read.WaitAsync(Wait.Bound);
+    }
+
+    [Fact]
+    public async Task A_lock_with_a_long_queue_waits_for_a_place_before_it_writes()
+    {
+        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Places;
+        for (var i = 0; i < LongReads.Count; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        try
+        {
+            var before = await server.Kv.RangeAsync(new(All) { CountOnly = true });
+            using var call = server.Lock.LockAsync(new() { Name = EtcdServer.Bytes("many") });
+            await Wait.UntilAsync(() => places.HasWaitingBesides("other"), "the lock waits");
+
+            Assert.Equal(before.Count, (await server.Kv.RangeAsync(new(All) { CountOnly = true })).Count);
+            call.Dispose();
+            await Wait.UntilAsync(() => !places.HasWaitingBesides("other"), "the lock has left");
+        }
+        finally
+        {
+            for (var i = 0; i < LongReads.Count; i++)
+            {
+                places.Leave();
+            }
+        }
+    }
+
+    [Fact]
+    public void The_head_of_a_long_queue_keeps_no_room_for_the_other_keys()
+    {
+        var store = server.Services.GetRequiredService<EtcdStore>();
+
+        var found = store.Range(store.View, LeaseQueue.Head(new LeaseQueue(store, "many"u8.ToArray()).Range));
+
+        Assert.Equal(1, Assert.IsType<List<Concord.Mvcc.KeyVersion>>(found.Items).Capacity);
+    }
+
+    private static async Task FirstAsync<T>(AsyncServerStreamingCall<T> call)
+    {
+        using (call)
+        {
+            Assert.True(await call.ResponseStream.MoveNext(default));
+        }
+    }
+
+    private Task ReadAsync(string kind)
+    {
+        var sorted = new RequestOp { RequestRange = Newest };
+        var put = new RequestOp { RequestPut = new() { Key = EtcdServer.Bytes("one") } };
+        var election = new LeaderRequest { Name = EtcdServer.Bytes("many") };
+        return kind switch
+        {
+            "all" => server.Kv.RangeAsync(All).ResponseAsync,
+            "sorted" => server.Kv.RangeAsync(Newest).ResponseAsync,
+            "filtered" => server.Kv.RangeAsync(new(All) { Limit = 1, MinModRevision = 2 }).ResponseAsync,
+            "stream" => FirstAsync(server.Kv.RangeStream(All)),
+            "reading transaction" => server.Kv.TxnAsync(new() { Success = { sorted } }).ResponseAsync,
+            "writing transaction" => server.Kv.TxnAsync(new() { Success = { put, sorted } }).ResponseAsync,
+            "leader" => server.Election.LeaderAsync(election).ResponseAsync,
+            _ => FirstAsync(server.Election.Observe(election)),
+        };
+    }
+
+    public sealed class FilledServer : EtcdServer, IAsyncLifetime
+    {
+        async ValueTask IAsyncLifetime.InitializeAsync()
+        {
+            await InitializeAsync();
+            foreach (var part in Enumerable.Range(0, LongReads.FewKeys + 1).Chunk(128))
+            {
+                var puts = part.Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"many/{i}") } });
+                await Kv.TxnAsync(new() { Success = { puts } });
+            }
+        }
+    }
+}
