@@ -34,6 +34,9 @@ internal sealed class ConfigViews(ConfigStore store)
     /// <summary>The objects of one entry in a list of configurations, without its names and labels.</summary>
     private const int EntryBytes = 512;
 
+    /// <summary>The objects of an application or an environment in a list, without its name.</summary>
+    private const int NameBytes = 160;
+
     public async Task<(IReadOnlyList<ApplicationEntry> Applications, string Next)> ApplicationsAsync(
         Page page,
         CancellationToken cancellation
@@ -41,13 +44,17 @@ internal sealed class ConfigViews(ConfigStore store)
     {
         var state = await store.ReadToServeAsync(cancellation);
         var (names, next) = page.Of(state.VisibleApplications(), static name => name);
-        return (
-            names
-                .Select(name => Application(state, name))
-                .Where(static application => application.Environments.Count > 0)
-                .ToList(),
-            next
-        );
+        var applications = names
+            .Select(name => Application(state, name))
+            .Where(static application => application.Environments.Count > 0);
+        return (store.Counted(applications, BytesOf).ToList(), next);
+
+        // A name is in memory as a text, and twice more when the answer is sent.
+        static long BytesOf(ApplicationEntry application) =>
+            application
+                .Environments.Select(static environment => environment.Name)
+                .Append(application.Name)
+                .Sum(static name => NameBytes + (4L * name.Length));
     }
 
     /// <param name="environment">Null is every environment.</param>

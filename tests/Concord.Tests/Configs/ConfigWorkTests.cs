@@ -149,6 +149,46 @@ public sealed class ConfigWorkTests
     }
 
     [Fact]
+    public async Task Applications_that_do_not_fit_into_one_list_can_be_read_in_pages()
+    {
+        await using var centre = new ConfigCentre();
+        for (var i = 0; i < 200; i++)
+        {
+            await centre.PutAsync($"a{i / 10}/e{i % 10}", "a=1");
+        }
+
+        using var call = new CallReservation(new(50_000), "here");
+        var views = new ConfigViews(centre.Store.For(null, call));
+
+        Assert.Equal(2, (await views.ApplicationsAsync(new(2, ""), Cancellation)).Applications.Count);
+        await Assert.ThrowsAsync<StoreException>(() => views.ApplicationsAsync(Page.All, Cancellation));
+    }
+
+    [Fact]
+    public void An_error_about_an_unknown_name_does_not_keep_all_known_names()
+    {
+        Assert.Equal("name-100", NearestName.Of("name-10", Names()));
+        Assert.Equal(string.Join(", ", Enumerable.Range(100, 20).Select(Name)), Known.FirstOf(Names()));
+
+        static string Name(int number) => $"name-{number}";
+
+        static IEnumerable<string> Names()
+        {
+            var given = new List<WeakReference>();
+            for (var number = 999; number >= 100; number--)
+            {
+                var name = Name(number);
+                given.Add(new(name));
+                yield return name;
+                yield return name;
+            }
+
+            GC.Collect();
+            Assert.InRange(given.Count(static one => one.IsAlive), 0, 100);
+        }
+    }
+
+    [Fact]
     public async Task The_configurations_of_many_environments_can_be_read_only_in_pages()
     {
         await using var centre = new ConfigCentre();

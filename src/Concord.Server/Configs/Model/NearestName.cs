@@ -24,10 +24,14 @@ internal static class NearestName
                 : name.Length <= 4 ? 1
                 : Math.Max(2, name.Length / 3)
             ) + 1;
-        foreach (var candidate in candidates.Order(StringComparer.Ordinal))
+        // The candidates are not sorted, because all of them together may not fit into the memory.
+        var lower = name.ToLowerInvariant();
+        foreach (var candidate in candidates)
         {
-            var distance = Distance(name.ToLowerInvariant(), candidate.ToLowerInvariant(), bestDistance);
-            if (distance < bestDistance)
+            var limit =
+                best is not null && string.CompareOrdinal(candidate, best) < 0 ? bestDistance + 1 : bestDistance;
+            var distance = Distance(lower, candidate.ToLowerInvariant(), limit);
+            if (distance < limit)
             {
                 (best, bestDistance) = (candidate, distance);
             }

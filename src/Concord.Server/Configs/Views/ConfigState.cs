@@ -400,7 +400,11 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
     /// <param name="environment">Null is every environment.</param>
     public IEnumerable<ConfigPath> DraftPaths(string application, string? environment = null) =>
         Items(environment is null ? ConfigKeys.Drafts(application) : ConfigKeys.Drafts(application, environment))
-            .Select(ConfigKeys.PathOfDraft)
+            .Select(static item =>
+            {
+                LongWork.Step();
+                return ConfigKeys.PathOfDraft(item);
+            })
             .OfType<ConfigPath>();
 
     public IEnumerable<ConfigPath> AllDrafts() =>

@@ -6,6 +6,8 @@ namespace Concord.Server.Configs.Views;
 /// <summary>Refuses names that do not exist, and suggests the name that was probably meant.</summary>
 internal static class Known
 {
+    private const int NamesListed = 20;
+
     /// <summary>An application exists as soon as it has a draft.</summary>
     /// <param name="environment">What the caller asked for: the remedy names it.</param>
     public static void RequireApplication(
@@ -49,7 +51,7 @@ internal static class Known
             $"The application '{application}' has no environment '{environment}'.",
             Join(field, "environment"),
             NearestName.Of(environment, all),
-            (all.Count == 0 ? "" : $"It has: {string.Join(", ", all.Order(StringComparer.Ordinal).Take(20))}. ")
+            (all.Count == 0 ? "" : $"It has: {FirstOf(all)}. ")
                 + $"To create it, put and publish a configuration: "
                 + $"'concord config put {application}/{environment} KEY=VALUE', "
                 + $"then 'concord config publish {application}/{environment} -m REASON'. "
@@ -60,20 +62,21 @@ internal static class Known
     public static ConfigException Configuration(ConfigState state, ConfigPath path, string field)
     {
         RequireEnvironment(state, path.Application, path.Environment, field);
+
+        // The names are not kept. Only the quota limits drafts, and a name takes twice the memory of its stored key.
         var all = state
             .Heads(path.Application, path.Environment)
             .Select(static head => head.Path)
             .Where(state.Rights.MayRead)
             .Concat(state.DraftPaths(path.Application, path.Environment).Where(state.Rights.MayReadDraft))
-            .Select(found => path.IsOverlay && found.Name == path.Name ? SelectorText(found) : found.Name)
-            .ToHashSet();
+            .Select(found => path.IsOverlay && found.Name == path.Name ? SelectorText(found) : found.Name);
         var (wanted, part) = path.IsOverlay ? (SelectorText(path), "selector") : (path.Name, "name");
         return Unknown(
             ConfigErrorCode.UnknownConfiguration,
             $"There is no configuration '{wanted}' in {path.Application}/{path.Environment}.",
             Join(field, part),
             NearestName.Of(wanted, all),
-            $"There are: {string.Join(", ", all.Order(StringComparer.Ordinal).Take(20))}."
+            $"There are: {FirstOf(all)}."
         );
     }
 
@@ -158,11 +161,7 @@ internal static class Known
                     isWithdrawn ? null : NearestName.Of(name, names),
                     isWithdrawn
                         ? $"Publish it again, or roll back ('concord config history {key.Application}')."
-                        : (
-                            names.Count == 0
-                                ? ""
-                                : $"There are: {string.Join(", ", names.Order(StringComparer.Ordinal).Take(20))}. "
-                        )
+                        : (names.Count == 0 ? "" : $"There are: {FirstOf(names)}. ")
                             + $"To create it: "
                             + $"'concord config put {own} KEY=VALUE', then 'concord config publish {own} -m REASON'."
                 );
@@ -200,6 +199,21 @@ internal static class Known
         {
             RequireEnvironment(state, application, environment, "");
         }
+    }
+
+    /// <summary>The first names in order, each once. It does not keep the others.</summary>
+    internal static string FirstOf(IEnumerable<string> names)
+    {
+        var first = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var name in names)
+        {
+            if (first.Add(name) && first.Count > NamesListed)
+            {
+                first.Remove(first.Max!);
+            }
+        }
+
+        return string.Join(", ", first);
     }
 
     private static string SelectorText(ConfigPath path) =>
