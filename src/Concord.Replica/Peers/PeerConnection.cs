@@ -18,6 +18,9 @@ internal sealed class PeerConnection : IDisposable
 {
     private readonly Socket _socket;
 
+    /// <summary>Null for a connection that was accepted.</summary>
+    private SendingStream? _sending;
+
     private PeerConnection(Socket socket, Stream stream)
     {
         _socket = socket;
@@ -44,9 +47,9 @@ internal sealed class PeerConnection : IDisposable
         try
         {
             Tune(socket, options.HandshakeTimeout);
-            Stream stream = new NetworkStream(socket, ownsSocket: true);
-            stream = options.Tls?.Connect(stream, url.DnsSafeHost) ?? stream;
-            var connection = new PeerConnection(socket, stream);
+            var sending = new SendingStream(socket);
+            var stream = options.Tls?.Connect(sending, url.DnsSafeHost) ?? sending;
+            var connection = new PeerConnection(socket, stream) { _sending = sending };
             var frame = new FrameBuffer();
             hello.Encode(frame);
             stream.Write(frame.Written);
@@ -88,6 +91,25 @@ internal sealed class PeerConnection : IDisposable
     }
 
     public void Send(FrameBuffer frames) => Stream.Write(frames.Written);
+
+    /// <summary>
+    /// Sends what the socket has room for. False if bytes are left, and <see cref="SendRest"/> must send them.
+    /// </summary>
+    public bool SendWithoutWaiting(FrameBuffer frames)
+    {
+        _sending!.MustNotWait = true;
+        try
+        {
+            Send(frames);
+            return !_sending.HasRest;
+        }
+        finally
+        {
+            _sending.MustNotWait = false;
+        }
+    }
+
+    public void SendRest() => _sending!.SendRest();
 
     /// <summary>Closes the connection when the token is cancelled, until the result is disposed.</summary>
     public CancellationTokenRegistration EndWith(CancellationToken cancellation) =>

@@ -54,6 +54,8 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
 
     protected bool HasWaiting => _waiting.Count > 0;
 
+    protected long WaitingBytes => _waitingBytes;
+
     /// <summary>The addresses have changed since the last round began, so the connection must end.</summary>
     protected bool IsMoved { get; private set; }
 

@@ -2,7 +2,10 @@ using System.Net.Sockets;
 
 namespace Concord.Replica.Peers;
 
-/// <summary>A sender with a thread that keeps a connection and sends all queued messages in one write.</summary>
+/// <summary>
+/// A sender with a thread that keeps a connection and sends all queued messages in one write. While that thread sleeps,
+/// the caller sends short messages itself, because waking the thread would cost more.
+/// </summary>
 internal sealed class SocketSender : PeerSender
 {
     private static readonly TimeSpan SuspicionInterval = TimeSpan.FromMilliseconds(5);
@@ -12,10 +15,22 @@ internal sealed class SocketSender : PeerSender
     /// </summary>
     private static readonly TimeSpan LastWordsTime = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>A caller sends at most this much itself, because a turn of the replica waits meanwhile.</summary>
+    private const int HereBytesMax = 32 << 10;
+
     private readonly Thread _thread;
     private readonly CancellationTokenSource _stop = new();
     private readonly FrameBuffer _frames = new();
     private bool _isSleeping;
+
+    /// <summary>Other threads may use the connection while they hold the lock and its own thread sleeps.</summary>
+    private PeerConnection? _connection;
+
+    /// <summary>Another thread could not finish its send.</summary>
+    private bool _hasRest;
+
+    /// <summary>The send of another thread has failed, so the connection must end.</summary>
+    private Exception? _failure;
 
     /// <summary>
     /// Until this time the thread checks again and again whether the other side has closed the connection. 0 if no
@@ -30,14 +45,14 @@ internal sealed class SocketSender : PeerSender
         _thread.Start();
     }
 
-    /// <summary>Wakes the thread. It costs nothing if the queue is empty or the thread is already sending.</summary>
+    /// <summary>It costs nothing if the queue is empty or the thread is already sending.</summary>
     public override void Flush()
     {
         if (Volatile.Read(ref _isSleeping))
         {
             lock (Gate)
             {
-                if (_isSleeping && HasWaiting)
+                if (_isSleeping && HasWaiting && !TrySendHere())
                 {
                     _isSleeping = false;
                     Monitor.Pulse(Gate);
@@ -82,6 +97,39 @@ internal sealed class SocketSender : PeerSender
 
     public override void DisposeSoon() =>
         ThreadPool.UnsafeQueueUserWorkItem(static sender => sender.Dispose(), this, preferLocal: false);
+
+    /// <summary>Sends a few messages on the caller's thread. False if the sender's thread has work now.</summary>
+    private bool TrySendHere()
+    {
+        if (!SendingStream.CanWriteWithoutWaiting || IsMoved || WaitingBytes > HereBytesMax || !TryTake())
+        {
+            return false;
+        }
+
+        EncodeTaken();
+        try
+        {
+            _hasRest = !_connection!.SendWithoutWaiting(_frames);
+            Route.Traffic.Sent(_frames.Written.Length);
+        }
+        catch (Exception error) when (error is IOException or ObjectDisposedException)
+        {
+            (_hasRest, _failure) = (true, error);
+        }
+
+        _frames.Clear();
+        return !_hasRest;
+    }
+
+    private void EncodeTaken()
+    {
+        foreach (var message in Taken)
+        {
+            Encode(message, _frames);
+        }
+
+        Taken.Clear();
+    }
 
     private void Run()
     {
@@ -137,14 +185,17 @@ internal sealed class SocketSender : PeerSender
 
     private void SendAll(PeerConnection connection)
     {
+        (_connection, _hasRest, _failure) = (connection, false, null);
         while (Take(connection))
         {
-            foreach (var message in Taken)
+            if (_failure is { } failure)
             {
-                Encode(message, _frames);
+                throw new IOException(failure.Message, failure);
             }
 
-            Taken.Clear();
+            _hasRest = false;
+            connection.SendRest();
+            EncodeTaken();
             connection.Send(_frames);
             Route.Traffic.Sent(_frames.Written.Length);
             _frames.Clear();
@@ -156,7 +207,7 @@ internal sealed class SocketSender : PeerSender
     {
         lock (Gate)
         {
-            while (!TryTake())
+            while (!TryTake() && !_hasRest)
             {
                 if (IsEnding)
                 {

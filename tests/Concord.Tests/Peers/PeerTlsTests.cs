@@ -25,6 +25,32 @@ public sealed class PeerTlsTests
         Assert.Equal(4, ((PeerMessage.Propose)await b.ReceiveAsync()).Numbers[0]);
     }
 
+    /// <summary>The caller sends short messages itself until the socket is full in the middle of one.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Short_messages_for_a_member_that_takes_none_block_no_caller_and_arrive_later(bool hasTls)
+    {
+        const int Count = 1_500;
+        using var authority = new TestAuthority("ca");
+        using PeerEnd a = new(1, tls: hasTls ? Member(authority, "concord") : null),
+            b = new(2, tls: hasTls ? Member(authority, "concord") : null);
+        PeerEnd.Connect(a, b);
+        await a.ExpectAsync(b.Id, PeerEvent.Connected);
+        Assert.True(a.Send(b, -1));
+        await b.ReceiveAsync();
+
+        b.StopTaking();
+        Assert.All(Enumerable.Range(0, Count), i => Assert.True(a.Send(b, i, bytes: 15_000 + i)));
+        b.TakeAgain();
+
+        for (var i = 0; i < Count; i++)
+        {
+            var message = Assert.IsType<PeerMessage.Propose>(await b.ReceiveAsync());
+            Assert.Equal((i, 15_000 + i), (message.Numbers[0], message.Commands[0].Length));
+        }
+    }
+
     [Fact]
     public async Task The_end_of_a_member_is_noticed_through_tls_too()
     {
