@@ -1,4 +1,5 @@
 using Concord.Replica.Peers;
+using Concord.Store;
 
 namespace Concord.Replica;
 
@@ -55,8 +56,8 @@ internal sealed class ReplicaInbox(long messageBytesMax)
     public Action? Woken { get; set; }
 
     /// <summary>
-    /// True if commands may be collected during a flush. This is allowed while no other member has to get a command
-    /// before it is durable here.
+    /// True if commands may be collected during a flush. This is allowed for a leader without other members, and for
+    /// one that waits for their answers. Each answer starts a turn, so a slow disk here does not hold the others back.
     /// </summary>
     public bool MayBatch { get; set; }
 
@@ -97,7 +98,7 @@ internal sealed class ReplicaInbox(long messageBytesMax)
             }
         }
 
-        InputAdded();
+        CallBatch.RunAtEnd(InputAdded);
         return true;
     }
 

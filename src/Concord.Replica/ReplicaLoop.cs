@@ -147,9 +147,12 @@ internal sealed class ReplicaLoop
 
     private long Now => _options.Time.GetTimestamp();
 
+    private bool LeadsAlone =>
+        _node.IsLeading && _node.Membership is { Voters.Count: 1, OutgoingVoters.Count: 0, Learners.Count: 0 };
+
     /// <summary>True if nothing depends on ticks. They would be most of the work of an idle server.</summary>
     private bool MayRest =>
-        _shared.Inbox.MayBatch
+        LeadsAlone
         && _store is null
         && _calls.Count == 0
         && _written == _persisted
@@ -544,8 +547,7 @@ internal sealed class ReplicaLoop
         } while (_store?.Exchange() == true);
 
         _network?.Flush();
-        _shared.Inbox.MayBatch =
-            _node.IsLeading && _node.Membership is { Voters.Count: 1, OutgoingVoters.Count: 0, Learners.Count: 0 };
+        _shared.Inbox.MayBatch = LeadsAlone || (_node.IsLeading && _node.LastIndex > _node.CommitIndex);
         _shared.Publish(_node);
         PublishFacts();
         _handOver.CheckProgress();

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using Concord.Store;
 
 namespace Concord.Server.Http.Http2;
 
@@ -186,7 +187,11 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
 
         var before = _passed.Length;
         _now = time.GetTimestamp();
-        _unsorted.Remove(Sort(_unsorted.Span));
+        using (CallBatch.Begin())
+        {
+            _unsorted.Remove(Sort(_unsorted.Span));
+        }
+
         output.EndBatch();
         return _passed.Length > before;
     }
