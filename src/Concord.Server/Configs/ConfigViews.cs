@@ -43,18 +43,26 @@ internal sealed class ConfigViews(ConfigStore store)
     )
     {
         var state = await store.ReadToServeAsync(cancellation);
-        var (names, next) = page.Of(state.VisibleApplications(), static name => name);
-        var applications = names
-            .Select(name => Application(state, name))
-            .Where(static application => application.Environments.Count > 0);
-        return (store.Counted(applications, BytesOf).ToList(), next);
+        var (names, next) = page.Of(store.Counted(state.VisibleApplications(page.After), BytesOf), static name => name);
+        var bytes = names.Sum(BytesOf);
+        var applications = new List<ApplicationEntry>();
+        foreach (var name in names)
+        {
+            // One application may have more environments than there is room for.
+            var environments = store
+                .Counted(Environments(state, name), static one => BytesOf(one.Name), bytes)
+                .ToList();
+            bytes += environments.Sum(static one => BytesOf(one.Name));
+            if (environments.Count > 0)
+            {
+                applications.Add(new(name, environments));
+            }
+        }
+
+        return (applications, next);
 
         // A name is in memory as a text, and twice more when the answer is sent.
-        static long BytesOf(ApplicationEntry application) =>
-            application
-                .Environments.Select(static environment => environment.Name)
-                .Append(application.Name)
-                .Sum(static name => NameBytes + (4L * name.Length));
+        static long BytesOf(string name) => NameBytes + (4L * name.Length);
     }
 
     /// <param name="environment">Null is every environment.</param>
@@ -87,12 +95,7 @@ internal sealed class ConfigViews(ConfigStore store)
 
         // Heads and drafts come in the order of the page. A path with labels takes far more memory than its key in the
         // store, so only those of the page are kept.
-        var heads = environment is null
-            ? state
-                .Environments(application)
-                .OrderBy(static one => one + '/', StringComparer.Ordinal)
-                .SelectMany(one => state.Heads(application, one))
-            : state.Heads(application, environment);
+        var heads = state.AllHeads(application, environment);
         var drafted = (release != 0 ? [] : state.DraftPaths(application, environment))
             .Where(path => string.CompareOrdinal(path.Text, page.After) > 0 && state.Rights.MayReadDraft(path))
             .Take(page.Needed);
@@ -388,35 +391,25 @@ internal sealed class ConfigViews(ConfigStore store)
             )
         );
 
-    private static ApplicationEntry Application(ConfigState state, string name)
+    /// <summary>The environments in which the caller may see something, in order.</summary>
+    private static IEnumerable<EnvironmentEntry> Environments(ConfigState state, string application)
     {
-        var heads = state
-            .AllHeads(name)
-            .Where(head => state.Rights.MayRead(head.Path))
-            .AggregateBy(
-                static head => head.Path.Environment,
-                (Release: 0L, Count: 0),
-                static (sum, head) => (Math.Max(sum.Release, head.Release), sum.Count + (head.Removed ? 0 : 1))
+        foreach (var environment in state.EnvironmentsWithDrafts(application))
+        {
+            var (isSeen, release, count) = (false, 0L, 0);
+            foreach (
+                var head in state.AllHeads(application, environment).Where(head => state.Rights.MayRead(head.Path))
             )
-            .ToDictionary();
-        var drafts = state
-            .DraftPaths(name)
-            .Where(state.Rights.MayReadDraft)
-            .CountBy(static path => path.Environment)
-            .ToDictionary();
-        return new(
-            name,
-            heads
-                .Keys.Union(drafts.Keys)
-                .Order(StringComparer.Ordinal)
-                .Select(environment => new EnvironmentEntry(
-                    environment,
-                    heads.GetValueOrDefault(environment).Release,
-                    heads.GetValueOrDefault(environment).Count,
-                    drafts.GetValueOrDefault(environment)
-                ))
-                .ToList()
-        );
+            {
+                (isSeen, release, count) = (true, Math.Max(release, head.Release), count + (head.Removed ? 0 : 1));
+            }
+
+            var drafts = state.DraftPaths(application, environment).Count(state.Rights.MayReadDraft);
+            if (isSeen || drafts > 0)
+            {
+                yield return new(environment, release, count, drafts);
+            }
+        }
     }
 
     private static ConfigurationEntry Entry(ConfigState state, ConfigPath path, PublishedHead? head, StoredDraft? draft)

@@ -1,10 +1,15 @@
 using System.Net;
 using System.Text;
+using Concord.Mvcc;
 using Concord.Protocol.V1;
 using Concord.Server.Calls;
+using Concord.Server.Configs.Documents;
+using Concord.Server.Configs.Releases;
 using Concord.Server.WebConsole;
+using Concord.Store;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
+using Concord.Tests.Configs;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.WebConsole;
@@ -32,6 +37,28 @@ public sealed class PageMemoryTests
         }
 
         await RequireRefusalAsync(server, http, "/console/keys/key?key=k", 600_000, HttpStatusCode.UnprocessableEntity);
+    }
+
+    [Fact]
+    public async Task The_page_of_an_environment_does_not_list_the_configurations_of_all_others()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        var store = server.Server.Services.GetRequiredService<IStore>();
+        var draft = Records.Encode(new DraftRecord(ConfigFormat.Properties, "", false, "ann", 0, 0));
+        foreach (var numbers in Enumerable.Range(0, 20_000).Chunk(125))
+        {
+            var puts = numbers.Select(i => new PutOperation(ConfigKeys.Draft(ConfigCentre.Path($"shop/e{i}")), draft));
+            await store.ProposeAsync(new WriteCommand(new TransactionOperation([], [.. puts], [])), Cancellation);
+        }
+
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        memory.Give("others", 12_000_000 - memory.Most);
+
+        var page = await http.GetStringAsync("/console/apps/shop/e9999/documents", Cancellation);
+
+        Assert.Contains("apps/shop/e9999/documents/application", page, StringComparison.Ordinal);
+        Assert.Contains("apps/shop/e0/documents", page, StringComparison.Ordinal);
     }
 
     [Fact]

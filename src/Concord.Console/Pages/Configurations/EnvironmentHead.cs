@@ -21,6 +21,12 @@ public sealed record EnvironmentHead(
 {
     public const string Default = "default";
 
+    /// <summary>An application may have more configurations in all its environments than a page has room for.</summary>
+    private const int ListedMax = 2_000;
+
+    /// <summary>True if the application may have environments that are not in <see cref="Others"/>.</summary>
+    public bool HasMore { get; init; }
+
     public string Place => Link.Environment(Application, Environment);
 
     public long Release => Configurations.Select(static one => one.Release).DefaultIfEmpty().Max();
@@ -33,14 +39,15 @@ public sealed record EnvironmentHead(
     {
         var (application, environment) = (visit.Route("app"), visit.Route("env"));
         var connected = await InstancesAsync(visit, application, environment, mayBeMissing);
-        var all = await ConfigurationsAsync(visit, application);
+        var listed = await ConfigurationsAsync(visit, application);
+        var (all, hasMore) = (listed.Entries, listed.Next.Length > 0);
         var others = all.Select(static one => one.Id.Environment).Distinct().Where(one => !IsSame(one)).ToList();
         var own = all.Where(one => IsSame(one.Id.Environment)).ToList();
         try
         {
             // Without a document here, the server says whether there is no such environment or no right to see it.
             IReadOnlyList<ListConfigurationsResponse.Types.Entry> found =
-                own.Count > 0
+                own.Count > 0 && !hasMore
                     ? own
                     : (
                         await visit.Configs.ListConfigurationsAsync(
@@ -48,35 +55,33 @@ public sealed record EnvironmentHead(
                             cancellationToken: visit.Aborted
                         )
                     ).Entries;
-            return new(application, environment, found, connected.Entries, connected.Silent, others);
+            return new(application, environment, found, connected.Entries, connected.Silent, others)
+            {
+                HasMore = hasMore,
+            };
         }
         catch (RpcException e)
             when (e.StatusCode == StatusCode.NotFound && (mayBeMissing || connected.Entries.Count > 0))
         {
             // An environment without documents of its own: its instances get the defaults.
-            return new(application, environment, [], connected.Entries, connected.Silent, others);
+            return new(application, environment, [], connected.Entries, connected.Silent, others) { HasMore = hasMore };
         }
 
         bool IsSame(string other) => other.Equals(environment, StringComparison.OrdinalIgnoreCase);
     }
 
-    private static async Task<IReadOnlyList<ListConfigurationsResponse.Types.Entry>> ConfigurationsAsync(
-        Visit visit,
-        string application
-    )
+    private static async Task<ListConfigurationsResponse> ConfigurationsAsync(Visit visit, string application)
     {
         try
         {
-            return (
-                await visit.Configs.ListConfigurationsAsync(
-                    new() { Application = application },
-                    cancellationToken: visit.Aborted
-                )
-            ).Entries;
+            return await visit.Configs.ListConfigurationsAsync(
+                new() { Application = application, Limit = ListedMax },
+                cancellationToken: visit.Aborted
+            );
         }
         catch (RpcException e) when (e.StatusCode is StatusCode.NotFound or StatusCode.PermissionDenied)
         {
-            return [];
+            return new();
         }
     }
 

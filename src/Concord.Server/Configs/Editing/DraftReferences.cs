@@ -188,10 +188,10 @@ internal static partial class DraftReferences
             path.Environment == ConfigNames.DefaultEnvironment
                 ? after.PublishedEnvironments(path.Application)
                 : [path.Environment];
-        if (environments.Count > 1)
+        if (environments.Skip(1).Any())
         {
             // Defaults may refer to keys that only environments define.
-            environments.Remove(ConfigNames.DefaultEnvironment);
+            environments = environments.Where(static one => one != ConfigNames.DefaultEnvironment);
         }
 
         // The notes must not tell anything about configurations that the writer may not read.

@@ -22,15 +22,13 @@ internal static partial class DraftWarnings
         }
 
         var environments = state
-            .Environments(path.Application)
-            .Concat(state.Drafts(path.Application).Select(static draft => draft.Path.Environment))
-            .Where(environment => state.Rights.MayReadSome(path.Application, environment))
-            .ToHashSet();
-        if (environments.Count == 0)
+            .EnvironmentsWithDrafts(path.Application)
+            .Where(environment => state.Rights.MayReadSome(path.Application, environment));
+        if (!environments.Any())
         {
             // The very first application cannot be a misspelling of another.
-            var applications = state.VisibleApplications().Where(name => name != path.Application).ToList();
-            if (applications.Count > 0)
+            var applications = state.VisibleApplications().Where(name => name != path.Application);
+            if (applications.Any())
             {
                 Add($"'{path.Application}' is a new application.", NearestName.Of(path.Application, applications));
             }
@@ -39,7 +37,7 @@ internal static partial class DraftWarnings
         {
             Add(
                 $"'{path.Environment}' is a new environment of '{path.Application}', "
-                    + $"beside {string.Join(", ", environments.Order(StringComparer.Ordinal).Take(10))}.",
+                    + $"beside {string.Join(", ", environments.Take(10))}.",
                 NearestName.Of(path.Environment, environments)
             );
         }

@@ -94,5 +94,9 @@ internal sealed record ConfigPath(string Application, string Environment, string
         (sizeof(char) * (Application.Length + Environment.Length + Name.Length + Selector.Text.Length))
         + (256 * Selector.Count);
 
+    /// <summary>Its memory, with that of an entry that keeps it.</summary>
+    public int HeldBytes =>
+        256 + (sizeof(char) * (Application.Length + Environment.Length + Name.Length)) + Selector.HeldBytes;
+
     public override string ToString() => Text;
 }

@@ -38,8 +38,8 @@ internal static class AffectedScopes
         WithChangedDefaults(steps)
             .SelectMany(application =>
                 Environments(before, application)
+                    .Where(static environment => environment != ConfigNames.DefaultEnvironment)
                     .Prepend(ConfigNames.DefaultEnvironment)
-                    .Distinct()
                     .Select(environment => new Scope(application, environment))
             );
 
@@ -108,7 +108,7 @@ internal static class AffectedScopes
         && ((string[])[ConfigNames.DefaultEnvironment, environment, twin])
             .SelectMany(one => Imported(state, application, one))
             .Prepend(application)
-            .Any(one => state.Exists(one, environment) && state.PublishedEnvironments(one).Contains(twin))
+            .Any(one => state.Exists(one, environment) && state.IsPublished(one, twin))
             ? [environment, twin]
             : [environment];
 
@@ -121,20 +121,10 @@ internal static class AffectedScopes
     /// The environments of the application and of what it imports. If there are none, the defaults serve everybody.
     /// An environment in which everything is withdrawn gets the defaults, like one that never existed.
     /// </summary>
-    private static SortedSet<string> Environments(ConfigState state, string application)
-    {
-        var environments = state.PublishedEnvironments(application);
-        foreach (var imported in Imported(state, application, ConfigNames.DefaultEnvironment))
-        {
-            environments.UnionWith(state.PublishedEnvironments(imported));
-        }
-
-        environments.Remove(ConfigNames.DefaultEnvironment);
-        if (environments.Count == 0)
-        {
-            environments.Add(ConfigNames.DefaultEnvironment);
-        }
-
-        return environments;
-    }
+    private static IEnumerable<string> Environments(ConfigState state, string application) =>
+        Imported(state, application, ConfigNames.DefaultEnvironment)
+            .Select(state.PublishedEnvironments)
+            .Aggregate(state.PublishedEnvironments(application), StoredNames.Merge)
+            .Where(static environment => environment != ConfigNames.DefaultEnvironment)
+            .DefaultIfEmpty(ConfigNames.DefaultEnvironment);
 }

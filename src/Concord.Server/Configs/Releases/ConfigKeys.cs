@@ -32,22 +32,6 @@ internal static class ConfigKeys
 
     public static KeyRange AllDrafts { get; } = Under(DraftsPrefix);
 
-    /// <summary>
-    /// The rest of a range after the keys of one application. The range is all heads or all drafts, and the item is one
-    /// of them.
-    /// </summary>
-    public static KeyRange Behind(KeyRange all, KeyVersion item)
-    {
-        // This compares bytes, because a user who may write there can write keys that are not text.
-        var application = item.KeySpan[all.Start.Length..].IndexOf((byte)'/') + 1;
-        return new(
-            application > 0
-                ? KeyRange.Prefix(item.Key[..(all.Start.Length + application)]).End
-                : (byte[])[.. item.KeySpan, 0],
-            all.End
-        );
-    }
-
     public static ReadOnlyMemory<byte> Head(ConfigPath path) => Bytes(HeadsPrefix + path.Text);
 
     public static KeyRange Heads(string application) => Under($"{HeadsPrefix}{application}/");
@@ -67,9 +51,6 @@ internal static class ConfigKeys
 
     /// <inheritdoc cref="PathOfHead"/>
     public static ConfigPath? PathOfDraft(KeyVersion draft) => ConfigPath.Find(Tail(draft, DraftsPrefix));
-
-    /// <summary>The first part of the key of a head or a draft.</summary>
-    public static string ApplicationOf(KeyVersion item, KeyRange all) => Tail(item, all.Start.Length).Split('/')[0];
 
     public static ReadOnlyMemory<byte> Content(ConfigPath path, long release) =>
         Bytes($"{Prefix}contents/{path.Text}/{Digits(release)}");
@@ -93,10 +74,8 @@ internal static class ConfigKeys
     public static long NumberOf(KeyVersion item) =>
         long.Parse(Encoding.UTF8.GetString(item.Key.Span[^10..]), CultureInfo.InvariantCulture);
 
-    private static string Tail(KeyVersion item, string prefix) => Tail(item, prefix.Length);
-
-    private static string Tail(KeyVersion item, int prefixLength) =>
-        Encoding.UTF8.GetString(item.Key.Span[prefixLength..]);
+    private static string Tail(KeyVersion item, string prefix) =>
+        Encoding.UTF8.GetString(item.Key.Span[prefix.Length..]);
 
     private static string Digits(long number) => number.ToString("D10", CultureInfo.InvariantCulture);
 

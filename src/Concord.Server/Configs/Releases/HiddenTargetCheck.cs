@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Concord.Routing;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
@@ -60,8 +62,12 @@ internal sealed class HiddenTargetCheck(
             .Append(own.Union(hidden))
             .Select(static names => names.OrderBy(static name => name == ConfigNames.DefaultName ? 0 : 1).ToList())
             .Where(static names => names.Count > 0)
-            .DistinctBy(static names => string.Join('+', names));
+            .DistinctBy(Digest);
     }
+
+    /// <summary>Each stack repeats all hidden names, so their texts together could fill the memory.</summary>
+    private static string Digest(List<string> names) =>
+        Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('+', names))));
 
     private void CheckView(ViewKey key)
     {

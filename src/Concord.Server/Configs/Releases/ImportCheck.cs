@@ -86,10 +86,9 @@ internal static class ImportCheck
     {
         var environments =
             path.Environment == ConfigNames.DefaultEnvironment
-                ? after.Environments(application).Append(ConfigNames.DefaultEnvironment)
+                ? after.Environments(application)
                 : [after.Spelled(application, path.Environment), ConfigNames.DefaultEnvironment];
         return environments
-            .Distinct()
             .SelectMany(environment => after.Heads(application, environment))
             .Where(static head => !head.Removed);
     }
@@ -105,12 +104,10 @@ internal static class ImportCheck
         var names = heads
             .Select(static head => head.Path)
             .Where(path => sight.MaySee(path))
-            .Select(static path => path.Name)
-            .ToHashSet();
-        var nearest =
-            names.Count > 0
-                ? NearestName.Of(import.Name, names)
-                : NearestName.Of(import.Application, after.VisibleApplications());
+            .Select(static path => path.Name);
+        var nearest = names.Any()
+            ? NearestName.Of(import.Name, names)
+            : NearestName.Of(import.Application, after.VisibleApplications());
         return new(
             new ConfigError(
                 ConfigErrorCode.UnknownImport,

@@ -25,24 +25,28 @@ internal static class ReleaseCheck
         var views = new ViewCheck(before, after, steps, sight);
         var affected = AffectedScopes.Of(before, after, steps).ToList();
         affected.ForEach(views.Check);
-        var importers = AffectedScopes.ImportersOfDefaults(before, steps).ToList();
-        foreach (var importer in importers)
+        var isAffected = affected.ToHashSet();
+        var importers = AffectedScopes
+            .ImportersOfDefaults(before, steps)
+            .Select(static importer => new Scope(importer, ConfigNames.DefaultEnvironment))
+            .Where(scope => !isAffected.Contains(scope))
+            .ToList();
+        foreach (var (importer, _) in importers)
         {
-            if (!affected.Contains(new(importer, ConfigNames.DefaultEnvironment)))
-            {
-                // An importer may leave keys to its environments. So only what the imports change is judged here.
-                var own = before.With(changes.Where(change => change.Path.Application == importer));
-                new ViewCheck(own, after, steps, sight).CheckDefaults(importer);
-            }
+            // An importer may leave keys to its environments. So only what the imports change is judged here.
+            var own = before.With(changes.Where(change => change.Path.Application == importer));
+            new ViewCheck(own, after, steps, sight).CheckDefaults(importer);
         }
 
-        var ownDefaults = AffectedScopes.OfOwnDefaults(before, steps).Except(affected).ToList();
-        ownDefaults.ForEach(views.CheckOwnDefaults);
-        new HiddenTargetCheck(before, after, steps, sight).Check(
-            affected
-                .Union(ownDefaults)
-                .Union(importers.Select(static importer => new Scope(importer, ConfigNames.DefaultEnvironment)))
-        );
+        // These are not kept. A release that drops imports affects few scopes, but each of its applications had all
+        // environments of the imported ones.
+        var ownDefaults = AffectedScopes.OfOwnDefaults(before, steps).Where(scope => !isAffected.Contains(scope));
+        foreach (var scope in ownDefaults)
+        {
+            views.CheckOwnDefaults(scope);
+        }
+
+        new HiddenTargetCheck(before, after, steps, sight).Check(affected.Concat(ownDefaults).Concat(importers));
 
         return affected;
     }

@@ -88,6 +88,7 @@ internal static class RollbackPlanner
         var touched = new SortedSet<(string, string)>();
         for (var number = from; number <= to; number++)
         {
+            LongWork.Step();
             foreach (var path in state.Release(number)?.Record.Items.Select(static item => item.ConfigPath) ?? [])
             {
                 touched.Add((path.Application, path.Environment));

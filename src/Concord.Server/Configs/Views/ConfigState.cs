@@ -19,10 +19,7 @@ internal sealed record PublishedHead(ConfigPath Path, long Release, ConfigFormat
     /// </summary>
     public bool IsUnreadable => Removed && Release == 0 && Revision > 0;
 
-    public long HeldBytes =>
-        256L
-        + (sizeof(char) * (Path.Application.Length + Path.Environment.Length + Path.Name.Length))
-        + Path.Selector.HeldBytes;
+    public long HeldBytes => Path.HeldBytes;
 }
 
 /// <summary>A draft, and the revision of its last edit. A publish checks that revision.</summary>
@@ -54,6 +51,12 @@ internal sealed record PlannedChange(ConfigPath Path, ConfigDocument? Document);
 /// </summary>
 internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigRights rights)
 {
+    /// <summary>Keys that are read at once. A list of all keys of a range would grow with the store.</summary>
+    private const int KeysPerRead = 256;
+
+    /// <summary>The memory for remembering an environment. One without heads takes it too.</summary>
+    private const int ScopeBytes = 256;
+
     private readonly Dictionary<(string, string), IReadOnlyList<PublishedHead>> _heads = [];
     private readonly Dictionary<ConfigPath, PlannedChange> _planned = [];
     private readonly Dictionary<ConfigPath, ConfigNode> _plannedTrees = [];
@@ -101,17 +104,17 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
         Heads(path.Application, path.Environment).FirstOrDefault(head => head.Path.Equals(path));
 
     /// <summary>
-    /// The published lists of imports that name an application, in order of their paths. A list that is only planned is
-    /// not found. A planned change of a published list counts.
+    /// The published lists of imports that name an application, ordered by application and environment. A list that
+    /// is only planned is not found. A planned change of a published list counts.
     /// </summary>
-    public IReadOnlyList<PublishedHead> Importing(string application) =>
+    public IEnumerable<PublishedHead> Importing(string application) =>
         caches
             .Imports.Candidates(_published ?? this, application)
-            .OrderBy(static path => path.Text, StringComparer.Ordinal)
+            .OrderBy(static path => path.Application, StringComparer.Ordinal)
+            .ThenBy(static path => path.Environment, StringComparer.Ordinal)
             .Select(Head)
             .OfType<PublishedHead>()
-            .Where(head => !head.Removed && Imports(head).Any(import => import.Application == application))
-            .ToList();
+            .Where(head => !head.Removed && Imports(head).Any(import => import.Application == application));
 
     /// <summary>
     /// The imports in a list. There are none if the list cannot be read, which happens only if another version of the
@@ -136,29 +139,15 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
             .OfType<ConfigPath>()
             .Where(static path => path.IsImports);
 
-    /// <summary>
-    /// The applications in which the caller may see something published or drafted. It reads one key for each
-    /// application.
-    /// </summary>
-    public SortedSet<string> VisibleApplications()
-    {
-        var found = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var all in (KeyRange[])[ConfigKeys.AllHeads, ConfigKeys.AllDrafts])
-        {
-            for (var rest = all; Items(new RangeOperation(rest) { Limit = 1 }) is [var first]; )
-            {
-                var application = ConfigKeys.ApplicationOf(first, all);
-                if (ConfigNames.IsName(application) && rights.MayReadSome(application, null))
-                {
-                    found.Add(application);
-                }
-
-                rest = ConfigKeys.Behind(all, first);
-            }
-        }
-
-        return found;
-    }
+    /// <summary>The applications in which the caller may see something published or drafted, in order.</summary>
+    /// <param name="after">Only later names are listed.</param>
+    public IEnumerable<string> VisibleApplications(string after = "") =>
+        StoredNames
+            .Merge(
+                StoredNames.Below(store, ConfigKeys.AllHeads, static _ => true, after),
+                StoredNames.Below(store, ConfigKeys.AllDrafts, static _ => true, after)
+            )
+            .Where(application => rights.MayReadSome(application, null));
 
     /// <summary>The name that the application uses for this environment (<see cref="EnvironmentNames"/>).</summary>
     public string Spelled(string application, string environment) =>
@@ -180,7 +169,7 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
     /// <summary>True if something is or was published there, or has a draft.</summary>
     public bool Exists(string application, string environment) =>
         Heads(application, environment).Count > 0
-        || Items(new RangeOperation(ConfigKeys.Drafts(application, environment)) { Limit = 1 }).Count > 0;
+        || Read(store, new(ConfigKeys.Drafts(application, environment)) { Limit = 1 }).Items.Count > 0;
 
     /// <summary>
     /// All configurations of an application in an environment, with overlays and removed ones, in the order of their
@@ -225,7 +214,7 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
         }
 
         // A view reads an environment and its defaults in turn. If one is above the limit, they must both stay.
-        _headBytes += bytes;
+        _headBytes += bytes + ScopeBytes;
         _largestBytes = Math.Max(_largestBytes, bytes);
         if (_headBytes > caches.HeadBytes + (_largestBytes > caches.HeadBytes ? 2 * _largestBytes : 0))
         {
@@ -268,29 +257,46 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
     }
 
     /// <summary>Environments of an application in which something is or was published, in order.</summary>
-    public SortedSet<string> Environments(string application) =>
-        new(
-            Items(ConfigKeys.Heads(application))
-                .Select(ConfigKeys.PathOfHead)
-                .OfType<ConfigPath>()
+    public IEnumerable<string> Environments(string application) =>
+        StoredNames.Merge(
+            StoredNames.Below(store, ConfigKeys.Heads(application), static item =>
+                ConfigKeys.PathOfHead(item) is not null
+            ),
+            _planned
+                .Keys.Where(path => path.Application == application)
                 .Select(static path => path.Environment)
-                .Concat(_planned.Keys.Where(path => path.Application == application).Select(path => path.Environment)),
-            StringComparer.Ordinal
+                .Distinct()
+                .Order(StringComparer.Ordinal)
+        );
+
+    /// <summary>As <see cref="Environments"/>, with those that have only drafts.</summary>
+    public IEnumerable<string> EnvironmentsWithDrafts(string application) =>
+        StoredNames.Merge(
+            Environments(application),
+            StoredNames.Below(store, ConfigKeys.Drafts(application), static item =>
+                ConfigKeys.PathOfDraft(item) is not null
+            )
         );
 
     /// <summary>As <see cref="Environments"/>, without those in which everything is withdrawn.</summary>
-    public SortedSet<string> PublishedEnvironments(string application)
-    {
-        var environments = Environments(application);
-        environments.RemoveWhere(one => Heads(application, one).All(static head => head.Removed && !head.IsUnreadable));
-        return environments;
-    }
+    public IEnumerable<string> PublishedEnvironments(string application) =>
+        Environments(application).Where(one => IsPublished(application, one));
+
+    /// <summary>False if the environment has no configurations, or only withdrawn ones.</summary>
+    public bool IsPublished(string application, string environment) =>
+        Heads(application, environment).Any(static head => !head.Removed || head.IsUnreadable);
 
     public IEnumerable<PublishedHead> AllHeads() =>
         Items(ConfigKeys.AllHeads).Select(Published).OfType<PublishedHead>();
 
-    public IEnumerable<PublishedHead> AllHeads(string application) =>
-        Items(ConfigKeys.Heads(application)).Select(Published).OfType<PublishedHead>();
+    /// <summary>The stored heads in the order of their keys. They are not kept. Planned ones are left out.</summary>
+    /// <param name="environment">Null is every environment.</param>
+    public IEnumerable<PublishedHead> AllHeads(string application, string? environment = null) =>
+        Items(environment is null ? ConfigKeys.Heads(application) : ConfigKeys.Heads(application, environment))
+            .Select(Published)
+            .OfType<PublishedHead>()
+            .Select(AsItWas)
+            .OfType<PublishedHead>();
 
     /// <summary>The release that gave each key of a configuration its value.</summary>
     public IReadOnlyDictionary<string, long> LastChanges(PublishedHead head) => caches.History.LastChanges(this, head);
@@ -407,9 +413,6 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
             })
             .OfType<ConfigPath>();
 
-    public IEnumerable<ConfigPath> AllDrafts() =>
-        Items(ConfigKeys.AllDrafts).Select(ConfigKeys.PathOfDraft).OfType<ConfigPath>();
-
     /// <summary>The number of the last release, and the revision that wrote it.</summary>
     public (long Number, long Revision) LastRelease()
     {
@@ -447,15 +450,22 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
     }
 
     /// <summary>The newest keys of a range, newest first.</summary>
-    public IReadOnlyList<KeyVersion> Newest(KeyRange range, int limit) =>
-        Items(
-            new RangeOperation(range)
-            {
-                SortTarget = SortTarget.Key,
-                SortOrder = SortOrder.Descend,
-                Limit = limit,
-            }
-        );
+    public IReadOnlyList<KeyVersion> Newest(KeyRange range, int limit)
+    {
+        LongWork.Step();
+        var newest = new RangeOperation(range)
+        {
+            SortTarget = SortTarget.Key,
+            SortOrder = SortOrder.Descend,
+            Limit = limit,
+        };
+        return Read(store, newest).Items;
+    }
+
+    public static RangeResult Read(KeySpaceView view, RangeOperation range) =>
+        view.Range(range, out var result) == StoreError.None
+            ? result!
+            : throw new InvalidOperationException("A read of the newest revision failed.");
 
     private IEnumerable<StoredDraft> ToDrafts(KeyRange range) =>
         Items(range)
@@ -481,10 +491,23 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
             : new(path, 0, default, Removed: true, item.ModRevision);
     }
 
-    private IReadOnlyList<KeyVersion> Items(KeyRange range) => Items(new RangeOperation(range));
+    /// <summary>The keys of a range, read in parts. A long call may have to give way between two parts.</summary>
+    private IEnumerable<KeyVersion> Items(KeyRange range)
+    {
+        for (var rest = range; ; LongWork.Step())
+        {
+            var part = Read(store, new(rest) { Limit = KeysPerRead });
+            foreach (var item in part.Items)
+            {
+                yield return item;
+            }
 
-    private IReadOnlyList<KeyVersion> Items(RangeOperation range) =>
-        store.Range(range, out var result) == StoreError.None
-            ? result!.Items
-            : throw new InvalidOperationException("A read of the newest revision failed.");
+            if (!part.More)
+            {
+                yield break;
+            }
+
+            rest = new((byte[])[.. part.Items[^1].KeySpan, 0], range.End);
+        }
+    }
 }

@@ -52,9 +52,9 @@ internal sealed class DocumentCache
         var tree = document.Parse(path.Name);
         if ((known?.Revision ?? 0) < revision)
         {
-            // The path is kept too, and its labels may take more memory than a small tree.
+            // The path is kept too, and its names and labels may take more memory than a small tree.
             var characters = Math.Max(document.Content.Length, NodeCharacters * tree.Nodes);
-            Keep(path, known, new(revision, tree, characters + (path.Selector.HeldBytes / 9)));
+            Keep(path, known, new(revision, tree, characters + (path.HeldBytes / 9)));
         }
 
         return tree;

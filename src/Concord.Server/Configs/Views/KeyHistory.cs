@@ -91,6 +91,7 @@ internal sealed class KeyHistory
                 break;
             }
 
+            LongWork.Step();
             var older = state.Document(head.Path, release);
             read += older?.Content.Length ?? 0;
             if (older != document)
@@ -134,25 +135,15 @@ internal sealed class KeyHistory
     }
 
     /// <summary>
-    /// The releases that touched a configuration before its present one, newest first, read in pages.
+    /// The releases that touched a configuration before its present one, newest first. They are read at once, because
+    /// the store reads all of them for each page in this order.
     /// </summary>
-    private static IEnumerable<long> Before(ConfigState state, PublishedHead head)
-    {
-        for (var below = head.Release; below > 1; )
-        {
-            var page = state.Newest(ConfigKeys.ContentsUpTo(head.Path, below - 1), 32);
-            foreach (var item in page)
-            {
-                below = ConfigKeys.NumberOf(item);
-                yield return below;
-            }
-
-            if (page.Count == 0)
-            {
-                yield break;
-            }
-        }
-    }
+    private static IEnumerable<long> Before(ConfigState state, PublishedHead head) =>
+        head.Release > 1
+            ? state
+                .Newest(ConfigKeys.ContentsUpTo(head.Path, head.Release - 1), int.MaxValue)
+                .Select(ConfigKeys.NumberOf)
+            : [];
 
     /// <summary>Null for a text that this version cannot read.</summary>
     private static Dictionary<string, Written>? Read(ConfigPath path, ConfigDocument? document)

@@ -41,17 +41,14 @@ internal static class Known
         }
 
         RequireApplication(state, application, field, environment);
-        var all = state
-            .Environments(application)
-            .Concat(state.DraftPaths(application).Select(static path => path.Environment))
-            .Where(one => state.Rights.MayReadSome(application, one))
-            .ToHashSet();
+        var all = state.EnvironmentsWithDrafts(application).Where(one => state.Rights.MayReadSome(application, one));
+        var first = string.Join(", ", all.Take(NamesListed));
         throw Unknown(
             ConfigErrorCode.UnknownEnvironment,
             $"The application '{application}' has no environment '{environment}'.",
             Join(field, "environment"),
             NearestName.Of(environment, all),
-            (all.Count == 0 ? "" : $"It has: {FirstOf(all)}. ")
+            (first.Length == 0 ? "" : $"It has: {first}. ")
                 + $"To create it, put and publish a configuration: "
                 + $"'concord config put {application}/{environment} KEY=VALUE', "
                 + $"then 'concord config publish {application}/{environment} -m REASON'. "

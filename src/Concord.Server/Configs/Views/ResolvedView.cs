@@ -203,9 +203,9 @@ internal sealed class ResolvedView
             return false;
         }
 
-        var known = state.Environments(key.Application);
-        return known
-            .Concat(known.Select(EnvironmentNames.Twin).OfType<string>())
+        return state
+            .Environments(key.Application)
+            .SelectMany(static name => EnvironmentNames.Twin(name) is { } twin ? [name, twin] : (string[])[name])
             .Any(name => !HasDigit(name) && NearestName.Distance(name, key.Environment, limit: 2) < 2);
 
         static bool HasDigit(string name) => name.AsSpan().ContainsAnyInRange('0', '9');

@@ -1,0 +1,134 @@
+using Concord.Server.Calls;
+using Concord.Server.Configs;
+using Concord.Server.Configs.Documents;
+using Concord.Server.Configs.Model;
+using Concord.Server.Configs.Releases;
+using Concord.Server.Configs.Views;
+using Concord.Store;
+
+namespace Concord.Tests.Configs;
+
+/// <summary>Only the quota limits applications, environments and releases. So no call may keep all of them.</summary>
+public sealed class FullStoreTests
+{
+    private const int Many = 2_000;
+
+    private static readonly byte[] Draft = Records.Encode(
+        new DraftRecord(ConfigFormat.Properties, "", false, "ann", 0, 0)
+    );
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Names_come_in_order_although_their_keys_do_not()
+    {
+        await using var centre = new ConfigCentre();
+        string[] names = ["a", "a-b", "a-b-c", "a-b.c", "a.b", "a0", "a_b", "b-a", "b-a-a", "c"];
+        foreach (var (index, name) in names.Index())
+        {
+            foreach (var path in (string[])[$"{name}/prod", $"c/{name}"])
+            {
+                await (index % 3 == 2 ? (Task)centre.ReleaseAsync(path, "a=1") : centre.PutAsync(path, "a=1"));
+            }
+        }
+
+        var state = centre.Store.State();
+
+        Assert.Equal([.. names, "prod"], state.EnvironmentsWithDrafts("c"));
+        Assert.All(names.Concat(["", "a-", "a/", "b", "ä"]), after =>
+            Assert.Equal(names.Where(name => string.CompareOrdinal(name, after) > 0), state.VisibleApplications(after))
+        );
+    }
+
+    [Theory]
+    [InlineData("a#/prod")]
+    [InlineData("shop/e#")]
+    public async Task A_list_of_applications_is_refused_before_all_names_are_read(string pattern)
+    {
+        await using var centre = await WithDraftsAsync(pattern);
+        using var call = new CallReservation(new(50_000), "here");
+        var views = new ConfigViews(centre.Store.For(null, call));
+        var steps = 0;
+        LongWork.Begin(() => steps++);
+
+        await Assert.ThrowsAsync<StoreException>(() => views.ApplicationsAsync(Page.All, Cancellation));
+
+        Assert.InRange(steps, 1, Many / 4);
+    }
+
+    [Theory]
+    [InlineData("a#/prod")]
+    [InlineData("shop/e#")]
+    public async Task Names_are_not_kept_while_they_are_listed(string pattern)
+    {
+        await using var centre = await WithDraftsAsync(pattern);
+        var state = centre.Store.State();
+        var given = new List<WeakReference>();
+
+        foreach (var name in state.VisibleApplications().Concat(state.EnvironmentsWithDrafts("shop")))
+        {
+            given.Add(new(name));
+            if (given.Count == Many)
+            {
+                GC.Collect();
+                Assert.InRange(given.Count(static one => one.IsAlive), 0, 100);
+            }
+        }
+
+        Assert.InRange(given.Count, Many, Many + 1);
+    }
+
+    [Fact]
+    public async Task A_long_range_is_read_completely_and_gives_way()
+    {
+        await using var centre = await WithDraftsAsync("shop/prod/n#");
+        var steps = 0;
+        LongWork.Begin(() => steps++);
+
+        Assert.Equal(Many, centre.Store.State().Drafts("shop").DistinctBy(static draft => draft.Path).Count());
+        Assert.InRange(steps, 2, Many);
+    }
+
+    [Fact]
+    public async Task A_long_history_of_equal_documents_gives_way()
+    {
+        await using var centre = new ConfigCentre();
+        var path = ConfigCentre.Path("shop/prod");
+        var content = new ReleaseContent.Written(new(ConfigFormat.Properties, "a=1")).Encode();
+        for (var release = 1; release <= 200; release++)
+        {
+            await centre.WriteAsync(ConfigKeys.Content(path, release), content);
+        }
+
+        var steps = 0;
+        LongWork.Begin(() => steps++);
+
+        var changes = centre.Store.State().LastChanges(new(path, 200, ConfigFormat.Properties, false, 1));
+
+        Assert.Equal(1, changes["a"]);
+        Assert.InRange(steps, 199, 400);
+    }
+
+    [Fact]
+    public void The_cache_of_documents_counts_their_names()
+    {
+        var cache = new DocumentCache();
+        var path = new ConfigPath(new('a', 63), new('e', 63), new('n', 128), Labels.Empty);
+
+        cache.Get(path, 1, static () => new(ConfigFormat.Properties, ""));
+
+        Assert.InRange(9 * cache.Characters, sizeof(char) * path.Text.Length, 2_000);
+    }
+
+    private static async Task<ConfigCentre> WithDraftsAsync(string pattern)
+    {
+        var centre = new ConfigCentre();
+        for (var i = 0; i < Many; i++)
+        {
+            var path = ConfigCentre.Path(pattern.Replace("#", $"{i}", StringComparison.Ordinal));
+            await centre.WriteAsync(ConfigKeys.Draft(path), Draft);
+        }
+
+        return centre;
+    }
+}
