@@ -30,7 +30,7 @@ internal sealed class RegistryPlaces
         Func<RegistryState, T> work,
         CancellationToken cancellation
     ) =>
-        state.CountInstancesFor(query) <= FewInstances
+        state.CountListedFor(query) <= FewInstances
             ? new(work(state))
             : InPlaceAsync(query.Service.Length > 0 ? OfOneService : OfManyServices, store, work, cancellation);
 

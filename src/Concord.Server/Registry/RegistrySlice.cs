@@ -21,10 +21,13 @@ internal static class RegistrySlice
     public static IServiceCollection AddRegistry(this IServiceCollection services, ServerOptions options)
     {
         services.TryAddSingleton(TimeProvider.System);
-        services.TryAddSingleton(static provider => new RegistryStore(
+        services.TryAddSingleton(provider => new RegistryStore(
             provider.GetRequiredService<IStore>(),
             provider.GetService<OtherGossip>()
-        ));
+        )
+        {
+            SizeBytesMax = MemoryShare.BeyondQuota(options.QuotaBackendBytes, ProcessLimits.MemoryBytes),
+        });
         services.AddSingleton(new ExpiryRules(options.RegistryExpiryShare));
         services.AddSingleton(static provider => new RegistryRoom(
             MemoryShare.RecordBytes(ProcessLimits.MemoryBytes),

@@ -25,6 +25,9 @@ internal sealed class RegistryStore : CallerStore
     /// <summary>All callers share them.</summary>
     public RegistryPlaces Places { get; }
 
+    /// <summary>Changes of known instances may go beyond the quota until the key space has this size.</summary>
+    public long SizeBytesMax { get; init; } = long.MaxValue;
+
     /// <summary>The call that uses the store, to account for kept memory; null if calls are not counted.</summary>
     public CallReservation? Call { get; private init; }
 
@@ -57,7 +60,12 @@ internal sealed class RegistryStore : CallerStore
 
     /// <summary>The store as one caller may use it.</summary>
     public RegistryStore For(Caller? caller, CallReservation? call = null, bool isForPage = false) =>
-        new(Store, caller, isServer: false, _others, Places) { Call = call, IsForPage = isForPage };
+        new(Store, caller, isServer: false, _others, Places)
+        {
+            Call = call,
+            IsForPage = isForPage,
+            SizeBytesMax = SizeBytesMax,
+        };
 
     /// <summary>The permissions of the caller in a state.</summary>
     /// <exception cref="Model.RegistryException">The caller's credentials were rejected.</exception>
@@ -149,5 +157,7 @@ internal sealed class RegistryStore : CallerStore
     /// <param name="isAboutKnown">The command concerns registered instances. These can change even if the quota of the
     /// key space is reached.</param>
     private ValueTask<CommandResult> ProposeAsync(Command command, bool isAboutKnown, CancellationToken cancellation) =>
-        isAboutKnown ? Store.ProposeOverQuotaAsync(command, cancellation) : Store.ProposeAsync(command, cancellation);
+        isAboutKnown && Store.View.SizeBytes <= SizeBytesMax
+            ? Store.ProposeOverQuotaAsync(command, cancellation)
+            : Store.ProposeAsync(command, cancellation);
 }

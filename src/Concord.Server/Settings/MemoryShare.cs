@@ -40,6 +40,13 @@ internal static class MemoryShare
         Math.Clamp((memoryBytes - ProgramBytes) / 20 * 7, 16 << 20, QuotaMax);
 
     /// <summary>
+    /// The size of the key space up to which known instances can still change: the quota and a sixteenth of the memory.
+    /// The replica allows at most 64 MiB beyond the quota.
+    /// </summary>
+    public static long BeyondQuota(long quotaBytes, long memoryBytes) =>
+        quotaBytes + Math.Min(memoryBytes / 16, long.MaxValue - quotaBytes);
+
+    /// <summary>
     /// The bytes of the log in memory, before a snapshot and for members that are behind. Half of it is for calls in
     /// progress. With 1 GiB, this is as much as on a large host.
     /// </summary>

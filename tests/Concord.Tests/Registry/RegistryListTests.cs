@@ -1,14 +1,17 @@
 using System.IO.Pipelines;
 using Concord.Checks;
+using Concord.Mvcc;
 using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
 using Concord.Server.Http.Grpc;
 using Concord.Server.Registry;
 using Concord.Server.Registry.Push;
+using Concord.Server.Registry.Records;
 using Concord.Server.Registry.Rest;
 using Concord.Server.Registry.Rpc;
 using Concord.Store;
 using Concord.Tests.Client;
+using Concord.Tests.Store;
 
 namespace Concord.Tests.Registry;
 
@@ -59,6 +62,55 @@ public sealed class RegistryListTests : IAsyncDisposable
         Assert.False(behind.IsCompleted);
         places.Leave();
         (await behind.WaitAsync(Wait.Bound)).Dispose();
+    }
+
+    [Fact]
+    public async Task A_follower_that_has_missed_many_versions_waits_for_a_place()
+    {
+        await _centre.FillAsync("large", RegistryPlaces.FewInstances + 1);
+        using var slow = await FollowAsync("large");
+        await slow.NextAsync();
+        for (var i = 0; i < 20; i++)
+        {
+            await _centre.RegisterAsync("large", $"new{i}");
+            _centre.Hub.Refresh(null, _centre.View.Revision);
+        }
+
+        var places = await TakeAllAsync(_centre.Store.Places.OfOneService);
+
+        var next = slow.NextAsync().AsTask();
+
+        Assert.False(next.IsCompleted);
+        places.Leave();
+        await next.WaitAsync(Wait.Bound);
+        Assert.Equal(_centre.View.Revision, slow.Revision);
+    }
+
+    [Fact]
+    public async Task The_maintenance_of_many_removed_instances_is_listed_in_a_place()
+    {
+        var puts = Enumerable
+            .Range(0, RegistryPlaces.FewInstances + 1)
+            .Select(static n => new PutOperation(RegistryKeys.Maintenance("gone", $"i{n}"), default));
+        _centre.Bare.Apply(new WriteCommand(new TransactionOperation([], [.. puts], [])));
+        var places = await TakeAllAsync(_centre.Store.Places.OfManyServices);
+
+        var list = Reader.ServicesAsync("", "", Page.All, default);
+
+        await Wait.UntilAsync(() => places.HasWaitingBesides("other"), "the list waits");
+        places.Leave();
+        await list.WaitAsync(Wait.Bound);
+    }
+
+    [Fact]
+    public async Task Known_instances_go_beyond_the_quota_only_as_far_as_the_memory_allows()
+    {
+        var full = new FullStore(_centre.Time) { IsFull = true };
+        var store = new RegistryStore(full) { SizeBytesMax = full.View.SizeBytes }.For(null);
+
+        await store.GrantAsync(10, default, isForKnown: true);
+
+        await Assert.ThrowsAsync<StoreException>(() => store.GrantAsync(10, default, isForKnown: true).AsTask());
     }
 
     [Fact]

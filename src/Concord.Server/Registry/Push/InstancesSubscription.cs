@@ -146,12 +146,12 @@ internal sealed class InstancesSubscription : IDisposable
         {
             Evaluate();
             var revision = _hub.Revision;
-            var published = _entry.Published;
+            var (next, reached) = await ChangeAsync().ConfigureAwait(false);
             var isFirst = !_hasAnswered;
             _hasAnswered = true;
-            if (published.From(Revision, _hub.History) is { } message)
+            if (next is { } message)
             {
-                Revision = published.Revision;
+                Revision = reached;
                 return message;
             }
 
@@ -180,7 +180,7 @@ internal sealed class InstancesSubscription : IDisposable
         while (true)
         {
             Evaluate();
-            if (_entry.Published.From(Revision, _hub.History) is not null || _hasWaitExpired)
+            if ((await ChangeAsync().ConfigureAwait(false)).Message is not null || _hasWaitExpired)
             {
                 return;
             }
@@ -192,6 +192,26 @@ internal sealed class InstancesSubscription : IDisposable
             // wake.
             await Task.Yield();
         }
+    }
+
+    /// <summary>
+    /// The message that brings the follower to the newest version, and the revision of that version. A follower that
+    /// has missed more than the recent versions needs the history, so it waits for a place.
+    /// </summary>
+    private ValueTask<(ReadOnlyMemory<byte>? Message, long Revision)> ChangeAsync()
+    {
+        var published = _entry.Published;
+        return Revision == 0 || published.Remembers(Revision)
+            ? new((published.From(Revision, _hub.History), published.Revision))
+            : _store.Places.RunAsync(_store, _store.State(), _entry.Query, ChangeFromHistory, _cancellation);
+    }
+
+    private (ReadOnlyMemory<byte>? Message, long Revision) ChangeFromHistory(RegistryState present)
+    {
+        // The permissions may have changed during the wait.
+        Evaluate();
+        var published = _entry.Published;
+        return (published.From(Revision, _hub.History), published.Revision);
     }
 
     private void OnWaitExpired()

@@ -74,9 +74,17 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
 
     public long CountInstances(string service) => Count(RegistryKeys.Instances(service));
 
-    /// <summary>The length of <see cref="InstancesFor"/>, without making the list.</summary>
-    public long CountInstancesFor(InstanceQuery query) =>
-        query.Service.Length > 0 ? CountInstances(query.Service) : Count(RegistryKeys.InstancesFrom(query.Prefix));
+    /// <summary>
+    /// The length of the longest list that <see cref="InstancesFor"/> makes. Maintenance lasts longer than its
+    /// instance, so there may be more of it.
+    /// </summary>
+    public long CountListedFor(InstanceQuery query) =>
+        query.Service.Length > 0
+            ? Math.Max(CountInstances(query.Service), Count(RegistryKeys.Maintenances(query.Service)))
+            : Math.Max(
+                Count(RegistryKeys.InstancesFrom(query.Prefix)),
+                Count(RegistryKeys.MaintenancesFrom(query.Prefix))
+            );
 
     public int PanicPercent(string service) =>
         Get(RegistryKeys.Service(service)) is { } item && RegistryRecords.DecodeService(item.ValueSpan) is { } settings
