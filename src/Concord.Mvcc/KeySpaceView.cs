@@ -11,6 +11,9 @@ namespace Concord.Mvcc;
 /// </summary>
 public sealed class KeySpaceView
 {
+    /// <summary>A read passes over so many deleted keys in about the time that it needs for an existing one.</summary>
+    private const int DeletedPerKey = 8;
+
     private readonly ReadState _state;
     private readonly ChangeLogView _log;
     private readonly ImmutableSortedDictionary<LeaseId, Lease> _leases;
@@ -45,6 +48,8 @@ public sealed class KeySpaceView
     public AuthState Auth { get; }
 
     public bool HasLeases => !_leases.IsEmpty;
+
+    public int LeaseCount => _leases.Count;
 
     internal ReadState State => _state;
 
@@ -108,6 +113,38 @@ public sealed class KeySpaceView
         return true;
     }
 
+    /// <summary>
+    /// The work of a read beyond the keys that exist now, measured in keys. At the newest revision, it passes over
+    /// deleted keys. A read that names a revision examines all keys of its range and their later versions.
+    /// </summary>
+    /// <param name="most">The count stops when it is above this.</param>
+    public long CountHistory(RangeOperation range, long most)
+    {
+        if (range.Revision <= 0)
+        {
+            var deletedMax = (most + 1) * DeletedPerKey;
+            return new DeletedKeys(range.Range, new RangeOrder(range).ItemsMax, deletedMax).CountIn(_state.Tree)
+                / DeletedPerKey;
+        }
+
+        var examined = 0L;
+        var cursor = new KeyTreeCursor(_state.Tree, range.Range);
+        while (examined <= most && cursor.Next() is { } version)
+        {
+            examined++;
+            while (examined <= most && version.ModRevision > range.Revision && version.Previous is { } previous)
+            {
+                examined++;
+                version = previous;
+            }
+        }
+
+        return examined;
+    }
+
+    /// <summary>The number of changes of all keys from one revision to the one before another.</summary>
+    public long CountChanges(long fromRevision, long endRevision) => _log.Find(endRevision) - _log.Find(fromRevision);
+
     /// <summary>Runs a read-only transaction.</summary>
     /// <exception cref="ArgumentException">A chosen branch has a put or a delete.</exception>
     public CommandResult Read(TransactionOperation transaction)
@@ -124,12 +161,14 @@ public sealed class KeySpaceView
     /// works also while the key space drops these changes.
     /// </summary>
     /// <param name="bytesMax">Counts the keys and values of the changes and of the versions before them.</param>
+    /// <param name="examinedMax">It also stops after the revision that reaches so many changes of any keys.</param>
     public long ReadChanges(
         KeyRange range,
         long fromRevision,
         int changesMax,
         List<KeyVersion> changes,
-        long bytesMax = long.MaxValue
+        long bytesMax = long.MaxValue,
+        long examinedMax = long.MaxValue
     )
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(changesMax, 1);
@@ -141,10 +180,10 @@ public sealed class KeySpaceView
         var full = changes.Count + changesMax;
         var revision = fromRevision;
         var bytes = 0L;
-        for (var position = _log.Find(fromRevision); position < _log.End; position++)
+        for (var position = _log.Find(fromRevision); position < _log.End; position++, examinedMax--)
         {
             var change = _log[position];
-            if (change.ModRevision != revision && (changes.Count >= full || bytes >= bytesMax))
+            if (change.ModRevision != revision && (changes.Count >= full || bytes >= bytesMax || examinedMax <= 0))
             {
                 return change.ModRevision;
             }

@@ -1,3 +1,5 @@
+using Concord.Mvcc.Tree;
+
 namespace Concord.Mvcc;
 
 /// <summary>
@@ -18,11 +20,45 @@ internal readonly struct RangeOrder(RangeOperation range)
             ? long.MaxValue
         : range.Limit + 1;
 
+    /// <summary>True if the read chooses one key from all, as locks and elections do. That needs no list.</summary>
+    public bool ChoosesOne => range.Limit == 1 && ItemsMax == long.MaxValue;
+
     private bool HasFilter =>
         range.MinModRevision != 0
         || range.MaxModRevision != 0
         || range.MinCreateRevision != 0
         || range.MaxCreateRevision != 0;
+
+    /// <summary>Reads the newest versions in one pass. The result is the same as with <see cref="Arrange"/>.</summary>
+    public RangeResult ChooseOne(KeyTree tree)
+    {
+        var (target, descending) = (range.SortTarget, range.SortOrder == SortOrder.Descend);
+        var (count, admitted) = (0L, 0L);
+        KeyVersion? chosen = null;
+        var cursor = new KeyTreeCursor(tree, range.Range);
+        while (cursor.NextLive() is { } version)
+        {
+            count++;
+            if (!Admits(range, version))
+            {
+                continue;
+            }
+
+            // The keys come in ascending order, so the first of equal ones stays.
+            admitted++;
+            if (chosen is null || ComesBefore(version, chosen))
+            {
+                chosen = version;
+            }
+        }
+
+        return new(chosen is null ? [] : [chosen], count, admitted > 1);
+
+        bool ComesBefore(KeyVersion later, KeyVersion earlier) =>
+            target == SortTarget.Key ? descending
+            : descending ? Compare(target, later, earlier) > 0
+            : Compare(target, later, earlier) < 0;
+    }
 
     /// <summary>Filters, sorts and cuts the keys that were read. True if the limit left keys out.</summary>
     public bool Arrange(List<KeyVersion> items)
@@ -51,13 +87,14 @@ internal readonly struct RangeOrder(RangeOperation range)
     private void Filter(List<KeyVersion> items)
     {
         var filters = range;
-        items.RemoveAll(item =>
-            (filters.MinModRevision != 0 && item.ModRevision < filters.MinModRevision)
-            || (filters.MaxModRevision != 0 && item.ModRevision > filters.MaxModRevision)
-            || (filters.MinCreateRevision != 0 && item.CreateRevision < filters.MinCreateRevision)
-            || (filters.MaxCreateRevision != 0 && item.CreateRevision > filters.MaxCreateRevision)
-        );
+        items.RemoveAll(item => !Admits(filters, item));
     }
+
+    private static bool Admits(RangeOperation filters, KeyVersion item) =>
+        (filters.MinModRevision == 0 || item.ModRevision >= filters.MinModRevision)
+        && (filters.MaxModRevision == 0 || item.ModRevision <= filters.MaxModRevision)
+        && (filters.MinCreateRevision == 0 || item.CreateRevision >= filters.MinCreateRevision)
+        && (filters.MaxCreateRevision == 0 || item.CreateRevision <= filters.MaxCreateRevision);
 
     private void Sort(List<KeyVersion> items)
     {

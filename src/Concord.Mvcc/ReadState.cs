@@ -35,6 +35,12 @@ internal readonly struct ReadState(KeyTree tree, long revision, long compactedRe
 
         var at = range.Revision <= 0 ? revision : range.Revision;
         var order = new RangeOrder(range);
+        if (at == revision && order.ChoosesOne)
+        {
+            result = order.ChooseOne(tree);
+            return StoreError.None;
+        }
+
         var items = new List<KeyVersion>();
         var count =
             at == revision

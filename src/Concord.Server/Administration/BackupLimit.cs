@@ -13,11 +13,16 @@ internal sealed class BackupLimit
     private int _running;
 
     /// <exception cref="RpcException">Too many backups are being sent.</exception>
-    public async Task RunAsync(Func<Task> send)
+    public Task RunAsync(Func<Task> send) => RunAsync(_ => send());
+
+    /// <param name="send">Its argument is true if another backup was running already.</param>
+    /// <exception cref="RpcException">Too many backups are being sent.</exception>
+    public async Task RunAsync(Func<bool, Task> send)
     {
         try
         {
-            if (Interlocked.Increment(ref _running) > Most)
+            var running = Interlocked.Increment(ref _running);
+            if (running > Most)
             {
                 throw AdministrationErrors.Make(
                     StatusCode.ResourceExhausted,
@@ -27,7 +32,7 @@ internal sealed class BackupLimit
                 );
             }
 
-            await send().ConfigureAwait(false);
+            await send(running > 1).ConfigureAwait(false);
         }
         finally
         {

@@ -2,7 +2,9 @@ using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
 using Concord.Server.Auth;
+using Concord.Server.Calls;
 using Concord.Server.Errors;
+using Concord.Server.Http.Grpc;
 using Concord.Server.Http.InProcess;
 using Concord.Server.Settings;
 using Concord.Store;
@@ -122,10 +124,13 @@ internal sealed class AuthService(
 
     public override async Task<AuthUserListResponse> UserList(AuthUserListRequest request, ServerCallContext context)
     {
-        var view = await ReadAsRootAsync(context).ConfigureAwait(false);
-        var answer = new AuthUserListResponse { Header = store.Header(view.Revision) };
-        answer.Users.AddRange(view.Auth.Users.Keys);
-        return answer;
+        var count = (await ReadAsRootAsync(context).ConfigureAwait(false)).Auth.Users.Count;
+        return await ListAsync(count, context, view => new AuthUserListResponse
+            {
+                Header = store.Header(view.Revision),
+                Users = { view.Auth.Users.Keys },
+            })
+            .ConfigureAwait(false);
     }
 
     public override async Task<AuthUserDeleteResponse> UserDelete(
@@ -194,15 +199,18 @@ internal sealed class AuthService(
             answer.Perm.AddRange(role.Permissions.Select(Show));
         }
 
-        return answer;
+        return Counted(answer, context);
     }
 
     public override async Task<AuthRoleListResponse> RoleList(AuthRoleListRequest request, ServerCallContext context)
     {
-        var view = await ReadAsRootAsync(context).ConfigureAwait(false);
-        var answer = new AuthRoleListResponse { Header = store.Header(view.Revision) };
-        answer.Roles.AddRange(view.Auth.Roles.Keys);
-        return answer;
+        var count = (await ReadAsRootAsync(context).ConfigureAwait(false)).Auth.Roles.Count;
+        return await ListAsync(count, context, view => new AuthRoleListResponse
+            {
+                Header = store.Header(view.Revision),
+                Roles = { view.Auth.Roles.Keys },
+            })
+            .ConfigureAwait(false);
     }
 
     public override async Task<AuthRoleDeleteResponse> RoleDelete(
@@ -255,6 +263,35 @@ internal sealed class AuthService(
                 )
                 .ConfigureAwait(false),
         };
+
+    /// <summary>The framework encodes an answer in one piece, so it counts before that.</summary>
+    private static T Counted<T>(T answer, ServerCallContext context)
+        where T : IMessage =>
+        context
+            .GetHttpContext()
+            .Features.Get<CallReservation>()
+            ?.TryHoldAnswer(LeanCall.PrefixBytes + answer.CalculateSize()) == false
+            ? throw EtcdErrors.TooManyRequests()
+            : answer;
+
+    /// <summary>Makes a list of names from the newest state. A long one waits for a place.</summary>
+    private ValueTask<T> ListAsync<T>(int count, ServerCallContext context, Func<KeySpaceView, T> list)
+        where T : IMessage
+    {
+        return store.LongReads.RunAsync(
+            count > LongReads.FewKeys,
+            context.GetHttpContext(),
+            List,
+            context.CancellationToken
+        );
+
+        T List()
+        {
+            var view = store.View;
+            view.RequireRoot(context);
+            return Counted(list(view), context);
+        }
+    }
 
     private async ValueTask<ResponseHeader> ChangeAsync(AuthChange change, ServerCallContext context)
     {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Concord.EtcdBackend;
+using Concord.Mvcc;
 using Concord.Protocol.Etcd;
 using Concord.Server.Administration;
 using Concord.Server.Errors;
@@ -20,10 +21,26 @@ internal static class BackendStream
     /// <summary>This is the size that etcd uses. Some clients accept no messages above 4 MiB.</summary>
     private const int PieceBytes = 32 << 10;
 
+    /// <summary>The objects that a backup makes for a lease, a role of a user, or a permission.</summary>
+    private const long EntryBytes = 128;
+
+    /// <summary>The same for a user or a role, with the copies of its name and password hash.</summary>
+    private const long AccountBytes = 1024;
+
     /// <summary>
     /// Old versions stay in memory until the copy was read. A client that stops reading must not keep them forever.
     /// </summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(30);
+
+    /// <summary>Estimates what a backup keeps: a list of the keys, and all leases, users and roles encoded.</summary>
+    public static long KeptBytes(KeySpaceView view) =>
+        (IntPtr.Size * view.KeyCount)
+        + (EntryBytes * view.LeaseCount)
+        + view.Auth.Users.Values.Sum(static user => AccountBytes + (EntryBytes * user.Roles.Count))
+        + view.Auth.Roles.Values.Sum(static role =>
+            AccountBytes
+            + role.Permissions.Sum(static one => EntryBytes + (2L * (one.Range.Start.Length + one.Range.End.Length)))
+        );
 
     public static async Task SendAsync(
         IStoreMaintenance store,

@@ -56,14 +56,13 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     {
         var caller = store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
-        if (operation is { ReturnPrevious: true, Range.IsSingle: false })
-        {
-            await RequireRoomAsync(caller, new([], [operation], []), http, cancellation).ConfigureAwait(false);
-        }
-
-        var result = await store
-            .ProposeAsync(new WriteCommand(operation) { Caller = caller }, isBrief: http is null, cancellation)
-            .ConfigureAwait(false);
+        var write = new WriteCommand(operation) { Caller = caller };
+        var proposal =
+            operation is { ReturnPrevious: true, Range.IsSingle: false }
+                ? ProposeMeasuredAsync(write, new([], [operation], []), http, cancellation)
+            : LongReads.IsLong(store.View, operation) ? ProposeLongAsync(write, http, cancellation)
+            : store.ProposeAsync(write, isBrief: http is null, cancellation);
+        var result = await proposal.ConfigureAwait(false);
         return EtcdAnswers.ToAnswer((DeleteResult)result.Result!, store.Header(result.Revision));
     }
 
@@ -82,14 +81,11 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         else
         {
             StoredSecrets.RequireNoComparison(store.View, caller, transaction);
-            if (!TransactionCost.IsSmall(transaction, store.Limits))
-            {
-                await RequireRoomAsync(caller, transaction, http, cancellation).ConfigureAwait(false);
-            }
-
-            result = await store
-                .ProposeAsync(new WriteCommand(transaction) { Caller = caller }, isBrief: http is null, cancellation)
-                .ConfigureAwait(false);
+            var write = new WriteCommand(transaction) { Caller = caller };
+            var proposal = TransactionCost.IsSmall(transaction, store.Limits)
+                ? store.ProposeAsync(write, isBrief: http is null, cancellation)
+                : ProposeMeasuredAsync(write, transaction, http, cancellation);
+            result = await proposal.ConfigureAwait(false);
         }
 
         return TransactionAnswer.From(
@@ -216,6 +212,12 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         }
     }
 
+    private ValueTask<CommandResult> ProposeLongAsync(
+        WriteCommand write,
+        HttpContext? http,
+        CancellationToken cancellation
+    ) => store.LongReads.WriteAsync(http, () => store.ProposeAsync(write, CancellationToken.None), cancellation);
+
     private ValueTask<CommandResult> ReadLongAsync(
         Caller? caller,
         TransactionOperation transaction,
@@ -262,25 +264,31 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     }
 
     /// <summary>
-    /// As <see cref="RequireRoom"/>, for a caller whose rights were not checked. A caller who may not read the keys
+    /// Proposes a write that may read much. The rights are checked first, because a caller who may not read the keys
     /// must not learn how many there are.
     /// </summary>
-    private async ValueTask RequireRoomAsync(
-        Caller? caller,
+    /// <param name="transaction">The operation of the write, as a transaction.</param>
+    private async ValueTask<CommandResult> ProposeMeasuredAsync(
+        WriteCommand write,
         TransactionOperation transaction,
         HttpContext? http,
         CancellationToken cancellation
     )
     {
-        await store.RequireAsync(view => view.CheckAccess(caller, transaction), cancellation).ConfigureAwait(false);
         await store
-            .LongReads.RunAsync(LongReads.IsLong(store.View, transaction), http, Measure, cancellation)
+            .RequireAsync(view => view.CheckAccess(write.Caller, transaction), cancellation)
             .ConfigureAwait(false);
 
-        bool Measure()
+        // A long write keeps its place also if its caller leaves, because the replica applies it anyway.
+        var proposal = LongReads.IsLong(store.View, transaction)
+            ? store.LongReads.WriteAsync(http, () => ProposeAsync(CancellationToken.None), cancellation)
+            : ProposeAsync(cancellation);
+        return await proposal.ConfigureAwait(false);
+
+        ValueTask<CommandResult> ProposeAsync(CancellationToken ending)
         {
             RequireRoom(store.View, transaction, http);
-            return true;
+            return store.ProposeAsync(write, isBrief: http is null, ending);
         }
     }
 

@@ -36,8 +36,8 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, Htt
         [.. _prefix, .. Encoding.ASCII.GetBytes(lease.Value.ToString("x", CultureInfo.InvariantCulture))];
 
     /// <summary>
-    /// Refuses a queue that is too long. Each member sorts it to find its head, and does nothing else meanwhile. A
-    /// short name can stand for all keys of the store.
+    /// Refuses a queue that is too long. Each member reads all of it to find its head, and does nothing else meanwhile.
+    /// A short name can stand for all keys of the store.
     /// </summary>
     /// <exception cref="RpcException">It is too long, or the caller may not read it.</exception>
     public async ValueTask RequireShortAsync(Caller? caller, CancellationToken cancellation)
@@ -47,7 +47,7 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, Htt
         TransactionCost.Measure(store.View, new([], [head], []), store.Limits);
     }
 
-    /// <summary>Runs work that sorts the queue. It waits for a place if the queue is long.</summary>
+    /// <summary>Runs work that searches the queue. It waits for a place if the queue is long.</summary>
     /// <param name="view">The state that the work reads, if it is not the present one.</param>
     public ValueTask<T> SortAsync<T>(Func<T> work, CancellationToken cancellation, KeySpaceView? view = null) =>
         store.LongReads.RunAsync(LongReads.IsLong(view ?? store.View, Head(Range)), http, work, cancellation);

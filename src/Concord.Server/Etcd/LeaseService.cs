@@ -177,9 +177,8 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
         store.CheckLeader(context);
         var view = store.View;
         var answer = new LeaseLeasesResponse { Header = store.Header(view.Revision) };
-        var leases = view.Leases();
-        CallGate.CountKept(context.GetHttpContext(), ListedBytes * leases.Count);
-        answer.Leases.AddRange(leases.Select(lease => new LeaseStatus { ID = lease.Value }));
+        CallGate.CountKept(context.GetHttpContext(), ListedBytes * view.LeaseCount);
+        answer.Leases.AddRange(view.Leases().Select(lease => new LeaseStatus { ID = lease.Value }));
         return Task.FromResult(answer);
     }
 

@@ -8,17 +8,35 @@ namespace Concord.Server.Etcd;
 /// <summary>
 /// Limits how many long lists of keys are made at the same time. A list counts for its call only when it is complete,
 /// and a sorted range lists all its keys even for a limit of one. The other calls wait, and addresses take turns.
+/// Work that only examines many keys takes a place too, or it would keep the threads and the replica from others.
 /// </summary>
 internal sealed class LongReads
 {
     /// <summary>A list of so many keys needs little memory and time, so it takes no place.</summary>
     public const int FewKeys = 10_000;
 
+    /// <summary>A key space of this size is hashed in a few milliseconds.</summary>
+    private const long FewBytes = 1 << 20;
+
     public static int Count { get; } = MemoryShare.LongReads(ProcessLimits.MemoryBytes);
 
     public FairPlaces Places { get; } = new(Count);
 
-    public static bool IsLong(KeySpaceView view, Operation operation) => Listed(view, operation) > FewKeys;
+    /// <summary>A read of the newest revision by its number is as short as one without a number.</summary>
+    public static bool IsLong(KeySpaceView view, RangeOperation range) =>
+        Examined(view, range.Revision >= view.Revision ? range with { Revision = 0 } : range) > FewKeys;
+
+    /// <summary>Existing keys do not count, because they can be deleted only once.</summary>
+    public static bool IsLong(KeySpaceView view, DeleteOperation delete) =>
+        !delete.Range.IsSingle && view.CountHistory(new(delete.Range), FewKeys) > FewKeys;
+
+    public static bool IsLong(KeySpaceView view, TransactionOperation transaction) =>
+        Compared(view, transaction.Comparisons)
+            + Math.Max(Examined(view, transaction.Success), Examined(view, transaction.Failure))
+        > FewKeys;
+
+    /// <summary>True if work that reads the whole key space with its history needs a place.</summary>
+    public static bool IsLong(KeySpaceView view) => view.SizeBytes > FewBytes;
 
     /// <summary>Runs work in a place.</summary>
     public async ValueTask<T> RunAsync<T>(HttpContext? http, Func<T> work, CancellationToken cancellation)
@@ -61,39 +79,56 @@ internal sealed class LongReads
                 cancellation.CanBeCanceled ? cancellation : http.RequestAborted
             );
 
-    /// <summary>The number of keys that an operation lists. It is not exact beyond <see cref="FewKeys"/>.</summary>
-    private static long Listed(KeySpaceView view, Operation operation) =>
+    /// <summary>The number of keys that an operation examines. It is not exact beyond <see cref="FewKeys"/>.</summary>
+    private static long Examined(KeySpaceView view, Operation operation) =>
         operation switch
         {
-            RangeOperation { Range.IsSingle: false, CountOnly: false } range => Listed(view, range),
-            DeleteOperation { Range.IsSingle: false, ReturnPrevious: true } delete => CountOf(view, delete.Range),
-            TransactionOperation both => Math.Max(Listed(view, both.Success), Listed(view, both.Failure)),
+            RangeOperation { Revision: > 0 } range => view.CountHistory(range, FewKeys),
+            RangeOperation { Range.IsSingle: false, CountOnly: false } range => Listed(view, range)
+                is <= FewKeys
+                    and var keys
+                ? keys + view.CountHistory(range, FewKeys)
+                : FewKeys + 1,
+            DeleteOperation { Range.IsSingle: false } delete => Examined(view, new RangeOperation(delete.Range)),
+            TransactionOperation nested => Examined(view, nested),
             _ => 0,
         };
 
-    private static long Listed(KeySpaceView view, IReadOnlyList<Operation> branch)
+    /// <summary>Both branches count, so that this count ends early also in a deep transaction.</summary>
+    private static long Examined(KeySpaceView view, TransactionOperation nested)
+    {
+        var keys = Compared(view, nested.Comparisons);
+        keys += keys > FewKeys ? 0 : Examined(view, nested.Success);
+        return keys + (keys > FewKeys ? 0 : Examined(view, nested.Failure));
+    }
+
+    private static long Examined(KeySpaceView view, IReadOnlyList<Operation> branch)
     {
         var keys = 0L;
         for (var i = 0; i < branch.Count && keys <= FewKeys; i++)
         {
-            keys += Listed(view, branch[i]);
+            keys += Examined(view, branch[i]);
         }
 
         return keys;
     }
 
-    private static long Listed(KeySpaceView view, RangeOperation range)
+    private static long Compared(KeySpaceView view, IReadOnlyList<Comparison> comparisons)
     {
-        if (range is { Limit: > 0 and <= FewKeys, SortOrder: SortOrder.None } && !HasFilter(range))
+        var keys = 0L;
+        for (var i = 0; i < comparisons.Count && keys <= FewKeys; i++)
         {
-            return range.Limit;
+            var range = comparisons[i].Range;
+            keys += range.IsSingle ? 0 : Examined(view, new RangeOperation(range));
         }
 
-        // An earlier revision may have keys that are deleted now.
-        return range.Revision > 0 && !view.HasAtMost(range.Range, FewKeys, long.MaxValue)
-            ? FewKeys + 1
-            : CountOf(view, range.Range);
+        return keys;
     }
+
+    private static long Listed(KeySpaceView view, RangeOperation range) =>
+        range is { Limit: > 0 and <= FewKeys, SortOrder: SortOrder.None } && !HasFilter(range)
+            ? range.Limit
+            : CountOf(view, range.Range);
 
     private static bool HasFilter(RangeOperation range) =>
         range is not { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };

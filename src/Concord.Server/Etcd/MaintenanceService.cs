@@ -4,6 +4,7 @@ using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
 using Concord.Protocol.V1;
 using Concord.Server.Administration;
+using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Concord.Server.Etcd.Alarms;
 using Concord.Server.Http;
@@ -164,51 +165,33 @@ internal sealed class MaintenanceService(
     public override Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context) =>
         Task.FromResult(new DefragmentResponse());
 
-    public override Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
-    {
-        var view = store.View;
-        return Task.FromResult(
-            new HashResponse { Header = store.Header(view.Revision), Hash = Hash(view, view.Revision) }
-        );
-    }
+    public override Task<HashResponse> Hash(HashRequest request, ServerCallContext context) =>
+        ReadAllAsync(HashNow, context);
 
-    public override Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            var view = store.View;
-            var revision = request.Revision <= 0 ? view.Revision : request.Revision;
-            var error = RevisionHash.Of(view, revision, out var hash);
-            if (error == StoreError.None)
-            {
-                return Task.FromResult(
-                    new HashKVResponse
-                    {
-                        Header = store.Header(view.Revision),
-                        Hash = hash,
-                        CompactRevision = view.CompactedRevision == 0 ? NeverCompacted : view.CompactedRevision,
-                        HashRevision = revision,
-                    }
-                );
-            }
-
-            // The newest revision is never compacted. A compaction happened during the calculation, and the new state
-            // can be read now.
-            if (request.Revision > 0 || error != StoreError.Compacted || attempt == HashAttempts)
-            {
-                throw EtcdErrors.From(error);
-            }
-        }
-    }
+    public override Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context) =>
+        ReadAllAsync(() => HashNow(request), context);
 
     public override Task Snapshot(
         SnapshotRequest request,
         IServerStreamWriter<SnapshotResponse> responseStream,
         ServerCallContext context
     ) =>
-        backups.RunAsync(() =>
-            BackendStream.SendAsync(maintenance, cluster, store.Raw.Time, responseStream, context.CancellationToken)
-        );
+        backups.RunAsync(isFurther =>
+        {
+            // A single backup must always be possible, so only further ones count.
+            if (isFurther)
+            {
+                CallGate.CountKept(context.GetHttpContext(), BackendStream.KeptBytes(store.View));
+            }
+
+            return BackendStream.SendAsync(
+                maintenance,
+                cluster,
+                store.Raw.Time,
+                responseStream,
+                context.CancellationToken
+            );
+        });
 
     public override Task<DowngradeResponse> Downgrade(DowngradeRequest request, ServerCallContext context)
     {
@@ -239,9 +222,44 @@ internal sealed class MaintenanceService(
         return new MoveLeaderResponse();
     }
 
-    private static uint Hash(KeySpaceView view, long revision)
+    private Task<T> ReadAllAsync<T>(Func<T> work, ServerCallContext context) =>
+        store
+            .LongReads.RunAsync(LongReads.IsLong(store.View), context.GetHttpContext(), work, context.CancellationToken)
+            .AsTask();
+
+    private HashResponse HashNow()
     {
-        var error = view.Hash(revision, out var hash);
-        return error == StoreError.None ? hash : throw EtcdErrors.From(error);
+        var view = store.View;
+        var error = view.Hash(view.Revision, out var hash);
+        return error == StoreError.None
+            ? new() { Header = store.Header(view.Revision), Hash = hash }
+            : throw EtcdErrors.From(error);
+    }
+
+    private HashKVResponse HashNow(HashKVRequest request)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var view = store.View;
+            var revision = request.Revision <= 0 ? view.Revision : request.Revision;
+            var error = RevisionHash.Of(view, revision, out var hash);
+            if (error == StoreError.None)
+            {
+                return new HashKVResponse
+                {
+                    Header = store.Header(view.Revision),
+                    Hash = hash,
+                    CompactRevision = view.CompactedRevision == 0 ? NeverCompacted : view.CompactedRevision,
+                    HashRevision = revision,
+                };
+            }
+
+            // The newest revision is never compacted. A compaction happened during the calculation, and the new state
+            // can be read now.
+            if (request.Revision > 0 || error != StoreError.Compacted || attempt == HashAttempts)
+            {
+                throw EtcdErrors.From(error);
+            }
+        }
     }
 }

@@ -17,13 +17,18 @@ internal sealed class TransactionCost
     private const int SortFactor = 8;
 
     /// <summary>
-    /// A read of an earlier revision also examines deleted keys, whose number is not known. So a transaction may have
-    /// about as many of these reads as it may have operations without nesting.
+    /// A read of an earlier revision also examines the versions that are written until it runs. So a transaction may
+    /// have about as many of these reads as it may have operations without nesting.
     /// </summary>
     private const int HistoricMax = 128;
 
     /// <summary>Above this number of puts, every read counts as if it returned all of them.</summary>
     private const int PutsCompared = 64;
+
+    /// <summary>
+    /// This measurement reads the branches that do not run too. All together may examine so many times the limit.
+    /// </summary>
+    private const int BranchesFactor = 4;
 
     private readonly KeySpaceView _view;
     private readonly EtcdLimits _limits;
@@ -31,6 +36,7 @@ internal sealed class TransactionCost
     private long _written;
     private long _bytes;
     private long _keys;
+    private long _keysOfAllBranches;
 
     private TransactionCost(KeySpaceView view, EtcdLimits limits) => (_view, _limits) = (view, limits);
 
@@ -67,7 +73,7 @@ internal sealed class TransactionCost
         {
             var isSmall = operation switch
             {
-                RangeOperation { Range.IsSingle: true }
+                RangeOperation { Range.IsSingle: true, Revision: <= 0 }
                 or DeleteOperation { Range.IsSingle: true, ReturnPrevious: true }
                 or PutOperation { ReturnPrevious: true } => readsMax-- > 0,
                 DeleteOperation { Range.IsSingle: true } or PutOperation => true,
@@ -86,7 +92,7 @@ internal sealed class TransactionCost
     {
         foreach (var comparison in transaction.Comparisons)
         {
-            Look(Count(comparison.Range));
+            Look(comparison.Range);
         }
 
         // Which branch will run is known only when the transaction runs, so the more expensive one counts.
@@ -118,7 +124,7 @@ internal sealed class TransactionCost
                     Add(new RangeOperation(delete.Range));
                     break;
                 case DeleteOperation delete:
-                    Look(Count(delete.Range));
+                    Look(delete.Range);
                     break;
                 case PutOperation put:
                     if (put.ReturnPrevious)
@@ -146,13 +152,16 @@ internal sealed class TransactionCost
             || range.MaxModRevision != 0
             || range.MinCreateRevision != 0
             || range.MaxCreateRevision != 0;
-        Look(
+        var keys =
             range.Range.IsSingle ? 1
             : isOld ? Math.Max(count, _limits.KeysReadMax / HistoricMax)
             : isSorted ? count * SortFactor
             : isFiltered || range.Limit <= 0 ? count
-            : Math.Min(count, range.Limit)
-        );
+            : Math.Min(count, range.Limit);
+        Look(keys);
+
+        // A revision may be an earlier one when the read runs. Its count includes the keys that exist now.
+        Look(Math.Max(0, range.Revision > 0 ? History(range, keys) - keys : History(range, 0)));
         if (range.CountOnly)
         {
             return;
@@ -176,15 +185,25 @@ internal sealed class TransactionCost
             ? _written
             : _puts.Where(put => range.Contains(put.Key.Span)).Sum(static put => (long)put.Value.Length);
 
+    private long History(RangeOperation range, long counted) =>
+        _view.CountHistory(range, _limits.KeysReadMax - _keys + counted);
+
     private long Count(KeyRange range) =>
         range.IsSingle ? 1
         : _view.Range(new(range) { CountOnly = true }, out var found) == StoreError.None ? found!.Count
         : 0;
 
+    private void Look(KeyRange range)
+    {
+        Look(Count(range));
+        Look(range.IsSingle ? 0 : History(new(range), 0));
+    }
+
     private void Look(long keys)
     {
         _keys += keys;
-        if (_keys > _limits.KeysReadMax)
+        _keysOfAllBranches += keys;
+        if (_keys > _limits.KeysReadMax || _keysOfAllBranches / BranchesFactor > _limits.KeysReadMax)
         {
             throw EtcdErrors.TransactionTooLong(_limits.KeysReadMax);
         }

@@ -33,6 +33,12 @@ public sealed class WatchStream : IDisposable
     private const long HistoryBytesMax = 512 << 10;
 
     /// <summary>
+    /// After so many changes of any keys, the reader lets other work use its thread. Each watch that is behind searches
+    /// the whole history, even if it finds nothing.
+    /// </summary>
+    private const long ExaminedMax = 10_000;
+
+    /// <summary>
     /// The keys and values of the events that may wait. They stay in memory even after a compaction has dropped them.
     /// </summary>
     private const long WaitingBytesMax = 4 << 20;
@@ -52,6 +58,9 @@ public sealed class WatchStream : IDisposable
 
     /// <summary>The bytes of the events that were queued since the queue was last empty.</summary>
     private long _queuedBytes;
+
+    /// <summary>The changes that the reader has examined since it last gave its thread away.</summary>
+    private long _examined;
     private int _burst;
     private bool _owesProgress;
     private long _lowestFree;
@@ -153,7 +162,14 @@ public sealed class WatchStream : IDisposable
     {
         while (true)
         {
-            if (TryRead(out var notice))
+            if (_examined >= ExaminedMax)
+            {
+                _examined = 0;
+                await Task.Yield();
+                cancellation.ThrowIfCancellationRequested();
+            }
+
+            if (TryRead(ExaminedMax, out var notice))
             {
                 return notice;
             }
@@ -179,8 +195,8 @@ public sealed class WatchStream : IDisposable
     /// </summary>
     public void TryRead(List<WatchNotice> notices, int max)
     {
-        var (changes, bytes) = (0L, 0L);
-        while (notices.Count < max)
+        var (changes, bytes, examinedMax) = (0L, 0L, _examined + ExaminedMax);
+        while (notices.Count < max && _examined < examinedMax)
         {
             Watch? behind;
             lock (_gate)
@@ -206,27 +222,7 @@ public sealed class WatchStream : IDisposable
     }
 
     /// <summary>Returns the next notice if there is one now.</summary>
-    public bool TryRead([MaybeNullWhen(false)] out WatchNotice notice)
-    {
-        while (true)
-        {
-            Watch? behind;
-            lock (_gate)
-            {
-                behind = NextBehindInTurn();
-                if (behind is null)
-                {
-                    return TryTake(out notice);
-                }
-            }
-
-            if (CatchUp(behind) is { } history)
-            {
-                notice = history;
-                return true;
-            }
-        }
-    }
+    public bool TryRead([MaybeNullWhen(false)] out WatchNotice notice) => TryRead(long.MaxValue, out notice);
 
     /// <summary>Adds the notices that wait for the reader, and leaves them in the queue. Any thread may ask.</summary>
     public void CopyWaiting(List<WatchNotice> notices)
@@ -492,6 +488,31 @@ public sealed class WatchStream : IDisposable
         _behind.Enqueue(watch);
     }
 
+    private bool TryRead(long examinedMax, [MaybeNullWhen(false)] out WatchNotice notice)
+    {
+        while (_examined < examinedMax)
+        {
+            Watch? behind;
+            lock (_gate)
+            {
+                behind = NextBehindInTurn();
+                if (behind is null)
+                {
+                    return TryTake(out notice);
+                }
+            }
+
+            if (CatchUp(behind) is { } history)
+            {
+                notice = history;
+                return true;
+            }
+        }
+
+        notice = null;
+        return false;
+    }
+
     private bool TryTake([MaybeNullWhen(false)] out WatchNotice notice)
     {
         if (!_waiting.TryDequeue(out notice))
@@ -575,13 +596,21 @@ public sealed class WatchStream : IDisposable
         var next = watch.Next;
         if (next <= view.Revision)
         {
-            next = view.ReadChanges(watch.Options.Range, next, HistoryChangesMax, changes, HistoryBytesMax);
+            next = view.ReadChanges(
+                watch.Options.Range,
+                next,
+                HistoryChangesMax,
+                changes,
+                HistoryBytesMax,
+                ExaminedMax
+            );
             if (next == 0)
             {
                 _hub.CancelCompacted(watch, view);
                 return null;
             }
 
+            _examined += view.CountChanges(watch.Next, next);
             var filter = WatchFilter.Of(watch.Options);
             changes.RemoveAll(change => !filter.Admits(change));
         }

@@ -7,6 +7,27 @@ namespace Concord.Tests.Etcd;
 
 public sealed class BackupLimitTests
 {
+    [Fact]
+    public async Task A_backup_learns_whether_another_one_runs_because_only_further_ones_count()
+    {
+        var (limit, seen) = (new BackupLimit(), new List<bool>());
+
+        await limit.RunAsync(async first =>
+        {
+            await NoteAsync(first);
+            await limit.RunAsync(NoteAsync);
+        });
+        await limit.RunAsync(NoteAsync);
+
+        Assert.Equal([false, true, false], seen);
+
+        Task NoteAsync(bool isFurther)
+        {
+            seen.Add(isFurther);
+            return Task.CompletedTask;
+        }
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -29,6 +29,15 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
     [InlineData("writing transaction")]
     [InlineData("leader")]
     [InlineData("observer")]
+    [InlineData("hash")]
+    [InlineData("hash of revision")]
+    [InlineData("earlier count")]
+    [InlineData("earlier page")]
+    [InlineData("comparison")]
+    [InlineData("comparison before a write")]
+    [InlineData("nested comparison")]
+    [InlineData("read of deleted keys")]
+    [InlineData("delete of deleted keys")]
     public async Task A_long_read_waits_for_a_place_and_short_reads_do_not(string kind)
     {
         var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Places;
@@ -87,13 +96,18 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
     }
 
     [Fact]
-    public void The_head_of_a_long_queue_keeps_no_room_for_the_other_keys()
+    public void The_head_of_a_long_queue_is_found_without_a_list()
     {
         var store = server.Services.GetRequiredService<EtcdStore>();
+        var before = GC.GetAllocatedBytesForCurrentThread();
 
         var found = store.Range(store.View, LeaseQueue.Head(new LeaseQueue(store, "many"u8.ToArray()).Range));
 
-        Assert.Equal(1, Assert.IsType<List<Concord.Mvcc.KeyVersion>>(found.Items).Capacity);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, LongReads.FewKeys);
+        Assert.Equal(
+            ("many/0", true),
+            (System.Text.Encoding.UTF8.GetString(Assert.Single(found.Items).KeySpan), found.More)
+        );
     }
 
     private static async Task FirstAsync<T>(AsyncServerStreamingCall<T> call)
@@ -109,6 +123,9 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
         var sorted = new RequestOp { RequestRange = Newest };
         var put = new RequestOp { RequestPut = new() { Key = EtcdServer.Bytes("one") } };
         var election = new LeaderRequest { Name = EtcdServer.Bytes("many") };
+        var compare = new Compare { Key = All.Key, RangeEnd = All.RangeEnd };
+        var earlier = new RangeRequest(All) { Revision = 2 };
+        var (gone, goneEnd) = (EtcdServer.Bytes("gone/"), EtcdServer.Bytes("gone0"));
         return kind switch
         {
             "all" => server.Kv.RangeAsync(All).ResponseAsync,
@@ -117,6 +134,21 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
             "stream" => FirstAsync(server.Kv.RangeStream(All)),
             "reading transaction" => server.Kv.TxnAsync(new() { Success = { sorted } }).ResponseAsync,
             "writing transaction" => server.Kv.TxnAsync(new() { Success = { put, sorted } }).ResponseAsync,
+            "hash" => server.Maintenance.HashAsync(new()).ResponseAsync,
+            "hash of revision" => server.Maintenance.HashKVAsync(new()).ResponseAsync,
+            "earlier count" => server.Kv.RangeAsync(new(earlier) { CountOnly = true }).ResponseAsync,
+            "earlier page" => server.Kv.RangeAsync(new(earlier) { Limit = 1 }).ResponseAsync,
+            "comparison" => server.Kv.TxnAsync(new() { Compare = { compare } }).ResponseAsync,
+            "comparison before a write" => server
+                .Kv.TxnAsync(new() { Compare = { compare }, Success = { put } })
+                .ResponseAsync,
+            "nested comparison" => server
+                .Kv.TxnAsync(new() { Success = { new RequestOp { RequestTxn = new() { Compare = { compare } } } } })
+                .ResponseAsync,
+            "read of deleted keys" => server.Kv.RangeAsync(new() { Key = gone, RangeEnd = goneEnd }).ResponseAsync,
+            "delete of deleted keys" => server
+                .Kv.DeleteRangeAsync(new() { Key = gone, RangeEnd = goneEnd })
+                .ResponseAsync,
             "leader" => server.Election.LeaderAsync(election).ResponseAsync,
             _ => FirstAsync(server.Election.Observe(election)),
         };
@@ -132,6 +164,16 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
                 var puts = part.Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"many/{i}") } });
                 await Kv.TxnAsync(new() { Success = { puts } });
             }
+
+            // A deleted key counts as an eighth of an existing one.
+            var store = Services.GetRequiredService<EtcdStore>();
+            foreach (var part in Enumerable.Range(0, 8 * (LongReads.FewKeys + 1)).Chunk(2000))
+            {
+                var puts = part.Select(static i => new Concord.Mvcc.PutOperation(Bytes($"gone/{i}").Memory, default));
+                await store.WriteAsync(null, new([], [.. puts], []), default);
+            }
+
+            await Kv.DeleteRangeAsync(new() { Key = Bytes("gone/"), RangeEnd = Bytes("gone0") });
         }
     }
 }

@@ -1,0 +1,86 @@
+using System.Text;
+using Concord.Mvcc;
+using Concord.Server.Etcd;
+using Concord.Store;
+using Concord.Tests.Client;
+using Concord.Tests.Store;
+using Grpc.Core;
+
+namespace Concord.Tests.Etcd;
+
+/// <summary>Deleted keys and earlier versions take time too, although no answer has them.</summary>
+public sealed class LongHistoryTests
+{
+    private static readonly KeyRange Keys = KeyRange.Prefix("k/"u8.ToArray());
+
+    private readonly BareStore _store = new(TimeProvider.System);
+
+    [Theory]
+    [InlineData("range")]
+    [InlineData("delete")]
+    [InlineData("comparison")]
+    public void A_transaction_counts_the_deleted_keys_of_its_ranges(string kind)
+    {
+        Put(0, 4_000);
+        _store.Apply(new WriteCommand(new DeleteOperation(Keys)));
+        Operation one = kind switch
+        {
+            "range" => new RangeOperation(Keys),
+            "delete" => new DeleteOperation(Keys),
+            _ => new TransactionOperation([new(Keys, ComparisonTarget.Version, ComparisonResult.Equal)], [], []),
+        };
+
+        Measure(one, one);
+        Assert.Throws<RpcException>(() => Measure(one, one, one));
+    }
+
+    [Fact]
+    public void A_transaction_counts_the_later_versions_of_a_key_and_all_its_branches()
+    {
+        for (var i = 0; i < 400; i++)
+        {
+            Put(0, 1);
+        }
+
+        var read = new RangeOperation(KeyRange.Single("k/0"u8.ToArray())) { Revision = 2 };
+        Operation branches = read;
+        for (var i = 0; i < 12; i++)
+        {
+            branches = new TransactionOperation([], [read], [branches]);
+        }
+
+        Measure(read, read);
+        Assert.Throws<RpcException>(() => Measure(read, read, read));
+        Assert.Throws<RpcException>(() => Measure(branches));
+    }
+
+    [Fact]
+    public async Task A_watch_searches_a_long_history_in_pieces()
+    {
+        for (var i = 0; i < 50; i++)
+        {
+            Put(i * 1_000, 1_000);
+        }
+
+        using var stream = _store.Watches.OpenStream();
+        stream.Create(new WatchOptions(KeyRange.Single("k/49999"u8.ToArray()), 1));
+        var notices = new List<WatchNotice>();
+
+        stream.TryRead(notices, 100);
+
+        Assert.IsType<WatchNotice.Created>(Assert.Single(notices));
+        var next = await stream.ReadAsync(default).AsTask().WaitAsync(Wait.Bound);
+        Assert.Single(Assert.IsType<WatchNotice.Events>(next).Changes);
+    }
+
+    private void Put(int first, int count)
+    {
+        var puts = Enumerable
+            .Range(first, count)
+            .Select(static i => new PutOperation(Encoding.UTF8.GetBytes($"k/{i}"), default));
+        _store.Apply(new WriteCommand(new TransactionOperation([], [.. puts], [])));
+    }
+
+    private void Measure(params Operation[] operations) =>
+        TransactionCost.Measure(_store.View, new([], operations, []), new(new()) { KeysReadMax = 1_000 });
+}
