@@ -6,6 +6,11 @@ namespace Concord.Server.Redis;
 /// <summary>The commands that read the settings of one view.</summary>
 internal static class HashCommands
 {
+    /// <summary>
+    /// A search may compare each byte of its pattern with each byte of the hash. Beyond this, it takes a place.
+    /// </summary>
+    private const long FewMatchSteps = 1_000_000;
+
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
         // Each command has a name, an arity and a handler.
@@ -122,6 +127,11 @@ internal static class HashCommands
         }
 
         if (!session.TryRead(arguments[1], reply, out var hash))
+        {
+            return default;
+        }
+
+        if ((long)(hash?.Bytes ?? 0) * (options.Pattern?.Length ?? 0) > FewMatchSteps && !session.TryUsePlace())
         {
             return default;
         }

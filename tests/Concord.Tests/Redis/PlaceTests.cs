@@ -42,4 +42,26 @@ public sealed class PlaceTests
         places.Leave();
         Assert.Equal(answer, await asking);
     }
+
+    [Fact]
+    public async Task A_long_search_in_a_hash_waits_for_a_place()
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        await server.ReleaseAsync("orders/default", $"a={new string('x', 2_000)}\n");
+        using var client = await server.ConnectAsync();
+        await client.AskAsync("HLEN orders");
+        var places = server.Server.Services.GetRequiredService<ConfigHub>().Resolving;
+        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        {
+            await places.EnterAsync("others", TestContext.Current.CancellationToken);
+        }
+
+        var nothing = await client.AskAsync("HSCAN orders 0 MATCH b*");
+        var asking = client.AskAsync($"HSCAN orders 0 MATCH {new string('b', 1_000)}");
+        await Wait.UntilAsync(() => asking.IsCompleted || places.HasWaitingBesides("others"), "the search waits");
+
+        Assert.False(asking.IsCompleted);
+        places.Leave();
+        Assert.Equal(nothing, await asking);
+    }
 }
