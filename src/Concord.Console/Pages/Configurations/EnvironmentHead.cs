@@ -42,12 +42,19 @@ public sealed record EnvironmentHead(
         var listed = await ConfigurationsAsync(visit, application);
         var (all, hasMore) = (listed.Entries, listed.Next.Length > 0);
         var others = all.Select(static one => one.Id.Environment).Distinct().Where(one => !IsSame(one)).ToList();
-        var own = all.Where(one => IsSame(one.Id.Environment)).ToList();
+        var own = hasMore ? [] : all.Where(one => IsSame(one.Id.Environment)).ToList();
+        if (hasMore)
+        {
+            // The next call lists this environment, and needs the room.
+            visit.Server.Forget(visit.Http, listed);
+            all.Clear();
+        }
+
         try
         {
             // Without a document here, the server says whether there is no such environment or no right to see it.
             IReadOnlyList<ListConfigurationsResponse.Types.Entry> found =
-                own.Count > 0 && !hasMore
+                own.Count > 0
                     ? own
                     : (
                         await visit.Configs.ListConfigurationsAsync(
