@@ -146,7 +146,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         // The share is disposed when the service has ended and the client has read a long answer. Over HTTP/2, a short
         // answer can still wait for its client after that. It then counts with its stream.
         http.Response.RegisterForDispose(share);
-        share.Count(http, isGrpc);
+        await using var body = share.Count(http, isGrpc);
         http.Features.Set(share);
         var answer = CountedAnswer.Begin(http, share, () => _log.AnswerRefused(address, room.Taken, room.Most));
         await next(http).ConfigureAwait(false);

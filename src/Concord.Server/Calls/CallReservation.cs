@@ -35,6 +35,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     private long _reserved;
     private long _list;
     private long _watches;
+    private long _unread;
     private long _taken;
     private bool _isOver;
 
@@ -43,6 +44,10 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     private int _stream;
 
     private CountedPipe? _pipe;
+
+    /// <summary>Within the process, those bytes count with the call.</summary>
+    private ReadAhead? _ahead;
+    private long _unreadBytes;
 
     /// <summary>The address of the client.</summary>
     public string Address => address;
@@ -72,11 +77,18 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     }
 
     /// <summary>From now on the body is counted while it is read.</summary>
-    public void Count(HttpContext http, bool isGrpc)
+    /// <returns>If it is not null, dispose of it before the call ends.</returns>
+    public IAsyncDisposable? Count(HttpContext http, bool isGrpc)
     {
         _streams = http.Features.Get<Bypass>()?.Streams;
         _stream = http.Features.Get<IHttp2StreamIdFeature>()?.StreamId ?? 0;
-        if (isGrpc)
+        if (isGrpc && isWithin)
+        {
+            _ahead = new(http, this);
+            http.Request.Body = _ahead.Reader.AsStream();
+            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new CountedPipe(_ahead.Reader, this));
+        }
+        else if (isGrpc)
         {
             http.Features.Set<IRequestBodyPipeFeature>(_pipe = new CountedPipe(http.Request.BodyReader, this));
         }
@@ -88,6 +100,8 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
                 http.Request.HasFormContentType ? CopiesOfForm : CopiesOfJson
             );
         }
+
+        return _ahead;
     }
 
     /// <summary>Sets how many bytes from the client are still in memory. False if there is no room for them.</summary>
@@ -138,7 +152,26 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
         TrySet(ref _watches, count * Math.Max(MemoryShare.WatchBytes, rangeBytes));
 
     /// <summary>The call has read so many bytes of its body, so they no longer count with its stream.</summary>
-    public void Read(long bytes) => _streams?.Read(_stream, bytes);
+    public void Read(long bytes)
+    {
+        _streams?.Read(_stream, bytes);
+        if (_ahead is not null)
+        {
+            TryAddUnread(-bytes);
+        }
+    }
+
+    /// <summary>Counts bytes of the body that wait for the call. False if there is no room for them.</summary>
+    public bool TryAddUnread(long bytes)
+    {
+        lock (_lock)
+        {
+            var sum = _unreadBytes + bytes;
+            var hasRoom = TrySet(ref _unread, sum > LeanCall.SmallBytes ? sum : 0);
+            _unreadBytes = hasRoom ? sum : _unreadBytes;
+            return hasRoom;
+        }
+    }
 
     private bool TrySet(ref long part, long wanted)
     {
@@ -154,7 +187,8 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
                 return true;
             }
 
-            var bytes = CallMemory.BytesPerCall + _headers + _request + _answer + _list + _watches - part + wanted;
+            var parts = _headers + _unread + _request + _answer + _list + _watches;
+            var bytes = CallMemory.BytesPerCall + parts - part + wanted;
 
             if (bytes > _taken && !memory.TryTake(address, bytes - _taken))
             {
@@ -231,7 +265,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
         {
             _shown = result.Buffer;
             share.Read(_shown.Length - LeftBytes);
-            if (!share.TryHold(_shown.Length))
+            if (share._ahead is { HasNoRoom: true } || !share.TryHold(_shown.Length))
             {
                 throw EtcdErrors.TooManyRequests();
             }

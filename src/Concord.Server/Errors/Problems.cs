@@ -7,6 +7,9 @@ namespace Concord.Server.Errors;
 /// </summary>
 internal static class Problems
 {
+    /// <summary>An error may quote a part of the request. As JSON, a long one would take many times its size.</summary>
+    private const int CharactersMax = 8192;
+
     public static ProblemHttpResult Of(int status, string code, string message, string field, string remedy) =>
         Of(
             status,
@@ -28,9 +31,15 @@ internal static class Problems
         Dictionary<string, object?> extensions
     ) =>
         TypedResults.Problem(
-            detail: message,
+            detail: Shorten(message),
             statusCode: status,
             title: code.Replace('_', ' '),
-            extensions: extensions
+            extensions: extensions.ToDictionary(
+                static pair => pair.Key,
+                static pair => pair.Value is string text ? Shorten(text) : pair.Value
+            )
         );
+
+    /// <summary>Cuts the text of an error that is too long to be read.</summary>
+    public static string Shorten(string text) => text.Length <= CharactersMax ? text : text[..CharactersMax] + "...";
 }

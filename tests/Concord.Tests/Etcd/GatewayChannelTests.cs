@@ -1,7 +1,10 @@
 using System.Net;
+using System.Text;
+using Concord.Protocol.Etcd;
 using Concord.Server.Etcd.Json;
 using Concord.Server.Http.InProcess;
 using Concord.Tests.Auth;
+using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Etcd;
@@ -28,5 +31,56 @@ public sealed class GatewayChannelTests
         );
 
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task Requests_that_their_call_does_not_read_do_not_stop_other_calls()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        ending.CancelAfter(TimeSpan.FromMinutes(1));
+        var invoker = server.Server.Services.GetRequiredService<GatewayChannel>().Invoker;
+        var plain = Marshallers.Create<byte[]>(static bytes => bytes, static bytes => bytes);
+        var method = new Method<byte[], byte[]>(
+            MethodType.DuplexStreaming,
+            "grpc.reflection.v1.ServerReflection",
+            "ServerReflectionInfo",
+            plain,
+            plain
+        );
+        byte[] request = [0x22, 15, .. "etcdserverpb.KV"u8];
+        using var unread = invoker.AsyncDuplexStreamingCall(method, null, new(cancellationToken: ending.Token));
+
+        // Nobody takes these answers, so the call stops reading. More than the window of the connection follows.
+        for (var i = 0; i < 1000; i++)
+        {
+            await unread.RequestStream.WriteAsync(request, ending.Token);
+        }
+
+        await unread.RequestStream.WriteAsync(new byte[2 << 20], ending.Token);
+
+        var put = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") };
+        Assert.NotNull((await server.Kv(invoker).PutAsync(put, cancellationToken: ending.Token)).Header);
+    }
+
+    [Theory]
+    [InlineData("POST", "/v3/kv/put", """{"lease":"#"}""")]
+    [InlineData("PUT", "/v1/services/a/instances/b", """{"#":1}""")]
+    [InlineData("PUT", "/v1/services/a/instances/b", """{"metadata":{"#":null}}""")]
+    public async Task An_error_does_not_quote_a_long_text_whole(string method, string path, string body)
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient();
+        var text = body.Replace("#", new string('x', 500_000), StringComparison.Ordinal);
+        using var request = new HttpRequestMessage(new(method), server.Url + path)
+        {
+            Content = new StringContent(text, Encoding.UTF8, "application/json"),
+        };
+
+        using var answer = await http.SendAsync(request, cancellation);
+
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.InRange((await answer.Content.ReadAsByteArrayAsync(cancellation)).Length, 1, 30_000);
     }
 }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
 using Concord.Server.Configs.Model;
+using Concord.Server.Errors;
 
 namespace Concord.Server.Configs.Rest;
 
@@ -26,7 +27,7 @@ internal static partial class JsonBody
         }
         catch (JsonException e)
         {
-            var field = e.Path is { Length: > 2 } path ? path[2..] : "body";
+            var field = e.Path is { Length: > 2 } path ? Problems.Shorten(path)[2..] : "body";
             throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.InvalidRequest,
@@ -83,7 +84,7 @@ internal static partial class JsonBody
     {
         if (UnknownMember().Match(e.Message) is { Success: true } member)
         {
-            return $"there is no member '{member.Groups["name"].Value}'.";
+            return $"there is no member '{ConfigNames.Shorten(member.Groups["name"].Value)}'.";
         }
 
         if (WrongKind().Match(e.Message) is { Success: true } kind)

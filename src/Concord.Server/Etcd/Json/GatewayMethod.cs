@@ -88,11 +88,9 @@ internal class GatewayMethod
         }
         catch (Exception error) when (error is JsonException or InvalidJsonException or InvalidProtocolBufferException)
         {
+            var reason = Problems.Shorten(error.Message);
             await exchange.FailAsync(
-                new(
-                    StatusCode.InvalidArgument,
-                    $"The request is not the JSON of a {_method.InputType.Name}: {error.Message}"
-                )
+                new(StatusCode.InvalidArgument, $"The request is not the JSON of a {_method.InputType.Name}: {reason}")
             );
         }
         catch (Exception error)
