@@ -40,6 +40,13 @@ internal readonly record struct ConfigValue(string Text, ScalarKind Kind, int Li
 /// </summary>
 internal sealed class ConfigNode(string name)
 {
+    /// <summary>
+    /// A single child. A dictionary takes three times the memory of a node, and in a tree with many more groups than
+    /// values, most groups have one child.
+    /// </summary>
+    private ConfigNode? _only;
+
+    /// <summary>Null while there are fewer than two children.</summary>
     private Dictionary<string, ConfigNode>? _children;
 
     /// <summary>The name as written. In a merged tree, it is the spelling of the highest layer.</summary>
@@ -51,28 +58,28 @@ internal sealed class ConfigNode(string name)
     public bool IsList { get; set; }
 
     /// <summary>True for an empty object, an empty list, and an XML element without content.</summary>
-    public bool IsEmpty => Value is null && (_children is null || _children.Count == 0);
+    public bool IsEmpty => Value is null && _only is null && _children is null;
 
     /// <summary>In the order of the document.</summary>
-    public IReadOnlyCollection<ConfigNode> Children => _children?.Values ?? (IReadOnlyCollection<ConfigNode>)[];
+    public IReadOnlyCollection<ConfigNode> Children =>
+        _children?.Values ?? (IReadOnlyCollection<ConfigNode>)(_only is null ? [] : [_only]);
 
     /// <summary>How many groups and values there are at and below this place.</summary>
     public int Nodes => 1 + Children.Sum(static child => child.Nodes);
 
     public bool TryGet(string name, [NotNullWhen(true)] out ConfigNode? child)
     {
-        child = null;
-        return _children is not null && _children.TryGetValue(name, out child);
+        child = IsOnly(name) ? _only : _children?.GetValueOrDefault(name);
+        return child is not null;
     }
 
     /// <summary>Returns the child with this name. Creates it if it does not exist.</summary>
     public ConfigNode Child(string name)
     {
-        _children ??= new(StringComparer.OrdinalIgnoreCase);
-        if (!_children.TryGetValue(name, out var child))
+        if (!TryGet(name, out var child))
         {
             child = new(name);
-            _children.Add(name, child);
+            Replace(child);
         }
 
         return child;
@@ -81,12 +88,20 @@ internal sealed class ConfigNode(string name)
     /// <summary>Puts a child in the place of the one with the same name, if there is one.</summary>
     public void Replace(ConfigNode child)
     {
-        _children ??= new(StringComparer.OrdinalIgnoreCase);
-        _children.Remove(child.Name);
-        _children.Add(child.Name, child);
+        if (_children is null && (_only is null || IsOnly(child.Name)))
+        {
+            _only = child;
+            return;
+        }
+
+        _children ??= new(StringComparer.OrdinalIgnoreCase) { [_only!.Name] = _only };
+        _children[child.Name] = child;
+        _only = null;
     }
 
     /// <summary>The value of an empty place: <c>{}</c> or <c>[]</c>.</summary>
     public ConfigValue Emptiness(int layer = 0) =>
         new("", IsList ? ScalarKind.EmptyList : ScalarKind.EmptyObject, 0, 0, layer);
+
+    private bool IsOnly(string child) => child.Equals(_only?.Name, StringComparison.OrdinalIgnoreCase);
 }

@@ -115,8 +115,9 @@ internal static partial class DraftReferences
             state.Rights.MayRead(path) && state.Head(path) is { } head && state.Document(head) is { } published
                 ? Unresolved(path, Views(state, path, published, isAlone: true))
                 : [];
+        var keys = known.Select(static problem => problem.Key).ToHashSet();
         return Unresolved(path, Views(state, path, document, isAlone: true))
-            .Find(problem => !known.Exists(old => old.Key == problem.Key));
+            .Find(problem => !keys.Contains(problem.Key));
     }
 
     /// <summary>The references of a document that cannot be resolved in at least one view.</summary>

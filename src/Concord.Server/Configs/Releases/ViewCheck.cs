@@ -72,7 +72,7 @@ internal sealed class ViewCheck(
     {
         if (TrafficDocuments.IsJudged(view.Key.Application))
         {
-            var judged = sight.MaySeeAll(view) ? view : WithoutHiddenTargets(after, view.Key);
+            var judged = WithoutHiddenTargets(view);
             if (!TrafficCheck.IsValid(judged) && TrafficCheck.HasValidRules(WithoutHiddenTargets(before, view.Key)))
             {
                 TrafficCheck.View(null, judged, Seen(view), sight, Removed);
@@ -185,7 +185,7 @@ internal sealed class ViewCheck(
     /// </remarks>
     private ResolvedView CheckLost(ResolvedView view)
     {
-        var seen = sight.MaySeeAll(view) ? view : WithoutHiddenTargets(after, view.Key);
+        var seen = WithoutHiddenTargets(view);
         var lost = FilledIn(before, [.. seen.Problems.Where(static problem => problem.Layer >= 0)])
             .GroupBy(problem => seen.Layers.Layers[problem.Layer].Head.Path)
             .SelectMany(inOne =>
@@ -209,6 +209,9 @@ internal sealed class ViewCheck(
             return broken.FindAll(problem => worked.Contains(problem.Key));
         }
     }
+
+    private ResolvedView WithoutHiddenTargets(ResolvedView view) =>
+        sight.MaySeeAll(view) ? view : view.Hiding(sight.MaySee, sight.IsForeign);
 
     private ResolvedView WithoutHiddenTargets(ConfigState state, ViewKey key) =>
         ResolvedView.Of(state, key, sight.MaySee, sight.IsForeign);
@@ -266,8 +269,7 @@ internal sealed class ViewCheck(
             );
     }
 
-    private ResolvedView Seen(ResolvedView view) =>
-        sight.MaySeeAll(view) ? view : ResolvedView.Of(after, view.Key, sight.MaySee);
+    private ResolvedView Seen(ResolvedView view) => sight.MaySeeAll(view) ? view : view.Hiding(sight.MaySee);
 
     private void RefuseAny(ResolvedView view, ResolvedView seen, List<ViewProblem> fresh)
     {

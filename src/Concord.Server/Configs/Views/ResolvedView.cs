@@ -98,6 +98,9 @@ internal sealed class ResolvedView
     /// </summary>
     public string TextVersion => TextOf(Version);
 
+    /// <summary>So many of the first problems do not depend on how references are filled in.</summary>
+    private int ProblemsOfMerge { get; init; }
+
     public static string TextOf(string version) =>
         version.Length > TextVersionDigits ? version[..TextVersionDigits] : version;
 
@@ -155,6 +158,37 @@ internal sealed class ResolvedView
             );
         }
 
+        return FilledIn(key, layers, tree, flat, problems, maySee, isForeign);
+    }
+
+    /// <summary>
+    /// The same view, with references that must not lead to hidden keys. It shares the tree and the keys, because the
+    /// check of a release keeps both views at once.
+    /// </summary>
+    /// <param name="maySee">False for the configurations that are hidden.</param>
+    /// <param name="isForeign">True for the configurations that may refer to hidden ones anyway.</param>
+    public ResolvedView Hiding(Func<ConfigPath, bool> maySee, Func<ConfigPath, bool>? isForeign = null) =>
+        FilledIn(
+            Key,
+            Layers,
+            Tree,
+            [.. Settings.Select(static setting => new FlatSetting(setting.Key, setting.Raw))],
+            [.. Problems.Take(ProblemsOfMerge)],
+            maySee,
+            isForeign
+        );
+
+    private static ResolvedView FilledIn(
+        ViewKey key,
+        ViewLayers layers,
+        ConfigNode tree,
+        List<FlatSetting> flat,
+        List<ViewProblem> problems,
+        Func<ConfigPath, bool>? maySee,
+        Func<ConfigPath, bool>? isForeign
+    )
+    {
+        var problemsOfMerge = problems.Count;
         var (values, unresolved) = Interpolation.Resolve(
             flat,
             maySee is null ? null : layers.Layers.Select(layer => !maySee(layer.Head.Path)).ToList(),
@@ -182,7 +216,7 @@ internal sealed class ResolvedView
             );
         }
 
-        return new(key, layers, tree, settings, bytes, problems);
+        return new(key, layers, tree, settings, bytes, problems) { ProblemsOfMerge = problemsOfMerge };
     }
 
     /// <summary>

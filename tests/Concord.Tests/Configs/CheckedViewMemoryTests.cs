@@ -1,0 +1,57 @@
+using Concord.Server.Configs.Documents;
+using Concord.Server.Configs.Model;
+using Concord.Server.Configs.Views;
+
+namespace Concord.Tests.Configs;
+
+/// <summary>The check of a release keeps several views at once, and each may have 200,000 groups and values.</summary>
+public sealed class CheckedViewMemoryTests
+{
+    [Fact]
+    public void A_group_with_one_child_takes_little_memory()
+    {
+        const int Groups = 10_000;
+        var node = new ConfigNode("").Child("a");
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        for (var i = 0; i < Groups; i++)
+        {
+            node = node.Child("a");
+        }
+
+        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Groups, 1, 120);
+    }
+
+    [Fact]
+    public void A_replaced_child_keeps_its_place()
+    {
+        var node = new ConfigNode("");
+        node.Child("b");
+
+        node.Replace(new("B"));
+        Assert.Same(Assert.Single(node.Children), node.Child("b"));
+        node.Child("a");
+        node.Replace(new("b"));
+
+        Assert.Equal(["b", "a"], node.Children.Select(static child => child.Name));
+    }
+
+    [Fact]
+    public async Task A_view_with_hidden_keys_shares_the_tree_of_the_whole_view()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/default", "secret=1");
+        await centre.ReleaseAsync("shop/prod", "a=${secret}\nb=${c}\nc=2");
+        var whole = centre.View("shop", "prod");
+
+        var hiding = whole.Hiding(MaySee);
+
+        var expected = ResolvedView.Of(centre.Store.State(), whole.Key, MaySee);
+        Assert.Same(whole.Tree, hiding.Tree);
+        Assert.Equal(expected.Settings, hiding.Settings);
+        Assert.Equal(Assert.Single(expected.Problems), Assert.Single(hiding.Problems));
+        Assert.Empty(hiding.Hiding(static _ => true).Problems);
+
+        static bool MaySee(ConfigPath path) => path.Environment == "prod";
+    }
+}
