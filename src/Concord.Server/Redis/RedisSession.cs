@@ -221,7 +221,7 @@ internal sealed class RedisSession(
                 var answer = command.Run(this, new(arguments), Reply);
                 if (_needsPlace)
                 {
-                    answer = await InPlaceAsync(() => command.Run(this, new(arguments), Reply)).ConfigureAwait(false);
+                    answer = await InPlaceAsync(() => RunOrGiveWay(command, new(arguments))).ConfigureAwait(false);
                 }
 
                 await WaitPinnedAsync(answer).ConfigureAwait(false);
@@ -448,9 +448,22 @@ internal sealed class RedisSession(
 
     private async ValueTask RunAgainAsync(RedisCommand command, Arguments arguments)
     {
-        var answer = await InPlaceAsync(() => command.Run(this, arguments, Reply)).ConfigureAwait(false);
+        var answer = await InPlaceAsync(() => RunOrGiveWay(command, arguments)).ConfigureAwait(false);
         Tracking.Caching = null;
         await answer.ConfigureAwait(false);
+    }
+
+    /// <summary>A command that is ended for taking too long has not begun its answer yet.</summary>
+    private ValueTask RunOrGiveWay(RedisCommand command, Arguments arguments)
+    {
+        try
+        {
+            return command.Run(this, arguments, Reply);
+        }
+        catch (StoreException e)
+        {
+            return ConnectionCommands.Refuse(Reply, $"ERR {e.Message}");
+        }
     }
 
     /// <summary>The place is given back when the work returns, so none is held while an answer waits.</summary>

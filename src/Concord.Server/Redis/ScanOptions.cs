@@ -1,5 +1,6 @@
 using System.Globalization;
 using Concord.Resp;
+using Concord.Server.Configs.Model;
 
 namespace Concord.Server.Redis;
 
@@ -65,7 +66,12 @@ internal sealed record ScanOptions(bool IsFirst, byte[]? Pattern, string? Type)
         return options;
     }
 
-    public bool Matches(ReadOnlySpan<byte> text) => Pattern is null || GlobPattern.Matches(Pattern, text);
+    public bool Matches(ReadOnlySpan<byte> text)
+    {
+        // A long pattern and many long names take seconds, and other clients may wait for the place.
+        LongWork.Step();
+        return Pattern is null || GlobPattern.Matches(Pattern, text);
+    }
 
     /// <summary>Begins the last answer of a scan. This many values follow.</summary>
     public static void WriteEnd(ReplyWriter reply, int count)

@@ -1,4 +1,6 @@
+using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Push;
+using Concord.Server.Redis;
 using Concord.Server.Settings;
 using Concord.Tests.Client;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,6 +43,16 @@ public sealed class PlaceTests
         Assert.False(asking.IsCompleted);
         places.Leave();
         Assert.Equal(answer, await asking);
+    }
+
+    [Fact]
+    public void A_search_can_be_ended_before_each_name()
+    {
+        var options = new ScanOptions(IsFirst: true, "*a"u8.ToArray(), null);
+
+        Assert.Throws<TimeoutException>(() =>
+            LongWork.Run(() => options.Matches("b"u8), static () => throw new TimeoutException())
+        );
     }
 
     [Fact]
