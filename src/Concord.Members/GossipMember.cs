@@ -33,6 +33,9 @@ public sealed class GossipMember : IAsyncDisposable
     /// <summary>How many members are asked about keys at the same time.</summary>
     private const int KeyringAtOnce = 16;
 
+    /// <summary>A real one is far shorter. The text is copied for each member, and errors and logs quote it.</summary>
+    private const int FingerprintCharactersMax = 128;
+
     /// <summary>
     /// For this many milliseconds after its start, a server learns of earlier deaths. That is enough to find the other
     /// servers, which may be starting too.
@@ -48,6 +51,9 @@ public sealed class GossipMember : IAsyncDisposable
     private readonly GossipLog _log;
     private readonly ConcurrentDictionary<string, MemberState> _members = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<object, ChannelWriter<GossipEvent>> _readers = [];
+
+    /// <summary>Has an item while a call asks the members about keys. Each such call opens several sockets.</summary>
+    private readonly Channel<bool> _keyringTurn = Channel.CreateBounded<bool>(1);
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource<bool> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource<GossipEvent.JoinFinished>? _joining;
@@ -248,6 +254,11 @@ public sealed class GossipMember : IAsyncDisposable
             throw new KeyringException("gossip is not encrypted; start all members with --gossip-key-file");
         }
 
+        if (fingerprint is { Length: > FingerprintCharactersMax })
+        {
+            throw new KeyringException("the fingerprint is too long; 'concord keyring list' shows those of the keys");
+        }
+
         if (operation is KeyringOperation.Use or KeyringOperation.Remove)
         {
             // Checked here first, so that a wrong fingerprint is reported before other members are asked.
@@ -354,6 +365,24 @@ public sealed class GossipMember : IAsyncDisposable
     }
 
     private async Task<IReadOnlyList<KeyringResult>> EverywhereAsync(
+        KeyringOperation operation,
+        GossipKey? key,
+        string fingerprint,
+        CancellationToken cancellation
+    )
+    {
+        await _keyringTurn.Writer.WriteAsync(true, cancellation).ConfigureAwait(false);
+        try
+        {
+            return await AskAllAsync(operation, key, fingerprint, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _keyringTurn.Reader.TryRead(out _);
+        }
+    }
+
+    private async Task<IReadOnlyList<KeyringResult>> AskAllAsync(
         KeyringOperation operation,
         GossipKey? key,
         string fingerprint,

@@ -64,6 +64,22 @@ public sealed class KeyRotationTests : IDisposable
         await group.UntilAsync(() => group[0].Traffic.Refused(PacketRefusal.Seal) > 0, "it is counted");
     }
 
+    [Theory]
+    [InlineData(KeyringOperation.List)]
+    [InlineData(KeyringOperation.Use)]
+    [InlineData(KeyringOperation.Remove)]
+    public async Task A_long_fingerprint_is_neither_sent_nor_quoted(KeyringOperation operation)
+    {
+        var key = GossipKey.Generate();
+        await using var group = await RealGroup.StartAsync(2, i => File(i, key));
+
+        var error = await Assert.ThrowsAsync<KeyringException>(() =>
+            group[0].KeyringAsync(operation, null, new string('x', 1000), RealGroup.Patience)
+        );
+
+        Assert.Contains("too long", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_change_that_would_cut_members_off_is_not_begun()
     {
