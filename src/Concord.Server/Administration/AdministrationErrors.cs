@@ -1,4 +1,5 @@
 using Concord.Protocol.V1;
+using Concord.Server.Errors;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -78,7 +79,7 @@ internal static class AdministrationErrors
 
     public static RpcException Make(StatusCode status, string code, string message, string remedy = "") =>
         new(
-            new Status(status, message),
+            new Status(status, Problems.Shorten(message)),
             new Metadata
             {
                 {
@@ -86,7 +87,7 @@ internal static class AdministrationErrors
                     new ErrorDetail
                     {
                         Code = code,
-                        Message = message,
+                        Message = Problems.Shorten(message),
                         Remedy = remedy,
                     }.ToByteArray()
                 },

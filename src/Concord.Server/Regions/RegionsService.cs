@@ -4,6 +4,7 @@ using Concord.Server.Administration;
 using Concord.Server.Auth;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Rpc;
+using Concord.Server.Errors;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -248,7 +249,8 @@ internal sealed class RegionsService(
     private static RpcException Unknown(string name) =>
         Invalid($"There is no region '{name}'. See 'concord region list'.");
 
-    private static RpcException Invalid(string message) => new(new(StatusCode.InvalidArgument, message));
+    private static RpcException Invalid(string message) =>
+        new(new(StatusCode.InvalidArgument, Problems.Shorten(message)));
 
     private static Region Of(RegionAddition region) => new(region.Name, [.. region.Urls], region.User, region.Password);
 

@@ -4,6 +4,7 @@ using Concord.Protocol.Etcd;
 using Concord.Server.Etcd.Json;
 using Concord.Server.Http.InProcess;
 using Concord.Tests.Auth;
+using Concord.Tests.Client;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -61,6 +62,61 @@ public sealed class GatewayChannelTests
 
         var put = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") };
         Assert.NotNull((await server.Kv(invoker).PutAsync(put, cancellationToken: ending.Token)).Header);
+    }
+
+    [Fact]
+    public async Task A_large_value_does_not_wait_for_all_calls_of_another_address()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        ending.CancelAfter(TimeSpan.FromMinutes(1));
+        var channel = server.Server.Services.GetRequiredService<GatewayChannel>();
+        var put = new PutRequest
+        {
+            Key = Google.Protobuf.ByteString.CopyFromUtf8("a"),
+            Value = Google.Protobuf.ByteString.CopyFrom(new byte[GatewayRange.LargeBytes]),
+        };
+        await server.Kv(channel.Invoker).PutAsync(put, cancellationToken: ending.Token);
+        var crowd = Enumerable.Range(0, 100).Select(_ => channel.LargeTexts.EnterAsync("crowd", ending.Token)).ToList();
+        using var http = new HttpClient();
+        using var body = new StringContent("""{"key":"YQ=="}""", Encoding.UTF8, "application/json");
+
+        var reading = http.PostAsync(new Uri(server.Url + "/v3/kv/range"), body, ending.Token);
+        await Wait.UntilAsync(() => channel.LargeTexts.HasWaitingBesides("crowd"), "the range waits");
+
+        channel.LargeTexts.Leave();
+        channel.LargeTexts.Leave();
+
+        using var answer = await reading;
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        Assert.False(crowd[^1].IsCompleted);
+    }
+
+    [Fact]
+    public async Task An_error_about_members_or_regions_does_not_quote_a_long_text_whole()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var server = await AuthServer.StartAsync();
+        var text = new string('x', 500_000);
+        var add = new Protocol.V1.ReconfigureRequest();
+        add.Add.AddRange([new() { PeerUrls = { text } }]);
+
+        Task[] calls =
+        [
+            new Protocol.V1.Cluster.ClusterClient(server.Anonymous)
+                .ReconfigureAsync(add, cancellationToken: cancellation)
+                .ResponseAsync,
+            new Protocol.V1.Regions.RegionsClient(server.Anonymous)
+                .ChangeRegionsAsync(new() { Remove = text }, cancellationToken: cancellation)
+                .ResponseAsync,
+        ];
+
+        foreach (var call in calls)
+        {
+            var error = await Assert.ThrowsAsync<RpcException>(() => call);
+            Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
+            Assert.InRange(error.Status.Detail.Length, 1, 10_000);
+        }
     }
 
     [Theory]

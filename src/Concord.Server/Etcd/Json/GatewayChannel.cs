@@ -1,3 +1,4 @@
+using Concord.Checks;
 using Concord.Server.Http.InProcess;
 using Concord.Server.Settings;
 using Grpc.Core;
@@ -27,6 +28,12 @@ internal sealed class GatewayChannel : IDisposable
     /// the middle of it, and the reason would be lost.
     /// </summary>
     public int RequestBytesMax { get; }
+
+    /// <summary>
+    /// A large value is in memory several times while it is converted to text. Client addresses take turns, because
+    /// one of them may have many calls that it does not read.
+    /// </summary>
+    public FairPlaces LargeTexts { get; } = new(MemoryShare.LargeTexts(ProcessLimits.MemoryBytes));
 
     public CallInvoker Invoker => field ??= _channel.CreateCallInvoker();
 

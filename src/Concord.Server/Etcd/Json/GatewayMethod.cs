@@ -72,7 +72,7 @@ internal class GatewayMethod
                 : SendAsync(single, call.RequestStream, ended);
             try
             {
-                await ReceiveAsync(exchange, call, ended.Token);
+                await ReceiveAsync(exchange, call, ForwardedClient.AddressOf(http), ended.Token);
             }
             finally
             {
@@ -222,6 +222,7 @@ internal class GatewayMethod
     protected virtual async Task AnswerAsync(
         IGatewayExchange exchange,
         AsyncDuplexStreamingCall<IMessage, IMessage> call,
+        string address,
         CancellationToken cancellation
     )
     {
@@ -234,12 +235,13 @@ internal class GatewayMethod
     private async Task ReceiveAsync(
         IGatewayExchange exchange,
         AsyncDuplexStreamingCall<IMessage, IMessage> call,
+        string address,
         CancellationToken cancellation
     )
     {
         try
         {
-            await AnswerAsync(exchange, call, cancellation);
+            await AnswerAsync(exchange, call, address, cancellation);
         }
         catch (RpcException error)
             when (error.StatusCode == StatusCode.Cancelled && cancellation.IsCancellationRequested)

@@ -1,6 +1,6 @@
 using System.Text;
+using Concord.Checks;
 using Concord.Protocol.Etcd;
-using Concord.Server.Settings;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -32,15 +32,15 @@ internal sealed class GatewayRange(GatewayChannel channel)
     /// <summary>How many times a large value is in memory on its way to the gateway.</summary>
     public const int Copies = 4;
 
-    /// <summary>A client that reads slowly delays the others for at most this time.</summary>
+    /// <summary>A call whose client reads slowly keeps its turn for at most this time.</summary>
     private static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>A value is in memory several times while it is converted to text.</summary>
-    private static readonly SemaphoreSlim Turns = new(MemoryShare.LargeTexts(ProcessLimits.MemoryBytes));
+    private readonly FairPlaces _turns = channel.LargeTexts;
 
     protected override async Task AnswerAsync(
         IGatewayExchange exchange,
         AsyncDuplexStreamingCall<IMessage, IMessage> call,
+        string address,
         CancellationToken cancellation
     )
     {
@@ -57,7 +57,7 @@ internal sealed class GatewayRange(GatewayChannel channel)
             var writing =
                 chunk.CalculateSize() < LargeBytes
                     ? exchange.AnswerAsync(Text(start, chunk, any), chunk.Header is not null, cancellation)
-                    : WriteLargeAsync(exchange, start, chunk, any, cancellation);
+                    : WriteLargeAsync(exchange, address, start, chunk, any, cancellation);
             any |= chunk.Kvs.Count > 0;
             await writing;
         }
@@ -83,15 +83,16 @@ internal sealed class GatewayRange(GatewayChannel channel)
         return json.ToString();
     }
 
-    private static async Task WriteLargeAsync(
+    private async Task WriteLargeAsync(
         IGatewayExchange exchange,
+        string address,
         string start,
         RangeResponse chunk,
         bool any,
         CancellationToken cancellation
     )
     {
-        await Turns.WaitAsync(cancellation);
+        await _turns.EnterAsync(address, cancellation);
         Task writing;
         try
         {
@@ -100,7 +101,7 @@ internal sealed class GatewayRange(GatewayChannel channel)
         }
         finally
         {
-            Turns.Release();
+            _turns.Leave();
         }
 
         await writing;
