@@ -23,6 +23,31 @@ public sealed class CheckedViewMemoryTests
     }
 
     [Fact]
+    public void Problems_copy_neither_their_keys_nor_their_circles()
+    {
+        const int Keys = 1_100;
+        var group = new string('g', 400);
+        var document = new ConfigDocument(
+            ConfigFormat.Properties,
+            $"p={group}\n"
+                + string.Concat(
+                    Enumerable.Range(0, Keys).Select(i => $"{group}.{i}=${{${{p}}:{(i / 11 * 11) + ((i + 1) % 11)}}}\n")
+                )
+        );
+
+        var (_, problems) = Interpolation.Resolve(FlatSettings.Of(document.Parse("application")));
+
+        var reasons = problems
+            .Select(static problem => problem.Reason)
+            .Distinct<string>(ReferenceEqualityComparer.Instance);
+        Assert.Equal(Keys, problems.Count);
+        Assert.InRange(reasons.Sum(static reason => reason.Length) / Keys, 1, 100);
+        Assert.All(problems, static problem =>
+            Assert.StartsWith($"{problem.Key}: it refers to itself: ", problem.Message, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public void A_replaced_child_keeps_its_place()
     {
         var node = new ConfigNode("");

@@ -88,11 +88,11 @@ internal sealed class ViewCheck(
         CheckImports(view);
         if (view.Problems.Count > 0)
         {
-            var known = ResolvedView.Of(before, key).Problems.Select(static problem => problem.Message).ToHashSet();
+            var known = ProblemsOf(ResolvedView.Of(before, key));
             var fresh = view.Problems.Where(problem =>
                 known.Count == 0
                     ? problem.Layer < 0 || view.Layers.Layers[problem.Layer].Head.Path.Application == key.Application
-                    : problem.Code == ConfigErrorCode.UnknownImport && !known.Contains(problem.Message)
+                    : problem.Code == ConfigErrorCode.UnknownImport && !known.Contains(problem.Identity)
             );
             RefuseAny(view, Seen(view), [.. fresh]);
         }
@@ -230,11 +230,11 @@ internal sealed class ViewCheck(
 
         if (view.Problems.Count > 0)
         {
-            var known = ResolvedView.Of(before, key).Problems.Select(static problem => problem.Message).ToHashSet();
+            var known = ProblemsOf(ResolvedView.Of(before, key));
             // The publisher is not responsible for readers of an environment that does not exist.
             var fresh = view
                 .Problems.Where(problem =>
-                    problem.Code != ConfigErrorCode.UnknownEnvironment && !known.Contains(problem.Message)
+                    problem.Code != ConfigErrorCode.UnknownEnvironment && !known.Contains(problem.Identity)
                 )
                 .ToList();
             RefuseAny(view, seen, fresh);
@@ -271,17 +271,20 @@ internal sealed class ViewCheck(
 
     private ResolvedView Seen(ResolvedView view) => sight.MaySeeAll(view) ? view : view.Hiding(sight.MaySee);
 
+    private static HashSet<(string Key, string Reason)> ProblemsOf(ResolvedView view) =>
+        [.. view.Problems.Select(static problem => problem.Identity)];
+
     private void RefuseAny(ResolvedView view, ResolvedView seen, List<ViewProblem> fresh)
     {
         if (fresh.Count > 0)
         {
+            var visible = ProblemsOf(seen);
+
             // The problem of an import belongs to no layer, and its text names the environment.
             var shown =
                 ReferenceEquals(seen, view) && sight.KnowsEnvironment(view)
                     ? fresh
-                    : fresh.FindAll(problem =>
-                        MaySee(seen, problem) && seen.Problems.Any(other => other.Message == problem.Message)
-                    );
+                    : fresh.FindAll(problem => MaySee(seen, problem) && visible.Contains(problem.Identity));
             throw shown.Count > 0 ? Refuse(view, shown) : Unseen(fresh[0].Code, Removed());
         }
     }
@@ -326,11 +329,14 @@ internal sealed class ViewCheck(
             }
         }
 
-        HashSet<string> FailedBefore(Func<ConfigPath, bool>? maySee) =>
-            ResolvedView
-                .Of(before, seen.Key, maySee)
-                .Problems.Select(static problem => problem.Key)
-                .ToHashSet(KeyText.Identity);
+        // It keeps the keys of this view, because those of the earlier one would be further copies.
+        HashSet<string> FailedBefore(Func<ConfigPath, bool>? maySee)
+        {
+            var failed = problems.Select(static problem => problem.Key).ToHashSet(KeyText.Identity);
+            var earlier = ResolvedView.Of(before, seen.Key, maySee).Problems;
+            failed.IntersectWith(earlier.Select(static problem => problem.Key));
+            return failed;
+        }
     }
 
     /// <summary>

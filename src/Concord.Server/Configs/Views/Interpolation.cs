@@ -5,8 +5,18 @@ using Concord.Server.Configs.Model;
 namespace Concord.Server.Configs.Views;
 
 /// <summary>A value that could not be resolved in a view. It keeps its text as written.</summary>
-internal sealed record ViewProblem(string Key, int Layer, int Line, ConfigErrorCode Code, string Message)
+/// <param name="Reason">The message without the key of a setting. Several problems may share it.</param>
+internal sealed record ViewProblem(string Key, int Layer, int Line, ConfigErrorCode Code, string Reason)
 {
+    /// <summary>It is made on demand, because each key of a view may have a problem, and few are shown.</summary>
+    public string Message => IsOfSetting ? $"{Key}: {Reason}" : Reason;
+
+    /// <summary>Problems with the same message have the same identity. It copies no text.</summary>
+    public (string Key, string Reason) Identity => (Key, Reason);
+
+    /// <summary>False for a problem of a whole view or document.</summary>
+    public bool IsOfSetting { get; init; }
+
     /// <summary>
     /// The hidden key that the reference leads to, directly or through other keys. Null for other problems. No error
     /// may show it.
@@ -367,14 +377,14 @@ internal sealed class Interpolation
             .ToList();
         var shown =
             chain.Count <= 12 ? string.Join(" → ", chain) : $"{string.Join(" → ", chain.Take(10))} → … → {chain[^1]}";
+
+        // Each key of a view may be in a circle, and a copy of this text for each would fill the memory.
+        var reason = $"it refers to itself: {shown}.";
         while (_frames.Count > start)
         {
-            // A circle may have all keys of the view, and a copy of its text for each would fill the memory.
             Fail(
                 ConfigErrorCode.UnresolvedReference,
-                chain.Count <= 12 || _problems.Count < ConfigLimits.ProblemsListed
-                    ? $"it refers to itself: {shown}."
-                    : "it refers to itself."
+                chain.Count <= 12 || _problems.Count < ConfigLimits.ProblemsListed ? reason : "it refers to itself."
             );
         }
     }
@@ -385,7 +395,9 @@ internal sealed class Interpolation
         var setting = _frames[^1].Setting;
         var (key, value) = _settings[setting];
         (_states[setting], _values[setting]) = (State.Failed, value.Text);
-        _problems.Add(new(key, value.Layer, value.Line, code, $"{key}: {reason}") { HiddenTarget = hiddenTarget });
+        _problems.Add(
+            new(key, value.Layer, value.Line, code, reason) { IsOfSetting = true, HiddenTarget = hiddenTarget }
+        );
         _hiddenTargets[setting] = hiddenTarget;
         _frames.RemoveAt(_frames.Count - 1);
     }

@@ -60,7 +60,7 @@ internal sealed class ResolvedView
             + (CopiesOfText * textBytes)
             + settings.Sum(ExtraBytes)
             + layers.Selectors.Sum(static selector => (long)selector.HeldBytes)
-            + problems.Sum(static problem => (long)sizeof(char) * problem.Message.Length);
+            + problems.Sum(static problem => (long)sizeof(char) * problem.Reason.Length);
     }
 
     public ViewKey Key { get; }
