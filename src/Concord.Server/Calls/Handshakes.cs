@@ -1,8 +1,11 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
+using System.Runtime.CompilerServices;
+using System.Security.Authentication;
 using Concord.Server.Http.InProcess;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace Concord.Server.Calls;
 
@@ -77,8 +80,26 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
         );
     }
 
+    /// <summary>The connection middleware after TLS.</summary>
+    public Task ServeAsync(ConnectionDelegate next, ConnectionContext connection)
+    {
+        End(connection);
+        var handshake = connection.Features.Get<Handshake>()!;
+        if (connection.Features.Get<ITlsHandshakeFeature>()?.Protocol >= SslProtocols.Tls13)
+        {
+            // This version has no second handshake.
+            handshake.Records = null;
+        }
+        else
+        {
+            connection.Transport = handshake.Records!.Observe(connection.Transport);
+        }
+
+        return handshake.Records is { HasSecondHandshake: true } ? Task.CompletedTask : next(connection);
+    }
+
     /// <summary>The handshake has succeeded or failed.</summary>
-    public void End(ConnectionContext connection)
+    private void End(ConnectionContext connection)
     {
         var handshake = connection.Features.Get<Handshake>()!;
         if (handshake.TimeLimit is { } timeLimit)
@@ -109,6 +130,9 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
 
         public bool IsOver { get; set; }
 
+        /// <summary>Null if the client cannot begin a second handshake.</summary>
+        public Tls12Records? Records { get; set; } = new();
+
         public PipeReader Input => this;
 
         public PipeWriter Output => inner.Output;
@@ -116,11 +140,13 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
         public override bool TryRead(out ReadResult result)
         {
             result = default;
-            return IsOver && _input.TryRead(out result);
+            return Records is null && _input.TryRead(out result);
         }
 
         public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
-            IsOver ? _input.ReadAsync(cancellationToken) : ReadFirstAsync(cancellationToken);
+            Records is null ? _input.ReadAsync(cancellationToken)
+            : IsOver ? ReadLaterAsync(Records, cancellationToken)
+            : ReadFirstAsync(cancellationToken);
 
         public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
 
@@ -128,11 +154,18 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
         {
             if (!_shown.IsEmpty)
             {
-                _read += _shown.Slice(_shown.Start, consumed).Length;
+                var taken = _shown.Slice(_shown.Start, consumed);
+                _read += taken.Length;
+                Records?.Follow(taken);
                 _shown = default;
             }
 
             _input.AdvanceTo(consumed, examined);
+            if (IsOver && Records is { HasSecondHandshake: true })
+            {
+                // The read fails, so the TLS library does not get these bytes.
+                throw SecondHandshake();
+            }
         }
 
         public override void CancelPendingRead() => _input.CancelPendingRead();
@@ -140,6 +173,21 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
         public override void Complete(Exception? exception = null) => _input.Complete(exception);
 
         public override ValueTask CompleteAsync(Exception? exception = null) => _input.CompleteAsync(exception);
+
+        private static IOException SecondHandshake() => new("The client has begun a second handshake.");
+
+        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+        private async ValueTask<ReadResult> ReadLaterAsync(Tls12Records records, CancellationToken cancellation)
+        {
+            if (records.IsStuck)
+            {
+                throw SecondHandshake();
+            }
+
+            var result = await _input.ReadAsync(cancellation).ConfigureAwait(false);
+            _shown = result.Buffer;
+            return result;
+        }
 
         private async ValueTask<ReadResult> ReadFirstAsync(CancellationToken cancellation)
         {

@@ -22,12 +22,6 @@ internal static class TlsListening
                 },
             }
         );
-        listen.Use(next =>
-            connection =>
-            {
-                handshakes.End(connection);
-                return next(connection);
-            }
-        );
+        listen.Use(next => connection => handshakes.ServeAsync(next, connection));
     }
 }

@@ -50,6 +50,55 @@ public sealed class HandshakeLimitTests
     }
 
     [Fact]
+    public async Task A_client_that_begins_a_second_handshake_loses_its_connection()
+    {
+        await using var server = await TlsServer.StartAsync(new() { AutoTls = true }, options =>
+            options with
+            {
+                TlsMaxVersion = 2,
+            }
+        );
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Loopback, server.Url.Port, TlsServer.Patience);
+        await using var stream = new SslStream(new NetworkStream(socket));
+        await stream.AuthenticateAsClientAsync(
+            new() { RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null },
+            TlsServer.Patience
+        );
+        using var reader = new StreamReader(stream);
+        for (var i = 0; i < 2; i++)
+        {
+            await stream.WriteAsync("GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray(), TlsServer.Patience);
+            while (!(await reader.ReadLineAsync(TlsServer.Patience))!.EndsWith("200 OK", StringComparison.Ordinal))
+            {
+                // These are the other lines of the answer before.
+            }
+        }
+
+        // Only the header of a record, so the TLS library itself has no reason to end the connection.
+        await socket.SendAsync(new byte[] { 22, 3, 3, 0, 64 }, TlsServer.Patience);
+
+        var error = await Record.ExceptionAsync(() => reader.ReadToEndAsync(TlsServer.Patience));
+        Assert.True(error is null or IOException, error?.ToString());
+    }
+
+    [Fact]
+    public void A_whole_record_without_text_after_the_handshake_is_noticed()
+    {
+        var records = new Tls12Records();
+        byte[] handshake = [22, 3, 3, 1, 0, .. new byte[256], 20, 3, 3, 0, 1, 1, 22, 3, 3, 0, 2, 22, 22];
+        foreach (var one in (byte[])[.. handshake, 23, 3, 3, 0, 2, 22])
+        {
+            records.Follow(new([one]));
+        }
+
+        Assert.False(records.IsStuck);
+        records.Follow(new([22]));
+        Assert.True(records.IsStuck);
+        Assert.False(records.HasSecondHandshake);
+    }
+
+    [Fact]
     public async Task A_handshake_without_room_waits_and_does_not_hold_up_another_address()
     {
         var time = new FakeTimeProvider();
