@@ -48,6 +48,24 @@ public sealed class CheckedViewMemoryTests
     }
 
     [Fact]
+    public void A_view_as_properties_is_not_copied_as_a_whole()
+    {
+        var group = new string('g', 500);
+        var text = string.Concat(Enumerable.Range(0, 1_000).Select(static i => $" k{i}: ${{n}}\n"));
+        var tree = new ConfigDocument(ConfigFormat.Yaml, $"{group}:\n{text}").Parse("application");
+        var settings = FlatSettings
+            .Of(tree)
+            .ConvertAll(static one => new ResolvedSetting(one.Key, one.Value.Text, one.Value));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var rendered = ViewRenderer.Render(tree, settings, ConfigFormat.Properties);
+
+        var copies = (GC.GetAllocatedBytesForCurrentThread() - before) / (double)(sizeof(char) * rendered.Length);
+        Assert.InRange(copies, 1, 7);
+        Assert.StartsWith($"{group}.k0=\\u0024{{n}}\n", rendered, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_replaced_child_keeps_its_place()
     {
         var node = new ConfigNode("");

@@ -220,12 +220,18 @@ internal sealed class ViewRenderer
     {
         var lines = new List<(string Name, ResolvedSetting Setting)>();
         Properties(root, "", null, lines);
-        return string.Concat(
-            lines
-                .GroupBy(static line => line.Name.Replace("\\", "", StringComparison.Ordinal))
-                .SelectMany(static same => same.OrderBy(static line => line.Setting.Raw.Layer))
-                .Select(static line => $"{line.Name}={PropertiesEditor.EscapeValue(line.Setting.Value)}\n")
-        );
+
+        // An array of parts is copied once. A sequence would go through growing buffers, which their pool then keeps.
+        // The parts are escaped first, because that would copy the whole document again.
+        var parts = lines
+            .GroupBy(static line => line.Name.Replace("\\", "", StringComparison.Ordinal))
+            .SelectMany(static same => same.OrderBy(static line => line.Setting.Raw.Layer))
+            .SelectMany(static line =>
+                (string[])[line.Name, "=", PropertiesEditor.EscapeValue(line.Setting.Value), "\n"]
+            )
+            .Select(ReferenceText.EscapeRendered)
+            .ToArray();
+        return string.Concat(parts);
     }
 
     private void Properties(ConfigNode node, string written, string? key, List<(string, ResolvedSetting)> lines)
