@@ -886,6 +886,25 @@ public sealed class ReleaseTests
         Assert.Equal(1, (await centre.PublishAsync("orders/prod/part1")).Plan.Number);
     }
 
+    [Fact]
+    public async Task Defaults_have_the_limit_of_a_view_even_if_the_environment_replaces_them()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod", "g0=1\ng1=1\ng2=1");
+        await centre.ReleaseAsync("shop/default/n0", Group("g0"));
+        await centre.ReleaseAsync("shop/default/n1", Group("g1"));
+
+        var error = await ConfigErrors.Of(
+            () => centre.ReleaseAsync("shop/default/n2", Group("g2")),
+            ConfigErrorCode.TooLarge,
+            "targets"
+        );
+
+        Assert.StartsWith("The view has 24000 keys", error.Message, StringComparison.Ordinal);
+
+        static string Group(string name) => string.Concat(Enumerable.Range(0, 8_000).Select(i => $"{name}.k{i}=1\n"));
+    }
+
     private static async Task ImportAsync(ConfigCentre centre)
     {
         await centre.ReleaseAsync("shared/default", "host=h\n");

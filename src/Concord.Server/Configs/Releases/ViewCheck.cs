@@ -35,7 +35,7 @@ internal sealed class ViewCheck(
 
     /// <summary>
     /// Checks an application whose own defaults change, in the environments that only defaults serve. Defaults may
-    /// leave keys to the environments, so only losses count.
+    /// leave keys to the environments, so only losses and the size count.
     /// </summary>
     /// <inheritdoc cref="Check(Scope)"/>
     public void CheckOwnDefaults(Scope scope) =>
@@ -186,6 +186,7 @@ internal sealed class ViewCheck(
     private ResolvedView CheckLost(ResolvedView view)
     {
         var seen = WithoutHiddenTargets(view);
+        CheckSize(view, seen);
         var lost = FilledIn(before, [.. seen.Problems.Where(static problem => problem.Layer >= 0)])
             .GroupBy(problem => seen.Layers.Layers[problem.Layer].Head.Path)
             .SelectMany(inOne =>
@@ -208,6 +209,21 @@ internal sealed class ViewCheck(
             worked.ExceptWith(old.Problems.Select(static problem => problem.Key));
             return broken.FindAll(problem => worked.Contains(problem.Key));
         }
+    }
+
+    /// <summary>
+    /// Higher layers can make a view small again by replacing its keys. But services that do not read those layers get
+    /// the large view. A view that was too large before may change, so that its authors can make it smaller in steps.
+    /// </summary>
+    private void CheckSize(ResolvedView view, ResolvedView seen)
+    {
+        if (TooLarge(seen) is { Count: > 0 } problems && TooLarge(WithoutHiddenTargets(before, view.Key)).Count == 0)
+        {
+            RefuseAny(view, seen, problems);
+        }
+
+        static List<ViewProblem> TooLarge(ResolvedView one) =>
+            [.. one.Problems.Where(static problem => problem is { Layer: < 0, Code: ConfigErrorCode.TooLarge })];
     }
 
     private ResolvedView WithoutHiddenTargets(ResolvedView view) =>
