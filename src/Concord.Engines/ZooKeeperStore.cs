@@ -23,7 +23,7 @@ internal sealed class ZooKeeperStore : EngineStore
     /// <summary>Blocks that nobody needs, and that may still be there.</summary>
     private readonly Queue<long> _old = [];
 
-    /// <summary>Blocks from here on are needed or in <see cref="_old"/>; -1 if that is not known.</summary>
+    /// <summary>Blocks before this one are gone or in <see cref="_old"/>; -1 if that is not known.</summary>
     private long _removed = -1;
 
     public ZooKeeperStore(ZooKeeperAddress address, string cluster, Action<VoterStoreException?> report)
@@ -106,7 +106,7 @@ internal sealed class ZooKeeperStore : EngineStore
                     return new StoreAnswer.Outdated();
                 }
 
-                await RemoveOldAsync(client, firstNeeded, timeLimit).ConfigureAwait(false);
+                await RemoveOldAsync(client, record, firstNeeded, timeLimit).ConfigureAwait(false);
                 return new StoreAnswer.Done(VersionOf(unchecked(NumberOf(version) + 1)));
             },
             stop
@@ -310,56 +310,72 @@ internal sealed class ZooKeeperStore : EngineStore
     }
 
     /// <summary>
-    /// Removes some of the blocks that nobody needs. After a snapshot there may be hundreds of thousands, and a write
-    /// must not wait for all of them. The first call lists their names, because the previous leader may have left some.
-    /// The names are listed again if another server has led meanwhile and has removed some.
+    /// Removes some of the blocks that nobody needs. After a snapshot there may be millions, and a write must not wait
+    /// for all of them. The first call finds those that the previous leader has left. They are searched again if
+    /// another server has led meanwhile and has removed some.
     /// </summary>
-    private async Task RemoveOldAsync(ZooKeeperClient client, long firstNeeded, CancellationToken cancellation)
+    private async Task RemoveOldAsync(
+        ZooKeeperClient client,
+        byte[] record,
+        long firstNeeded,
+        CancellationToken cancellation
+    )
     {
-        if (_removed < 0)
+        if (_removed >= 0 && await TryRemoveSomeAsync(client, firstNeeded, cancellation).ConfigureAwait(false))
         {
-            _old.Clear();
-            var names = await client.GetChildrenAsync(Log, cancellation).ConfigureAwait(false) ?? [];
-            foreach (var name in names)
-            {
-                var number = long.Parse(name, CultureInfo.InvariantCulture);
-                if (number < firstNeeded)
-                {
-                    _old.Enqueue(number);
-                }
-            }
-
-            _removed = firstNeeded;
+            return;
         }
 
-        for (; _removed < firstNeeded; _removed++)
+        // The names of a long log do not fit into one answer. The oldest blocks are removed first, so the count of all
+        // blocks says where the log begins.
+        var count = (await client.ExistsAsync(Log, cancellation).ConfigureAwait(false))?.Children ?? 0;
+        _removed = Math.Clamp(StoreRecord.Decode(record)!.NextBlock - count, 0, firstNeeded);
+        if (await TryRemoveSomeAsync(client, firstNeeded, cancellation).ConfigureAwait(false))
+        {
+            return;
+        }
+
+        // The log has gaps, for example because an operator has deleted some blocks.
+        var names = await client.GetChildrenAsync(Log, cancellation).ConfigureAwait(false) ?? [];
+        var numbers = names.Select(static name => long.Parse(name, CultureInfo.InvariantCulture));
+        foreach (var number in numbers.Where(number => number < firstNeeded).Order())
+        {
+            _old.Enqueue(number);
+        }
+
+        _removed = firstNeeded;
+        await TryRemoveSomeAsync(client, firstNeeded, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>False if a block is gone already. Then it is not known any more which ones are there.</summary>
+    private async Task<bool> TryRemoveSomeAsync(
+        ZooKeeperClient client,
+        long firstNeeded,
+        CancellationToken cancellation
+    )
+    {
+        for (; _removed < firstNeeded && _old.Count < DeletesMax; _removed++)
         {
             _old.Enqueue(_removed);
         }
 
-        if (_old.Count == 0)
-        {
-            return;
-        }
-
         // A transaction removes all of its nodes or none.
-        long[] some = [.. _old.Take(DeletesMax)];
-        if (
-            !await TryCommitAsync(
-                    client,
-                    [.. some.Select(number => new DeleteNode(BlockPath(number), NodeChange.AnyVersion))],
-                    cancellation
-                )
-                .ConfigureAwait(false)
-        )
+        NodeChange[] some =
+        [
+            .. _old.Take(DeletesMax).Select(number => new DeleteNode(BlockPath(number), NodeChange.AnyVersion)),
+        ];
+        if (some.Length > 0 && !await TryCommitAsync(client, some, cancellation).ConfigureAwait(false))
         {
+            _old.Clear();
             _removed = -1;
-            return;
+            return false;
         }
 
         for (var i = 0; i < some.Length; i++)
         {
             _old.Dequeue();
         }
+
+        return true;
     }
 }

@@ -1,10 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
 using Concord.Engines;
+using Concord.Mirrors;
 using Concord.Raft;
 using Concord.Raft.Stores;
 using Concord.Replica.Stores;
 using Concord.Tests.Mirrors;
+using Concord.ZooKeeper;
 
 namespace Concord.Tests.Engines;
 
@@ -168,6 +170,41 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
         }
     }
 
+    /// <summary>A few long names stand for millions of blocks.</summary>
+    [Fact]
+    public async Task A_new_leader_writes_to_a_log_whose_names_do_not_fit_into_an_answer_of_zookeeper()
+    {
+        await using var real = await RealStore.StartAsync("zookeeper", "-Xmx256m");
+        var (version, record) = await WriteBlocksAsync(real.Url, 3);
+        for (var number = 100; number < 120; number++)
+        {
+            await ChangeLogAsync(real.Url, log => new CreateNode(
+                $"{log}/{new string('0', 900_000)}{number}",
+                null,
+                AccessRule.Open
+            ));
+        }
+
+        using var store = Open(real.Url);
+        var shorter = record with { FirstBlock = 2, NextBlock = 23 };
+        Assert.IsType<StoreAnswer.Done>(await AskAsync(store, new StoreRequest.Write(version, shorter, null)));
+
+        Assert.Equal([2], await BlocksAsync(store, 3));
+    }
+
+    [Fact]
+    public async Task Old_blocks_go_although_the_log_in_zookeeper_has_gaps()
+    {
+        await using var real = await OpenAsync("zookeeper");
+        var (version, record) = await WriteBlocksAsync(real.Url, 6);
+        await ChangeLogAsync(real.Url, static log => new DeleteNode($"{log}/2", NodeChange.AnyVersion));
+
+        using var store = Open(real.Url);
+        await AskAsync(store, new StoreRequest.Write(version, record with { FirstBlock = 4 }, null));
+
+        Assert.Equal([4, 5], await BlocksAsync(store, 6));
+    }
+
     [Theory]
     [InlineData("redis")]
     [InlineData("etcd")]
@@ -313,6 +350,60 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
 
     private static Task<StoreAnswer> AskAsync(EngineStore store, StoreRequest request) =>
         store.AskAsync(request, TestContext.Current.CancellationToken);
+
+    private static async Task<(long Version, StoreRecord Record)> WriteBlocksAsync(string url, int count)
+    {
+        using var store = Open(url);
+        var record = StoreRecord.New(7, Store);
+        var done = Assert.IsType<StoreAnswer.Done>(await AskAsync(store, new StoreRequest.Write(0, record, null)));
+        for (var number = 0; number < count; number++)
+        {
+            LogEntry[] entries = [new(record.Last.Next, new(1), EntryKind.Empty, default)];
+            var block = new RaftMessage.AppendEntries(
+                new(5),
+                Store,
+                new(1),
+                record.Last,
+                record.LastTerm,
+                entries,
+                LogIndex.Zero
+            );
+            record = record.With(entries);
+            done = Assert.IsType<StoreAnswer.Done>(
+                await AskAsync(store, new StoreRequest.Write(done.Version, record, new(number, block)))
+            );
+        }
+
+        return (done.Version, record);
+    }
+
+    /// <summary>The numbers of the blocks before <paramref name="end"/> that the store has.</summary>
+    private static async Task<List<int>> BlocksAsync(EngineStore store, int end)
+    {
+        var numbers = new List<int>();
+        for (var number = 0; number < end; number++)
+        {
+            var found = await AskAsync(store, new StoreRequest.ReadBlocks(number, number + 1));
+            numbers.AddRange(Assert.IsType<StoreAnswer.Blocks>(found).Messages.Select(_ => number));
+        }
+
+        return numbers;
+    }
+
+    /// <param name="change">Gets the path of the log in ZooKeeper.</param>
+    private static async Task ChangeLogAsync(string url, Func<string, NodeChange> change)
+    {
+        var (place, cancellation) = (new Uri(url), TestContext.Current.CancellationToken);
+        await using var client = await ZooKeeperClient.OpenAsync(
+            await StoreSocket.ConnectAsync(place.Host, place.Port, false, cancellation),
+            TimeSpan.FromSeconds(20),
+            null,
+            cancellation
+        );
+        Assert.Null(
+            await client.CommitAsync([change($"{place.AbsolutePath.TrimEnd('/')}/concord/c/log")], cancellation)
+        );
+    }
 
     private static EngineStore Open(string url) => new EngineAddress(url).Open("c", static _ => { });
 
