@@ -10,6 +10,9 @@ namespace Concord.Server.Telemetry;
 /// </summary>
 internal abstract class PrometheusFamily
 {
+    /// <summary>The most series of a histogram with one label. A cluster has at most half as many members.</summary>
+    internal const int SeriesMax = 256;
+
     public static PrometheusFamily Of(MetricFactory factory, Instrument instrument)
     {
         var (name, help) = (instrument.Name, instrument.Description ?? "");
@@ -120,16 +123,7 @@ internal abstract class PrometheusFamily
                     collector.Observe(value);
                     break;
                 case 1 when tags[0].Value is { } label:
-                    if (!_byLabel.TryGetValue(label, out var series))
-                    {
-                        series = _byLabel.GetOrAdd(
-                            label,
-                            static (label, collector) => collector.WithLabels(label.ToString()!),
-                            collector
-                        );
-                    }
-
-                    series.Observe(value);
+                    (_byLabel.TryGetValue(label, out var series) ? series : Add(collector, label)).Observe(value);
                     break;
                 default:
                     collector.WithLabels(Labels(tags).Values).Observe(value);
@@ -138,6 +132,28 @@ internal abstract class PrometheusFamily
         }
 
         public override void Sweep() { }
+
+        /// <summary>
+        /// A server without a disk is a new member after each restart, so the series of former members would pile up.
+        /// The series in use begin again at zero, as they do after a restart of this server.
+        /// </summary>
+        private Prometheus.Histogram.Child Add(Prometheus.Histogram collector, object label)
+        {
+            lock (_lock)
+            {
+                if (_byLabel.Count >= SeriesMax && !_byLabel.ContainsKey(label))
+                {
+                    foreach (var series in _byLabel.Values)
+                    {
+                        series.Remove();
+                    }
+
+                    _byLabel.Clear();
+                }
+
+                return _byLabel.GetOrAdd(label, collector.WithLabels(label.ToString()!));
+            }
+        }
 
         private Prometheus.Histogram Create(ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {

@@ -84,6 +84,23 @@ public sealed class PrometheusTextTests : IDisposable
     }
 
     [Fact]
+    public async Task The_series_of_former_members_do_not_pile_up_in_a_histogram()
+    {
+        var times = _meter.CreateHistogram<double>("took", "s", "Took.");
+        for (var member = 0; member < 1000; member++)
+        {
+            times.Record(1, new KeyValuePair<string, object?>("To", $"m{member}"));
+            times.Record(1, new KeyValuePair<string, object?>("To", "stays"));
+        }
+
+        var series = new MetricsText(await ReadAsync()).Of("took_count");
+
+        Assert.InRange(series.Count, 2, PrometheusFamily.SeriesMax);
+        Assert.Contains("took_count{To=\"stays\"}", series);
+        Assert.Contains("took_count{To=\"m999\"}", series);
+    }
+
+    [Fact]
     public async Task Another_meter_of_the_same_name_is_another_servers()
     {
         using var other = new Meter("test");
