@@ -25,9 +25,7 @@ internal sealed class RegionGroup : IDisposable
     /// <summary>The longest pause after the first conflict between two servers. It doubles each time.</summary>
     private const int PauseMilliseconds = 40;
 
-    private readonly Dictionary<string, (SemaphoreSlim Turn, Proposer Proposer)> _proposers = new(
-        StringComparer.Ordinal
-    );
+    private readonly Dictionary<string, KeptProposer> _proposers = new(StringComparer.Ordinal);
 
     public RegionGroup(RegionList list, Func<Region, IRegionStore> open)
     {
@@ -43,6 +41,9 @@ internal sealed class RegionGroup : IDisposable
     /// <summary>The clusters, in the order of the list.</summary>
     public IReadOnlyList<IRegionStore> Stores { get; }
 
+    /// <summary>The number of names for which this group keeps a proposer.</summary>
+    public int Proposers => _proposers.Count;
+
     /// <summary>
     /// Changes a value. The function gets the present one, and returns the new content or null to keep it. It may be
     /// called several times, but the change happens at most once.
@@ -56,7 +57,39 @@ internal sealed class RegionGroup : IDisposable
         CancellationToken cancellation
     )
     {
-        var (turn, proposer) = ProposerOf(key);
+        var kept = Take(key);
+        try
+        {
+            var changed = await ChangeAsync(kept, key, change, cancellation).ConfigureAwait(false);
+            if (changed.Value.Version > 0)
+            {
+                kept.HasValue = true;
+            }
+
+            return changed;
+        }
+        finally
+        {
+            Leave(key, kept);
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var store in Stores)
+        {
+            store.Dispose();
+        }
+    }
+
+    private async Task<GlobalChange> ChangeAsync(
+        KeptProposer kept,
+        string key,
+        Func<RegisterValue, byte[]?> change,
+        CancellationToken cancellation
+    )
+    {
+        var (turn, proposer) = (kept.Turn, kept.Proposer);
         await turn.WaitAsync(cancellation).ConfigureAwait(false);
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeLimit.CancelAfter(TimeLimit);
@@ -123,14 +156,6 @@ internal sealed class RegionGroup : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        foreach (var store in Stores)
-        {
-            store.Dispose();
-        }
-    }
-
     /// <param name="mayHaveHappened">Some region may have got the change.</param>
     private static NoMajorityException Unknown(bool mayHaveHappened, string?[] problems) =>
         new(
@@ -148,17 +173,30 @@ internal sealed class RegionGroup : IDisposable
 
     private static ulong RandomId() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
-    private (SemaphoreSlim Turn, Proposer Proposer) ProposerOf(string key)
+    private KeptProposer Take(string key)
     {
         lock (_proposers)
         {
             if (!_proposers.TryGetValue(key, out var found))
             {
                 // Ballots of earlier runs must never be used again, so each run has its own id.
-                _proposers.Add(key, found = (new(1), new(RandomId(), Quorums.Of(List.Regions.Count))));
+                _proposers.Add(key, found = new(new(RandomId(), Quorums.Of(List.Regions.Count))));
             }
 
+            found.Calls++;
             return found;
+        }
+    }
+
+    /// <summary>The number of values is limited, but callers can ask for any number of names without a value.</summary>
+    private void Leave(string key, KeptProposer kept)
+    {
+        lock (_proposers)
+        {
+            if (--kept.Calls == 0 && !kept.HasValue)
+            {
+                _proposers.Remove(key);
+            }
         }
     }
 
@@ -264,5 +302,17 @@ internal sealed class RegionGroup : IDisposable
             // The proposer only has to know that this region gives no answer.
             answers.TryWrite((region, null, error));
         }
+    }
+
+    private sealed class KeptProposer(Proposer proposer)
+    {
+        public Proposer Proposer => proposer;
+
+        public SemaphoreSlim Turn { get; } = new(1);
+
+        /// <summary>The calls that use the proposer or wait for their turn.</summary>
+        public int Calls { get; set; }
+
+        public bool HasValue { get; set; }
     }
 }

@@ -16,6 +16,20 @@ public sealed class RegionFaultTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task Names_without_a_value_keep_no_proposer()
+    {
+        await _world.FoundAsync("a");
+        using var group = _world.Group(await _world.ListOf("a"));
+
+        await group.ChangeAsync("unknown", static _ => null, Cancellation);
+        await group.ChangeAsync(Key, static _ => null, Cancellation);
+        await group.ChangeAsync(Key, static _ => "first"u8.ToArray(), Cancellation);
+
+        Assert.Equal(1, group.Proposers);
+        Assert.Equal("first", await _world.GetAsync("a", Key));
+    }
+
+    [Fact]
     public async Task A_caller_who_gives_up_in_the_middle_of_a_change_does_not_block_the_value()
     {
         await _world.FoundAsync("a");
