@@ -1,25 +1,30 @@
+using System.Runtime.CompilerServices;
+
 namespace Concord.Mvcc.Auth;
 
-/// <summary>The merged permissions of all roles of a user. Immutable.</summary>
+/// <summary>The permissions of all roles of a user. Immutable.</summary>
 public sealed class AccessRights
 {
+    /// <summary>Thousands of users may have a role with thousands of permissions, so they must not copy them.</summary>
+    private static readonly ConditionalWeakTable<AuthRole, AccessRights> OfRoles = [];
+
     private readonly RangeSet _read;
     private readonly RangeSet _write;
     private readonly RangeSet _plainWrite;
 
-    private AccessRights(bool isRoot, RangeSet read, RangeSet write)
+    private AccessRights(bool isRoot, RangeSet read, RangeSet write, RangeSet plainWrite)
     {
         IsRoot = isRoot;
         _read = read;
         _write = write;
-        _plainWrite = isRoot ? write : write.Without(AuthNames.Reserved);
+        _plainWrite = plainWrite;
     }
 
     /// <summary>True if the user has the root role, which also allows administration.</summary>
     public bool IsRoot { get; }
 
     /// <summary>The permissions of the root role, and of all users while access control is off.</summary>
-    public static AccessRights Everything { get; } = new(isRoot: true, RangeSet.All, RangeSet.All);
+    public static AccessRights Everything { get; } = new(isRoot: true, RangeSet.All, RangeSet.All, RangeSet.All);
 
     /// <summary>True if all keys of the range are covered, by one permission or several adjacent ones.</summary>
     public bool Allows(Access access, KeyRange range) =>
@@ -46,23 +51,27 @@ public sealed class AccessRights
             return Everything;
         }
 
-        var permissions = user
+        var roles = user
             .Roles.Select(state.Role)
             .OfType<AuthRole>()
-            .SelectMany(role => role.Permissions)
+            .Select(role => OfRoles.GetValue(role, Of))
             .ToList();
-        return new(
-            isRoot: false,
-            RangeSet.Of(
-                permissions
-                    .Where(permission => (permission.Access & Access.Read) != 0)
-                    .Select(permission => permission.Range)
-            ),
-            RangeSet.Of(
-                permissions
-                    .Where(permission => (permission.Access & Access.Write) != 0)
-                    .Select(permission => permission.Range)
-            )
-        );
+        return roles is [var only]
+            ? only
+            : new(
+                isRoot: false,
+                RangeSet.Union(roles.Select(static role => role._read)),
+                RangeSet.Union(roles.Select(static role => role._write)),
+                RangeSet.Union(roles.Select(static role => role._plainWrite))
+            );
+    }
+
+    private static AccessRights Of(AuthRole role)
+    {
+        var write = Ranges(Access.Write);
+        return new(isRoot: false, Ranges(Access.Read), write, write.Without(AuthNames.Reserved));
+
+        RangeSet Ranges(Access access) =>
+            RangeSet.Of(role.Permissions.Where(one => (one.Access & access) != 0).Select(static one => one.Range));
     }
 }

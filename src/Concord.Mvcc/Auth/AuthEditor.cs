@@ -6,6 +6,7 @@ internal static class AuthEditor
     /// <summary>After an error, <paramref name="state"/> is unchanged.</summary>
     public static StoreError Apply(ref AuthState state, AuthChange change)
     {
+        var before = state;
         var error = change switch
         {
             EnableAuth enable => Enable(ref state, enable),
@@ -22,6 +23,11 @@ internal static class AuthEditor
             RevokePermission revoke => Revoke(ref state, revoke),
             _ => throw new InvalidOperationException($"{change.GetType().Name} is not a change of rights."),
         };
+        if (!ReferenceEquals(state, before))
+        {
+            state = state with { SizeBytes = AuthSize.After(before, state, change) };
+        }
+
         return error;
     }
 

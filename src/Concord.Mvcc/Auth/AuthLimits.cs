@@ -1,9 +1,9 @@
 namespace Concord.Mvcc.Auth;
 
 /// <summary>
-/// Limits for users and roles. All of them are in the memory of every member and in every snapshot. The limits keep
-/// them at a few hundred megabytes, even if a script adds them in an endless loop. They are far above what people
-/// manage by hand.
+/// Limits for users and roles. All of them are in the memory of every member and in every snapshot. The limits are
+/// far above what people manage by hand. They are the same for all members, so a server also refuses additions that are
+/// too large for its own memory (<see cref="AuthState.SizeBytes"/>).
 /// </summary>
 public static class AuthLimits
 {
@@ -12,7 +12,7 @@ public static class AuthLimits
     public const int RolesMax = 20_000;
 
     /// <summary>
-    /// This limit is needed because the permissions of a user are computed from all its roles when one of them changes.
+    /// This limit is needed because each check of a permission searches all roles of the user.
     /// </summary>
     public const int RolesPerUserMax = 1_000;
 

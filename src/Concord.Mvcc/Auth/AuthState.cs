@@ -36,6 +36,9 @@ public sealed record AuthState
 
     public long LastKeyNumber { get; init; }
 
+    /// <summary>The memory of the users and roles, roughly. It is not stored.</summary>
+    public long SizeBytes { get; internal init; }
+
     internal static ImmutableSortedSet<string> NoRoles { get; } = ImmutableSortedSet.Create<string>(Order);
 
     public AuthUser? User(string name) => Users.GetValueOrDefault(name);

@@ -117,7 +117,8 @@ internal static class AuthStateCodec
         }
 
         reader.End();
-        return state with { Roles = roles.ToImmutable(), Users = users.ToImmutable() };
+        state = state with { Roles = roles.ToImmutable(), Users = users.ToImmutable() };
+        return state with { SizeBytes = AuthSize.Of(state) };
     }
 
     /// <summary>0 if there never were users, so that the hash is the same as in versions without users.</summary>

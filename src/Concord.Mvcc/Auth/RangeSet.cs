@@ -3,14 +3,14 @@ using System.Collections.Immutable;
 namespace Concord.Mvcc.Auth;
 
 /// <summary>
-/// A set of keys, stored as sorted intervals with gaps between them. So one search tells whether a range is covered. A
-/// single key is the interval from it to its successor (the key and a zero byte).
+/// A set of keys. It is the union of some parts, so that all users of a role can share its part. Each part has sorted
+/// intervals with gaps between them. A single key is the interval from it to its successor (the key and a zero byte).
 /// </summary>
 internal sealed class RangeSet
 {
-    private readonly Interval[] _intervals;
+    private readonly Interval[][] _parts;
 
-    private RangeSet(Interval[] intervals) => _intervals = intervals;
+    private RangeSet(Interval[][] parts) => _parts = parts;
 
     /// <summary>The interval [Start, End). If End is null, all keys from Start on.</summary>
     private readonly record struct Interval(byte[] Start, byte[]? End)
@@ -29,7 +29,10 @@ internal sealed class RangeSet
             key.SequenceCompareTo(Start) >= 0 && (End is null || key.SequenceCompareTo(End) < 0);
     }
 
-    public static RangeSet All { get; } = new([new([], null)]);
+    public static RangeSet All { get; } =
+        new([
+            [new([], null)],
+        ]);
 
     /// <summary>Makes a set from ranges. Empty ranges are ignored.</summary>
     public static RangeSet Of(IEnumerable<KeyRange> ranges)
@@ -52,8 +55,18 @@ internal sealed class RangeSet
             }
         }
 
-        return new([.. merged]);
+        return new(
+            merged.Count == 0
+                ? []
+                :
+                [
+                    [.. merged],
+                ]
+        );
     }
+
+    /// <summary>The union does not copy the intervals of the sets.</summary>
+    public static RangeSet Union(IEnumerable<RangeSet> sets) => new([.. sets.SelectMany(static set => set._parts)]);
 
     /// <summary>
     /// True if all keys of the range are in the set. An empty range counts as the single key at its start, so that a
@@ -61,17 +74,23 @@ internal sealed class RangeSet
     /// </summary>
     public bool Covers(KeyRange range)
     {
-        var at = At(range.Start.Span);
-        if (at < 0 || !_intervals[at].Holds(range.Start.Span))
+        var from = range.Start.Span;
+        while (Holds(from, out var end))
         {
-            return false;
+            if (
+                end is null
+                || range.IsSingle
+                || range.IsEmpty
+                || (!range.IsToEnd && range.End.Span.SequenceCompareTo(end) <= 0)
+            )
+            {
+                return true;
+            }
+
+            from = end;
         }
 
-        var end = _intervals[at].End;
-        return end is null
-            || range.IsSingle
-            || range.IsEmpty
-            || (!range.IsToEnd && range.End.Span.SequenceCompareTo(end) <= 0);
+        return false;
     }
 
     /// <summary>True if at least one key is in both.</summary>
@@ -83,20 +102,60 @@ internal sealed class RangeSet
         }
 
         var asked = Interval.Of(range);
-        var at = At(asked.Start);
-        if (at >= 0 && _intervals[at].Holds(asked.Start))
+        foreach (var part in _parts)
         {
-            return true;
+            var at = At(part, asked.Start);
+            if ((at >= 0 && part[at].Holds(asked.Start)) || (at + 1 < part.Length && asked.Holds(part[at + 1].Start)))
+            {
+                return true;
+            }
         }
 
-        return at + 1 < _intervals.Length && asked.Holds(_intervals[at + 1].Start);
+        return false;
     }
 
-    public RangeSet Without(KeyRange range)
+    public RangeSet Without(KeyRange range) => new([.. _parts.Select(part => Without(part, Interval.Of(range)))]);
+
+    /// <summary>
+    /// True if all keys are in the set. It skips the other keys of each interval that it finds, because a lease may
+    /// have a hundred thousand keys.
+    /// </summary>
+    public bool CoversAll(ImmutableSortedSet<byte[]> keys)
     {
-        var hole = Interval.Of(range);
-        var left = new List<Interval>(_intervals.Length + 1);
-        foreach (var interval in _intervals)
+        for (var next = 0; next < keys.Count; )
+        {
+            if (!Holds(keys[next], out var end))
+            {
+                return false;
+            }
+
+            next = end is null ? keys.Count : PlaceOf(keys, end);
+        }
+
+        return true;
+    }
+
+    /// <summary>True if the key is in the set.</summary>
+    /// <param name="end">The latest end of the intervals with the key. Null if one of them has no end.</param>
+    private bool Holds(ReadOnlySpan<byte> key, out byte[]? end)
+    {
+        var holds = false;
+        end = [];
+        foreach (var part in _parts)
+        {
+            if (At(part, key) is >= 0 and var at && part[at].Holds(key))
+            {
+                (holds, end) = (true, Later(end, part[at].End));
+            }
+        }
+
+        return holds;
+    }
+
+    private static Interval[] Without(Interval[] part, Interval hole)
+    {
+        var left = new List<Interval>(part.Length + 1);
+        foreach (var interval in part)
         {
             // Keeps the part of the interval below the hole, and then the part above it.
             var end =
@@ -120,47 +179,18 @@ internal sealed class RangeSet
             }
         }
 
-        return new([.. left]);
-    }
-
-    /// <summary>
-    /// True if all keys are in the set. If there are fewer intervals than keys, it counts the keys within each
-    /// interval. Otherwise it checks each key. A lease may have a hundred thousand keys.
-    /// </summary>
-    public bool CoversAll(ImmutableSortedSet<byte[]> keys)
-    {
-        if (keys.Count <= _intervals.Length)
-        {
-            foreach (var key in keys)
-            {
-                if (!Covers(KeyRange.Single(key)))
-                {
-                    return false;
-                }
-            }
-
-            return true;
-        }
-
-        var covered = 0;
-        foreach (var interval in _intervals)
-        {
-            covered +=
-                (interval.End is null ? keys.Count : PlaceOf(keys, interval.End)) - PlaceOf(keys, interval.Start);
-        }
-
-        return covered == keys.Count;
+        return [.. left];
     }
 
     /// <summary>The last interval that starts at or before a key, or -1.</summary>
-    private int At(ReadOnlySpan<byte> key)
+    private static int At(Interval[] part, ReadOnlySpan<byte> key)
     {
         var low = 0;
-        var high = _intervals.Length;
+        var high = part.Length;
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (_intervals[middle].Start.AsSpan().SequenceCompareTo(key) <= 0)
+            if (part[middle].Start.AsSpan().SequenceCompareTo(key) <= 0)
             {
                 low = middle + 1;
             }

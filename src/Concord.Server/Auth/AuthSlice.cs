@@ -26,6 +26,7 @@ internal static class AuthSlice
             provider.GetRequiredService<ConsoleSessions>(),
             options.ClientTls.ClientCertAuth
         ));
+        services.AddSingleton<AuthRoom>();
         services.AddSingleton<TokenKeyRotation>();
         services.AddSingleton<ConsoleSessions>();
         services.AddSingleton<OpenCalls>();

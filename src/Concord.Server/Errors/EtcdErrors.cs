@@ -148,6 +148,9 @@ internal static class EtcdErrors
     public static RpcException BadName(int charactersMax) =>
         Error(StatusCode.InvalidArgument, $"etcdserver: a name has at most {charactersMax} characters");
 
+    public static RpcException NoRoomForUsers(string reason) =>
+        Error(StatusCode.ResourceExhausted, $"etcdserver: {reason}");
+
     public static RpcException TooManyLearners() =>
         Error(StatusCode.FailedPrecondition, "etcdserver: too many learner members in cluster");
 

@@ -24,6 +24,7 @@ internal sealed class AuthService(
     PasswordVerifier passwords,
     TokenIssuer tokens,
     TokenKeyRotation keys,
+    AuthRoom room,
     ServerOptions options
 ) : Protocol.Etcd.Auth.AuthBase
 {
@@ -296,6 +297,11 @@ internal sealed class AuthService(
     private async ValueTask<ResponseHeader> ChangeAsync(AuthChange change, ServerCallContext context)
     {
         var caller = store.Enter(context);
+        if (room.Refuses(store.View.Auth, change))
+        {
+            throw EtcdErrors.NoRoomForUsers(room.Reason);
+        }
+
         var result = await store
             .ProposeAsync(new AuthCommand(change) { Caller = caller }, context.CancellationToken)
             .ConfigureAwait(false);

@@ -70,6 +70,9 @@ internal static class MemoryShare
     /// </summary>
     public static long CallBytes(long memoryBytes) => Math.Max(memoryBytes / 4, 32 << 20);
 
+    /// <summary>Users and roles: an eighth of the memory. With 1 GiB, these are about 200,000 users.</summary>
+    public static long AuthBytes(long memoryBytes) => Math.Max(memoryBytes / 8, 16 << 20);
+
     /// <summary>The TLS handshakes in progress: a sixteenth of the memory. With 1 GiB, these are 256.</summary>
     public static long HandshakeBytes(long memoryBytes) => Math.Max(memoryBytes / 16, 16 << 20);
 

@@ -26,6 +26,7 @@ internal sealed class ConsoleServer(
     GatewayChannel channel,
     CallerAuthenticator callers,
     ConsoleSessions sessions,
+    AuthRoom room,
     ConsoleChanges news,
     LeaderMonitor leader,
     FleetInstances fleet,
@@ -140,7 +141,7 @@ internal sealed class ConsoleServer(
     {
         try
         {
-            return await new ProviderUsers(store, sessions, options.Oidc).SignInAsync(person, cancellation);
+            return await new ProviderUsers(store, sessions, room, options.Oidc).SignInAsync(person, cancellation);
         }
         catch (StoreException e)
         {

@@ -14,7 +14,7 @@ namespace Concord.Server.WebConsole;
 /// have a prefix, so that no account of the provider can take the name of a user of this server. Each sign-in gives
 /// them the roles of their groups.
 /// </summary>
-internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, OidcOptions options)
+internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, AuthRoom room, OidcOptions options)
 {
     private const string Accounts = "/concord/console/accounts/";
 
@@ -112,7 +112,8 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Oidc
         var changes = new List<AuthChange>();
         if (user is null && roles.Count > 0)
         {
-            changes.Add(new AddUser(name, "", HasNoPassword: true));
+            var add = new AddUser(name, "", HasNoPassword: true);
+            changes.Add(room.Refuses(auth, add) ? throw Refused($"Your user cannot be added: {room.Reason}.") : add);
         }
 
         changes.AddRange((user?.Roles ?? []).Except(roles).Select(role => new RevokeRole(name, role)));

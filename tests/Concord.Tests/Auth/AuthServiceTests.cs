@@ -16,6 +16,31 @@ namespace Concord.Tests.Auth;
 public sealed class AuthServiceTests
 {
     [Fact]
+    public async Task Permissions_that_fill_their_share_of_the_memory_can_only_be_removed()
+    {
+        await using var server = await AuthServer.StartAsync();
+        var room = server.Server.Services.GetRequiredService<AuthRoom>();
+        room.Most = 5_000;
+        var auth = server.Auth(server.Anonymous);
+        var key = ByteString.CopyFromUtf8(new string('k', 1_000));
+        await auth.RoleAddAsync(new() { Name = "r" });
+        await auth.RoleGrantPermissionAsync(
+            new()
+            {
+                Name = "r",
+                Perm = new() { Key = key },
+            }
+        );
+
+        await RefusedAsync(StatusCode.ResourceExhausted, $"etcdserver: {room.Reason}", () =>
+            auth.UserAddAsync(new() { Name = "alice", Password = "x" }).ResponseAsync
+        );
+
+        await auth.RoleRevokePermissionAsync(new() { Role = "r", Key = key });
+        await auth.UserAddAsync(new() { Name = "alice", Password = "x" });
+    }
+
+    [Fact]
     public async Task Users_and_roles_are_refused_with_etcds_texts()
     {
         await using var server = await AuthServer.StartAsync();

@@ -116,6 +116,7 @@ public sealed class AuthEncodingTests
                     var restored = Snapshots.Restore(Snapshots.Write(before, 7), 5);
                     Assert.Equal(Snapshots.Write(before, 1000), Snapshots.Write(restored.Publish(), 1000));
                     Assert.Equal(AuthStateCodec.Encode(before.Auth), AuthStateCodec.Encode(restored.View.Auth));
+                    Assert.Equal(restored.View.Auth.SizeBytes, before.Auth.SizeBytes);
                     before.HashState(0, out var hash);
                     restored.View.HashState(0, out var again);
                     Assert.Equal(hash, again);

@@ -7,6 +7,24 @@ namespace Concord.Tests.Mvcc.Access;
 public sealed class AuthRulesTests
 {
     [Fact]
+    public void The_users_of_a_large_role_do_not_copy_its_permissions()
+    {
+        var store = AuthStore.Enabled([.. Enumerable.Range(0, 1_000).Select(static i => AuthStore.Full($"key{i}"))]);
+        store.Ok(new AddUser("bob", "hash", HasNoPassword: false));
+        store.Ok(new AddRole("own"));
+        store.Ok(new GrantRole("bob", "own"));
+        store.Ok(new GrantRole("bob", "r"));
+        var state = store.Auth;
+        state.Identify(new("alice", state.Revision), out _);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        state.Identify(new("bob", state.Revision), out var rights);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16_000);
+        Assert.True(rights!.Allows(Concord.Mvcc.Auth.Access.ReadWrite, AuthStore.Range("key999")));
+    }
+
+    [Fact]
     public void Checks_need_a_user_root_with_the_role_root()
     {
         var store = new AuthStore();

@@ -38,7 +38,7 @@ public sealed class RangeSetTests
             .Sample(
                 (ranges, asked) =>
                 {
-                    var set = RangeSet.Of(ranges);
+                    var set = InParts(ranges);
                     var keys = Keys(asked).ToList();
                     var expected = asked.IsEmpty
                         ? IsIn(ranges, asked.Start.Span)
@@ -56,7 +56,7 @@ public sealed class RangeSetTests
                     Assert.Equal(
                         Keys(asked).Any(key => IsIn(ranges, key))
                             || ranges.Any(range => Keys(range).Any(key => asked.Contains(key))),
-                        RangeSet.Of(ranges).Overlaps(asked)
+                        InParts(ranges).Overlaps(asked)
                     ),
                 iter: 20_000
             );
@@ -67,7 +67,7 @@ public sealed class RangeSetTests
             .Sample(
                 (ranges, hole) =>
                 {
-                    var left = RangeSet.Of(ranges).Without(hole);
+                    var left = InParts(ranges).Without(hole);
                     foreach (var key in Universe)
                     {
                         Assert.Equal(IsIn(ranges, key) && !hole.Contains(key), left.Covers(KeyRange.Single(key)));
@@ -79,7 +79,7 @@ public sealed class RangeSetTests
             );
 
     [Fact]
-    public void Counting_by_intervals_and_asking_key_by_key_agree() =>
+    public void Covers_all_keys_if_it_covers_each() =>
         Gen.Select(AnyRange.Array[0, 4], Gen.Int[0, 1 << 15])
             .Sample(
                 (ranges, picks) =>
@@ -88,10 +88,14 @@ public sealed class RangeSetTests
                         KeyComparer.Instance,
                         [.. Universe.Where((_, i) => (picks >> (i % 15) & 1) == 1)]
                     );
-                    Assert.Equal(keys.All(key => IsIn(ranges, key)), RangeSet.Of(ranges).CoversAll(keys));
+                    Assert.Equal(keys.All(key => IsIn(ranges, key)), InParts(ranges).CoversAll(keys));
                 },
                 iter: 20_000
             );
+
+    /// <summary>A union of sets with up to three ranges each, as the roles of a user make it.</summary>
+    private static RangeSet InParts(KeyRange[] ranges) =>
+        RangeSet.Union(ranges.Chunk(1 + ((ranges.Length + 1) % 3)).Select(RangeSet.Of));
 
     private static bool IsIn(IEnumerable<KeyRange> ranges, ReadOnlySpan<byte> key)
     {
