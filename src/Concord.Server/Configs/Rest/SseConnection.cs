@@ -25,14 +25,10 @@ internal sealed class SseConnection(PipeWriter output, CancellationToken aborted
     private async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, bool isLast)
     {
         var result = await output.WriteAsync(bytes, aborted);
-        if (result.IsCompleted)
+        if (result.IsCompleted || isLast)
         {
-            throw new OperationCanceledException("The client has closed the response.");
-        }
-
-        if (isLast)
-        {
-            // The response has only this view, so it ends.
+            // The client has gone, or has lost the only view of the response. An exception would be logged as a
+            // failure, because the request may not be marked as aborted yet.
             Close();
         }
     }

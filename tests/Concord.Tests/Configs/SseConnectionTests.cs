@@ -1,0 +1,25 @@
+using System.IO.Pipelines;
+using Concord.Server.Configs.Push;
+using Concord.Server.Configs.Rest;
+
+namespace Concord.Tests.Configs;
+
+public sealed class SseConnectionTests
+{
+    [Fact]
+    public async Task A_client_that_leaves_during_a_write_is_no_failure()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod", "a=1");
+        using var hub = new ConfigHub(centre.Store, TimeProvider.System);
+        var pipe = new Pipe();
+        await pipe.Reader.CompleteAsync();
+        var connection = new SseConnection(pipe.Writer, CancellationToken.None);
+        hub.Add(connection);
+        hub.Subscribe(connection, centre.Store, 0, centre.View("shop", "prod").Key, "", null);
+
+        await connection.WriteAllAsync(TimeProvider.System);
+
+        Assert.True(connection.Completion.IsCompletedSuccessfully);
+    }
+}
