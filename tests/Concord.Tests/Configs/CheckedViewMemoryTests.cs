@@ -65,6 +65,31 @@ public sealed class CheckedViewMemoryTests
         Assert.StartsWith($"{group}.k0=\\u0024{{n}}\n", rendered, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("${")]
+    [InlineData("\\")]
+    [InlineData("\"")]
+    [InlineData(".= []#!")]
+    [InlineData("\n\t\r")]
+    [InlineData("\u0001\uFFFE")]
+    public void The_limit_of_a_rendered_view_counts_every_escape(string part)
+    {
+        const int SignsAroundASetting = 16;
+        var text = string.Concat(Enumerable.Repeat(part, 50));
+        var tree = new ConfigNode("");
+        var value = new ConfigValue(text, ScalarKind.Text, 1, 1);
+        tree.Child(text).Value = value;
+        ResolvedSetting[] settings = [new(text, text, value)];
+
+        Assert.All((ConfigFormat[])[ConfigFormat.Json, ConfigFormat.Yaml, ConfigFormat.Properties], format =>
+            Assert.InRange(
+                ViewRenderer.Render(tree, settings, format).Length,
+                1,
+                ViewRenderer.Characters(tree, settings, format) + SignsAroundASetting
+            )
+        );
+    }
+
     [Fact]
     public void A_replaced_child_keeps_its_place()
     {

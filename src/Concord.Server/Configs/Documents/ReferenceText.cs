@@ -20,8 +20,29 @@ internal static partial class ReferenceText
     /// Escapes each <c>${</c> in a document, so that Concord reads none as a reference. For other readers the document
     /// stays the same. This works for JSON, .properties, and YAML in double quotes.
     /// </summary>
-    public static string EscapeRendered(string document) =>
-        document.Replace("${", "\\u0024{", StringComparison.Ordinal);
+    /// <remarks>
+    /// <c>string.Replace</c> lists all places in pooled arrays. Each thread would keep megabytes of them afterwards.
+    /// </remarks>
+    public static string EscapeRendered(string document)
+    {
+        const string Escaped = "\\u0024";
+        var count = document.AsSpan().Count("${");
+        return count == 0
+            ? document
+            : string.Create(document.Length + (count * (Escaped.Length - 1)), document, static (output, text) =>
+            {
+                var rest = text.AsSpan();
+                while (rest.IndexOf("${", StringComparison.Ordinal) is >= 0 and var at)
+                {
+                    rest[..at].CopyTo(output);
+                    Escaped.CopyTo(output[at..]);
+                    output = output[(at + Escaped.Length)..];
+                    rest = rest[(at + 1)..];
+                }
+
+                rest.CopyTo(output);
+            });
+    }
 
     /// <summary>
     /// Turns the escapes of a quoted text (JSON, YAML, TOML) that make a <c>${</c> into <c>$${</c>; null if it has

@@ -23,8 +23,7 @@ internal sealed class ViewRenderer
 
     /// <exception cref="ConfigException">The format cannot be rendered.</exception>
     public static string Render(ResolvedView view, ConfigFormat format) =>
-        view.Settings.Sum(static one => Escaped(one.Key) + Escaped(one.Value)) + Indentation(view.Tree, format, 0)
-        <= ConfigLimits.DifferenceCharacters
+        Characters(view.Tree, view.Settings, format) <= ConfigLimits.DifferenceCharacters
             ? Render(view.Tree, view.Settings, format)
             : throw new ConfigException(
                 new ConfigError(
@@ -57,6 +56,24 @@ internal sealed class ViewRenderer
         );
     }
 
+    /// <summary>The length that the document may have, without the few signs around each setting.</summary>
+    internal static long Characters(ConfigNode tree, IEnumerable<ResolvedSetting> settings, ConfigFormat format) =>
+        Indentation(tree, format, 0)
+        + settings.Sum(one =>
+            Escaped(one.Key)
+            + Escaped(one.Value)
+            + (format == ConfigFormat.Properties ? one.Key.Sum(MoreInProperties) : 0)
+        );
+
+    /// <summary>A key of .properties has more and longer escapes than other texts.</summary>
+    private static int MoreInProperties(char one) =>
+        one switch
+        {
+            '.' or '=' or ' ' or '[' or ']' or '#' or '!' => 1,
+            '\n' or '\r' or '\t' => 4,
+            _ => 0,
+        };
+
     /// <summary>Each group has an indented line in YAML and two in JSON, also if its name is short.</summary>
     private static long Indentation(ConfigNode node, ConfigFormat format, int depth) =>
         format == ConfigFormat.Properties
@@ -66,7 +83,15 @@ internal sealed class ViewRenderer
 
     /// <summary>The length of a text if each character that may need an escape gets one.</summary>
     private static long Escaped(string text) =>
-        text.Length + (5L * text.Count(static one => one is (< ' ' and not ('\n' or '\r' or '\t')) or > '~'));
+        (5L * text.AsSpan().Count("${"))
+        + text.Sum(static one =>
+            one switch
+            {
+                '\n' or '\r' or '\t' or '"' or '\\' => 2L,
+                < ' ' or > '~' => 6L,
+                _ => 1L,
+            }
+        );
 
     private string Json(ConfigNode root)
     {
@@ -88,7 +113,8 @@ internal sealed class ViewRenderer
             json.WriteEndObject();
         }
 
-        return Encoding.UTF8.GetString(buffer.WrittenSpan) + "\n";
+        buffer.Write("\n"u8);
+        return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
     private void JsonMembers(Utf8JsonWriter json, ConfigNode node, string? key)
@@ -148,11 +174,18 @@ internal sealed class ViewRenderer
     private string Yaml(ConfigNode root)
     {
         var lines = YamlMapping(root, null);
-        var text = lines.Count == 0 ? "{}\n" : string.Join('\n', lines) + "\n";
 
-        // Other readers refuse these two unless they are escaped. Every text that has one is in double quotes.
-        return text.Replace("\uFFFE", "\\ufffe", StringComparison.Ordinal)
-            .Replace("\uFFFF", "\\uffff", StringComparison.Ordinal);
+        // Each line is escaped by itself, because each replacement would copy the whole document.
+        for (var i = 0; i < lines.Count; i++)
+        {
+            // Other readers refuse these two unless they are escaped. Every text that has one is in double quotes.
+            lines[i] = ReferenceText
+                .EscapeRendered(lines[i])
+                .Replace("\uFFFE", "\\ufffe", StringComparison.Ordinal)
+                .Replace("\uFFFF", "\\uffff", StringComparison.Ordinal);
+        }
+
+        return lines.Count == 0 ? "{}\n" : string.Join('\n', (string[])[.. lines, ""]);
     }
 
     private List<string> YamlMapping(ConfigNode node, string? key)
