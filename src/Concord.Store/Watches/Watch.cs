@@ -44,6 +44,9 @@ internal sealed class Watch(WatchStream stream, long id, WatchOptions options, l
     /// </summary>
     public bool HadEvents { get; set; } = true;
 
+    /// <summary>Only while the watch waits for the hub to reach its next revision: its place in that line.</summary>
+    public (long Revision, long Arrival)? Early { get; set; }
+
     /// <summary>Only while the watch is synced: its place in its group.</summary>
     public WatchShare? Share { get; set; }
 

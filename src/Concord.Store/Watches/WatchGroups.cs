@@ -3,31 +3,69 @@ using Concord.Mvcc;
 namespace Concord.Store;
 
 /// <summary>All synced watches. It finds those that a changed key concerns. The hub's lock guards it.</summary>
+/// <remarks>
+/// A change must cost nothing for a watch that does not get it. Such a watch never falls behind, so thousands of them
+/// would delay the events of all others for as long as their client likes.
+/// </remarks>
 internal sealed class WatchGroups
 {
     private readonly Dictionary<WatchFilter, WatchGroup> _groups = [];
-    private readonly KeyRangeIndex<WatchGroup> _index = new();
+    private readonly KeyRangeIndex<WatchGroup> _unfiltered = NewIndex();
+    private readonly KeyRangeIndex<WatchGroup> _onlyPuts = NewIndex();
+    private readonly KeyRangeIndex<WatchGroup> _onlyDeletes = NewIndex();
     private readonly List<WatchGroup> _matches = [];
     private readonly List<WatchGroup> _collected = [];
 
-    public void Join(Watch watch)
+    /// <summary>Watches that continue at a later revision than the hub's next one. They have no group yet.</summary>
+    private readonly SortedSet<Watch> _early = new(
+        Comparer<Watch>.Create(static (one, other) => Nullable.Compare(one.Early, other.Early))
+    );
+
+    private long _arrivals;
+
+    /// <param name="position">The last revision that the hub has delivered.</param>
+    public void Join(Watch watch, long position)
     {
+        if (watch.Next > position + 1)
+        {
+            watch.Early = (watch.Next, _arrivals++);
+            _early.Add(watch);
+            return;
+        }
+
         var filter = WatchFilter.Of(watch.Options);
         if (!_groups.TryGetValue(filter, out var group))
         {
             group = new(filter);
             _groups.Add(filter, group);
-            if (!filter.Range.IsEmpty)
-            {
-                _index.Add(filter.Range, group);
-            }
+            IndexOf(filter)?.Add(filter.Range, group);
         }
 
         group.Add(watch);
     }
 
+    /// <summary>True if a watch needs a group before this revision is delivered.</summary>
+    public bool HasDue(long revision) => _early.Min?.Early?.Revision <= revision;
+
+    /// <summary>Call it before a revision is delivered.</summary>
+    public void JoinDue(long revision)
+    {
+        while (HasDue(revision))
+        {
+            var watch = _early.Min!;
+            Leave(watch);
+            Join(watch, revision - 1);
+        }
+    }
+
     public void Leave(Watch watch)
     {
+        if (watch.Early is not null)
+        {
+            _early.Remove(watch);
+            watch.Early = null;
+        }
+
         if (watch.Share?.Group is not { } group)
         {
             return;
@@ -37,23 +75,20 @@ internal sealed class WatchGroups
         if (group.Shares.Count == 0)
         {
             _groups.Remove(group.Filter);
-            if (!group.Filter.Range.IsEmpty)
-            {
-                _index.Remove(group.Filter.Range, group);
-            }
+            IndexOf(group.Filter)?.Remove(group.Filter.Range, group);
         }
     }
 
     public IReadOnlyList<Watch> All() =>
-        [.. _groups.Values.SelectMany(group => group.Shares).SelectMany(share => share.Watches)];
+        [.. _groups.Values.SelectMany(group => group.Shares).SelectMany(share => share.Watches), .. _early];
 
-    /// <summary>True if one of the changes is in the range of a group.</summary>
+    /// <summary>True if one of the changes concerns a group.</summary>
     public bool WantAny(List<KeyVersion> changes)
     {
         _matches.Clear();
         for (var i = 0; i < changes.Count && _matches.Count == 0; i++)
         {
-            _index.Find(changes[i].KeySpan, _matches);
+            Find(changes[i]);
         }
 
         return _matches.Count > 0;
@@ -64,10 +99,10 @@ internal sealed class WatchGroups
     public void Collect(KeyVersion change, ref long room)
     {
         _matches.Clear();
-        _index.Find(change.Key.Span, _matches);
+        Find(change);
         foreach (var group in _matches)
         {
-            if (group.Filter.Admits(change) && group.Collect(change, ref room))
+            if (group.Collect(change, ref room))
             {
                 _collected.Add(group);
             }
@@ -86,5 +121,23 @@ internal sealed class WatchGroups
         }
 
         _collected.Clear();
+    }
+
+    private static KeyRangeIndex<WatchGroup> NewIndex() => new((ulong)Random.Shared.NextInt64());
+
+    /// <summary>Null if no change can pass the filter.</summary>
+    private KeyRangeIndex<WatchGroup>? IndexOf(WatchFilter filter) =>
+        filter switch
+        {
+            { Range.IsEmpty: true } or { NoPut: true, NoDelete: true } => null,
+            { NoPut: true } => _onlyDeletes,
+            { NoDelete: true } => _onlyPuts,
+            _ => _unfiltered,
+        };
+
+    private void Find(KeyVersion change)
+    {
+        _unfiltered.Find(change.KeySpan, _matches);
+        (change.IsTombstone ? _onlyDeletes : _onlyPuts).Find(change.KeySpan, _matches);
     }
 }

@@ -14,7 +14,8 @@ namespace Concord.Store;
 /// <para>
 /// A compaction may go beyond the position. So the replica publishes a view before it applies a compaction, and the hub
 /// keeps that view until it has delivered its changes. <see cref="Position"/> tells the replica that these versions
-/// must not be trimmed yet. So a watch that keeps up never misses an event because of a compaction.
+/// must not be trimmed yet. So a watch that keeps up never misses an event because of a compaction, unless
+/// the hub itself is many compactions behind.
 /// </para>
 /// <para>The order of the locks: first the hub's, then the inbox's, then a stream's.</para>
 /// </remarks>
@@ -36,6 +37,15 @@ public sealed class WatchHub : IDisposable
     /// read the revision from the history.
     /// </summary>
     private const int CollectedMax = 1 << 19;
+
+    /// <summary>So many views from before compactions may wait, however much they differ.</summary>
+    private const int FewViews = 4;
+
+    /// <summary>
+    /// More views may wait until they and the changes between them reach this number. A view keeps its own copy of each
+    /// changed part of the tree, and the quota does not count these copies.
+    /// </summary>
+    private const int KeptChangesMax = 4096;
 
     private readonly Lock _lock = new();
     private readonly WatchGroups _groups = new();
@@ -199,7 +209,7 @@ public sealed class WatchHub : IDisposable
             }
 
             // A new view replaces the one before it, unless it lacks history that was not delivered yet.
-            if (_isViewNew && view.CompactedRevision != last.CompactedRevision)
+            if (_isViewNew && view.CompactedRevision != last.CompactedRevision && MayKeep(last))
             {
                 _beforeCompaction.Enqueue(last);
             }
@@ -266,7 +276,7 @@ public sealed class WatchHub : IDisposable
 
             if (next > _position || SkipsOnCatchUp)
             {
-                _groups.Join(watch);
+                _groups.Join(watch, _position);
                 stream.SetSynced(watch);
             }
             else
@@ -332,7 +342,7 @@ public sealed class WatchHub : IDisposable
                     return false;
                 }
 
-                _groups.Join(watch);
+                _groups.Join(watch, _position);
                 watch.Stream.SetSynced(watch);
             }
 
@@ -395,7 +405,12 @@ public sealed class WatchHub : IDisposable
     {
         lock (_inbox)
         {
-            if (_isViewNew || _position != _view.Revision || _progressRequests.Count > 0)
+            if (
+                _isViewNew
+                || _position != _view.Revision
+                || _progressRequests.Count > 0
+                || _groups.HasDue(view.Revision)
+            )
             {
                 return false;
             }
@@ -413,6 +428,15 @@ public sealed class WatchHub : IDisposable
             return isSkipped;
         }
     }
+
+    /// <summary>
+    /// False if the hub is too far behind. The watches then learn that their next events were compacted. Requires the
+    /// inbox's lock.
+    /// </summary>
+    private bool MayKeep(KeySpaceView view) =>
+        _beforeCompaction.Count < FewViews
+        || _beforeCompaction.Count + view.CountChanges(_beforeCompaction.Peek().Revision + 1, view.Revision + 1)
+            < KeptChangesMax;
 
     private KeySpaceView CountWatch()
     {
@@ -513,7 +537,7 @@ public sealed class WatchHub : IDisposable
             next = view.ReadChanges(KeyRange.All, next, ChangesMax, _changes);
             if (next == 0)
             {
-                // A snapshot from the leader replaced the state, and its history begins later.
+                // The history begins later: a snapshot from the leader replaced the state, or a view was not kept.
                 AllFallBehind(view);
                 break;
             }
@@ -546,6 +570,7 @@ public sealed class WatchHub : IDisposable
                 return;
             }
 
+            _groups.JoinDue(revision);
             var room = CollectedMax + (4L * (end - start));
             for (var i = start; i < end; i++)
             {
