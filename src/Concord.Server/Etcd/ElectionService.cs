@@ -15,6 +15,9 @@ namespace Concord.Server.Etcd;
 internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHostApplicationLifetime lifetime)
     : Election.ElectionBase
 {
+    /// <summary>An observer that is behind by more changes of any keys continues with the present state.</summary>
+    internal const int ChangesBehindMax = 10_000;
+
     /// <summary>The time between two checks for a compaction while an observer does not read.</summary>
     private static readonly TimeSpan CompactionCheck = TimeSpan.FromMilliseconds(250);
 
@@ -129,8 +132,9 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
 
     /// <summary>
     /// Reads the head of the queue after each change, and sends it if it is a new version. Values between two reads are
-    /// left out. It returns a write that still waits after a compaction, because the changes that were not sent
-    /// keep all values that the store has dropped.
+    /// left out. Each change that was not sent keeps a state of the store, with its own copy of a part of the tree and
+    /// with the values that the store has dropped. So this returns if the observer is far behind, or if a write still
+    /// waits after a compaction.
     /// </summary>
     /// <param name="sent">The revision of the version that the client has.</param>
     private async Task<(Task Write, long Sent)> FollowAsync(
@@ -143,6 +147,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
     {
         using var stream = store.Raw.Watches.OpenStream();
         await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
+        var reached = 0L;
         var answer = await queue.SortAsync(Begin, cancellation).ConfigureAwait(false);
         while (true)
         {
@@ -156,7 +161,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
                     await write
                         .WaitAsync(CompactionCheck, CancellationToken.None)
                         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                    if (!write.IsCompleted && store.View.CompactedRevision > compacted)
+                    if (!write.IsCompleted && (store.View.CompactedRevision > compacted || IsFarBehind()))
                     {
                         return (write, sent);
                     }
@@ -165,7 +170,19 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
                 await write.ConfigureAwait(false);
             }
 
+            if (IsFarBehind())
+            {
+                return (Task.CompletedTask, sent);
+            }
+
             answer = await NextAsync().ConfigureAwait(false);
+        }
+
+        bool IsFarBehind()
+        {
+            var view = store.View;
+            return view.CompactedRevision > reached
+                || view.CountChanges(reached + 1, view.Revision + 1) > ChangesBehindMax;
         }
 
         // An election may have no change for months, so no variable may keep a state during this wait.
@@ -182,7 +199,9 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
                 }
             }
 
-            return await notice.ConfigureAwait(false) switch
+            var next = await notice.ConfigureAwait(false);
+            reached = next.Revision;
+            return next switch
             {
                 WatchNotice.Events events => await AnswerAsync(events.View!).ConfigureAwait(false),
 
@@ -195,6 +214,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
         LeaderResponse? Begin()
         {
             var view = store.View;
+            reached = view.Revision;
             stream.Create(new WatchOptions(queue.Range, view.Revision + 1) { WithViews = true });
             return Answer(caller, view, queue);
         }

@@ -152,6 +152,29 @@ public sealed class OldValueTests
     }
 
     [Fact]
+    public async Task An_observer_that_is_far_behind_gives_up_its_waiting_states_without_a_compaction()
+    {
+        await using var server = await StartAsync();
+        var watches = server.Server.Services.GetRequiredService<EtcdStore>().Raw.Watches;
+        var kv = new KV.KVClient(server.Anonymous);
+        var put = new PutRequest { Key = Bytes("e/1"), Value = ByteString.CopyFrom(new byte[ValueBytes]) };
+        await kv.PutAsync(put, cancellationToken: _cancellation);
+        using var client = await ConnectAsync(server, new() { Name = Bytes("e") });
+        var keys = Enumerable.Range(0, 100).Select(static i => Bytes($"e/{i}"));
+        var many = new TxnRequest
+        {
+            Success = { keys.Select(key => new RequestOp { RequestPut = new() { Key = key } }) },
+        };
+
+        for (var changes = 0; changes <= ElectionService.ChangesBehindMax; changes += many.Success.Count)
+        {
+            await kv.TxnAsync(many, cancellationToken: _cancellation);
+        }
+
+        await Wait.UntilAsync(() => watches.State.Waiting == 0, "no state waits for the observer");
+    }
+
+    [Fact]
     public async Task A_waiting_candidate_does_not_keep_the_value_of_the_one_before_it()
     {
         await using var server = await StartAsync();
