@@ -65,7 +65,8 @@ for name in "${NAMES[@]}"; do
   start "$name" "$WORK/$name" "${PORTS[$name]}" "$(free_port)"
   # .NET compiles the startup code a second time.
   sleep 5
-  "$BENCH" idle --seconds 5 --server-pid "$PID" --label "$name" --out "$RESULTS" --name idle >/dev/null
+  # The system counts processor time in steps of 10 ms. In five seconds, one step would be 0.2 % of a core.
+  "$BENCH" idle --seconds 30 --server-pid "$PID" --label "$name" --out "$RESULTS" --name idle >/dev/null
   stop "$PID"
 done
 
