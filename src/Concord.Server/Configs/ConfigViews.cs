@@ -139,12 +139,11 @@ internal sealed class ConfigViews(ConfigStore store)
         CancellationToken cancellation
     )
     {
-        var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        if (
-            words.Length is 0 or > ConfigLimits.SearchWords
-            || text.Length > ConfigLimits.KeyCharacters
-            || limit is < 0 or > ConfigLimits.SearchResults
-        )
+        var words =
+            text.Length > ConfigLimits.KeyCharacters
+                ? []
+                : text.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        if (words.Length is 0 or > ConfigLimits.SearchWords || limit is < 0 or > ConfigLimits.SearchResults)
         {
             throw new ConfigException(
                 new ConfigError(

@@ -106,7 +106,8 @@ internal sealed class Downgrades(EtcdStore store)
     /// <summary>The major and minor number of MAJOR.MINOR or MAJOR.MINOR.PATCH, or null for any other text.</summary>
     private static (int Major, int Minor)? Parse(string version)
     {
-        var parts = version.Split('.');
+        // A text with a million dots would fill the memory with its parts.
+        var parts = version.AsSpan().Count('.') > 2 ? [] : version.Split('.');
         return
             parts.Length is 2 or 3
             && Array.TrueForAll(parts, part =>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Concord.Mvcc;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Editing;
@@ -31,6 +32,68 @@ public sealed class DraftGrowthTests
         Assert.Throws<ConfigException>(() =>
             CopiedValues.Edit(document, source, "application", [new("a", "2")], [], [])
         );
+    }
+
+    [Theory]
+    [InlineData(1, 5_000)]
+    [InlineData(200, 250)]
+    public void A_merge_does_not_copy_the_choices_of_a_writer_for_each_of_their_parts(int keys, int parts)
+    {
+        List<string> chosen = [.. Enumerable.Range(0, keys).Select(i => $"k{i}{Repeat(":a", parts)}"), "X:below"];
+        var (old, theirs, yours) = (Yaml("x: 1\n"), Yaml("x: 2\n"), Yaml("x: 3\n"));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var merged = DocumentMerge.Merge(Orders, old, theirs, yours, new(chosen, []));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 20_000_000);
+        Assert.Equal(yours.Content, merged.Document?.Content);
+    }
+
+    [Fact]
+    public void Spaces_around_a_key_count_for_its_length()
+    {
+        var refusal = Assert.Throws<ConfigException>(() =>
+            DocumentEditor.Edit(Yaml("a: 1\nb: 2\n"), "application", [], [Repeat(" ", 1000) + "a"])
+        );
+
+        Assert.Equal(ConfigErrorCode.InvalidKey, refusal.Error.Code);
+    }
+
+    [Fact]
+    public void A_long_precondition_is_not_split_into_its_parts()
+    {
+        var text = Repeat("1-", 100_000);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.False(ConfigETag.TryParse(text, out _));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, text.Length);
+    }
+
+    [Fact]
+    public async Task A_long_search_is_not_split_into_its_words()
+    {
+        await using var centre = new ConfigCentre();
+        var (views, text) = (centre.Views, Repeat("a ", 500_000));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var search = views.SearchAsync(text, 0, default);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, text.Length);
+        await Assert.ThrowsAsync<ConfigException>(() => search);
+    }
+
+    [Fact]
+    public void The_escapes_of_a_long_value_leave_no_large_array_in_the_pool()
+    {
+        const int Quotes = 200_000;
+
+        var text = EnvEditor.Set("", [new("a", Repeat("\"", Quotes))]);
+
+        // Regex.Replace would have returned such an array, and the pool would give it out again.
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        _ = ArrayPool<ReadOnlyMemory<char>>.Shared.Rent(2 * Quotes);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, Quotes, long.MaxValue);
+        Assert.Equal($"a=\"{Repeat("\\\"", Quotes)}\"\n", text);
     }
 
     [Fact]

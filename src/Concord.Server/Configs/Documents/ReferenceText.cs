@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Concord.Server.Configs.Model;
 
 namespace Concord.Server.Configs.Documents;
 
@@ -50,7 +51,7 @@ internal static partial class ReferenceText
     /// </summary>
     public static string? MarkEscaped(string quoted)
     {
-        var marked = EscapedDollar().Replace(quoted, "$1$$$$");
+        var marked = EscapedDollar().ReplaceEach(quoted, static escape => escape.Result("$1$$$$"));
         return ReferenceEquals(marked, quoted) || marked == quoted ? null : marked;
     }
 

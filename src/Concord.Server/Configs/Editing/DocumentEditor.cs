@@ -255,6 +255,7 @@ internal static class DocumentEditor
     /// <summary>
     /// An empty part, as in <c>a::b</c>, is a typing error, unless the document has this key already. Each part of a
     /// new key gets its own indented line. So the text for a key with very many parts would fill the memory.
+    /// Spaces around a key count for its length, because the check of the result repeats them for each part.
     /// </summary>
     private static void CheckKeys(
         ConfigDocument document,
@@ -271,7 +272,8 @@ internal static class DocumentEditor
         {
             var trimmed = key.Trim();
             if (
-                trimmed.Length is 0 or > ConfigLimits.KeyCharacters
+                trimmed.Length == 0
+                || key.Length > ConfigLimits.KeyCharacters
                 || trimmed.Any(char.IsControl)
                 || (
                     KeyText.Normalise(trimmed).Split(KeyText.Separator) is var parts

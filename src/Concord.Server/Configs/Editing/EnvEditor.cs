@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Concord.Server.Configs.Documents;
+using Concord.Server.Configs.Model;
 
 namespace Concord.Server.Configs.Editing;
 
@@ -107,15 +108,18 @@ internal static partial class EnvEditor
         }
 
         var escaped = Special()
-            .Replace(value, @"\$&")
-            .Replace("\n", "\\n", StringComparison.Ordinal)
-            .Replace("\r", "\\r", StringComparison.Ordinal)
-            .Replace("\t", "\\t", StringComparison.Ordinal);
+            .ReplaceEach(value, static special => special.ValueSpan[0] switch
+                {
+                    '\n' => "\\n",
+                    '\r' => "\\r",
+                    '\t' => "\\t",
+                    var other => $"\\{other}",
+                });
         return $"\"{escaped}\"";
     }
 
     /// <summary>What needs a backslash in double quotes. The dollar signs before a brace are Concord's own.</summary>
-    [GeneratedRegex(@"[\\""`]|\$(?!\$?\{)", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"[\\""`\n\r\t]|\$(?!\$?\{)", RegexOptions.CultureInvariant)]
     private static partial Regex Special();
 
     [GeneratedRegex(@"\A[A-Za-z0-9_./:@%+,=-]*\z", RegexOptions.CultureInvariant)]

@@ -16,8 +16,13 @@ internal readonly record struct ConfigETag(long Release, long DraftRevision)
     public static bool TryParse(string text, out ConfigETag mark)
     {
         mark = default;
+        if (text.AsSpan().Count('-') > 1)
+        {
+            return false;
+        }
+
         var parts = text.Split('-');
-        if (parts.Length > 2 || !TryNumber(parts[0], out var release))
+        if (!TryNumber(parts[0], out var release))
         {
             return false;
         }

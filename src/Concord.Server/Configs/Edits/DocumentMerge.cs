@@ -214,9 +214,10 @@ internal static class DocumentMerge
     public static string UnitOf(string key)
     {
         var at = 0;
-        foreach (var part in key.Split(KeyText.Separator))
+        foreach (var range in key.AsSpan().Split(KeyText.Separator))
         {
-            if (at > 0 && part.Length > 0 && part.All(char.IsAsciiDigit))
+            var part = key.AsSpan(range);
+            if (at > 0 && part is [>= '0' and <= '9', ..] && !part.ContainsAnyExceptInRange('0', '9'))
             {
                 return key[..(at - 1)];
             }
@@ -231,18 +232,19 @@ internal static class DocumentMerge
     private static List<string> Colliding(IEnumerable<string> theirs, List<string> yours)
     {
         var units = theirs.Select(UnitOf).ToHashSet(KeyText.Identity);
-        var holders = units.SelectMany(Holders).ToHashSet(KeyText.Identity);
+        // The first keys may be a writer's choices, with any number of parts. A set of their groups would grow with the
+        // square of their length.
+        var sorted = units.Order(KeyText.Identity).ToList();
         return yours.FindAll(key =>
-            UnitOf(key) is var unit
-            && (units.Contains(unit) || holders.Contains(unit) || Holders(unit).Any(units.Contains))
+            UnitOf(key) is var unit && (KeyText.Upwards(unit).Any(units.Contains) || Holds(unit))
         );
-    }
 
-    private static IEnumerable<string> Holders(string key)
-    {
-        for (var at = key.LastIndexOf(KeyText.Separator); at > 0; at = key.LastIndexOf(KeyText.Separator, at - 1))
+        bool Holds(string group)
         {
-            yield return key[..at];
+            var prefix = group + KeyText.Separator;
+            var found = sorted.BinarySearch(prefix, KeyText.Identity);
+            var next = found < 0 ? ~found : found;
+            return group.Length > 0 && next < sorted.Count && KeyText.IsAtOrBelow(sorted[next], group);
         }
     }
 

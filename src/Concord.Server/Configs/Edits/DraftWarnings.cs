@@ -120,9 +120,10 @@ internal static partial class DraftWarnings
 
         foreach (var key in keys.Where(static key => ListIndex().IsMatch(key)).Take(3))
         {
+            var meant = ListIndex().ReplaceEach(key.Replace('.', ':'), static index => index.Result(":$1"));
             notes.Add(
                 $"'{ConfigNames.Shorten(key)}' is a key with brackets in its name, not an element of a list. "
-                    + $"Did you mean '{ConfigNames.Shorten(ListIndex().Replace(key.Replace('.', ':'), ":$1"))}'?"
+                    + $"Did you mean '{ConfigNames.Shorten(meant)}'?"
             );
         }
     }

@@ -249,11 +249,12 @@ internal sealed partial record TextLoss(LossKind Kind, string Change)
         }
     }
 
-    private static string Bare(string piece) => Spaces().Replace(piece.TrimStart(), "$1$2");
+    private static string Bare(string piece) =>
+        Spaces().ReplaceEach(piece.TrimStart(), static spaces => spaces.Result("$1$2"));
 
     private static string Unescaped(string piece) =>
         Escape()
-            .Replace(piece, static escape =>
+            .ReplaceEach(piece, static escape =>
                 escape.Groups[1].Success ? $"{(char)Convert.ToInt32(escape.Groups[1].Value, 16)}" : " "
             );
 
