@@ -97,11 +97,12 @@ internal sealed class CallerAuthenticator(
         CancellationToken cancellation
     )
     {
-        var view = await store.ReadAsync(cancellation).ConfigureAwait(false);
+        // A wrong password waits for seconds. A view would keep all values that the store drops meanwhile.
+        var state = (await store.ReadAsync(cancellation).ConfigureAwait(false)).Auth;
         var isGood =
-            view.Auth.IsEnabled
-            && await passwords.VerifyAsync(user, view.Auth.User(user), password, address).ConfigureAwait(false);
-        return (view.Auth, isGood);
+            state.IsEnabled
+            && await passwords.VerifyAsync(user, state.User(user), password, address).ConfigureAwait(false);
+        return (state, isGood);
     }
 
     /// <summary>Identifies the user of a web console session.</summary>

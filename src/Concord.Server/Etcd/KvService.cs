@@ -438,7 +438,8 @@ internal static class EtcdAnswers
     public static KeyValue ToPair(KeyVersion version, bool keysOnly = false) =>
         new()
         {
-            Key = UnsafeByteOperations.UnsafeWrap(version.Key),
+            // A stored key shares its array with its value, and an answer without values does not count them.
+            Key = keysOnly ? ByteString.CopyFrom(version.KeySpan) : UnsafeByteOperations.UnsafeWrap(version.Key),
             CreateRevision = version.CreateRevision,
             ModRevision = version.ModRevision,
             Version = version.Version,

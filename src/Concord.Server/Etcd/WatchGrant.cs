@@ -10,9 +10,10 @@ namespace Concord.Server.Etcd;
 internal sealed class WatchGrant(Caller? caller, KeyRange range, bool previousPairs, bool fragments)
 {
     /// <summary>
-    /// The last permissions with which the watch was allowed. The writer and the checker both use this.
+    /// It stands for the last permissions with which the watch was allowed. They must not stay in memory for a slow
+    /// client. The writer and the checker both use this.
     /// </summary>
-    private volatile AuthState? _allowedIn;
+    private long _authChanges = -1;
 
     private volatile string? _refusal;
 
@@ -34,7 +35,7 @@ internal sealed class WatchGrant(Caller? caller, KeyRange range, bool previousPa
     /// </summary>
     public StoreError Check(KeySpaceView view)
     {
-        if (ReferenceEquals(_allowedIn, view.Auth))
+        if (view.Auth.Changes == Volatile.Read(ref _authChanges))
         {
             return StoreError.None;
         }
@@ -42,7 +43,7 @@ internal sealed class WatchGrant(Caller? caller, KeyRange range, bool previousPa
         var error = view.CheckAccess(caller, new RangeOperation(range));
         if (error == StoreError.None)
         {
-            _allowedIn = view.Auth;
+            Volatile.Write(ref _authChanges, view.Auth.Changes);
         }
 
         return error;

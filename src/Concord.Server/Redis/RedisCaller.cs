@@ -22,8 +22,9 @@ internal sealed class RedisCaller(CallerAuthenticator authenticator, string addr
 
     private readonly HashSet<long> _allowed = [];
     private volatile Caller? _caller = authenticator.ByCertificate(certificate);
-    private AuthState? _state;
-    private ConfigRights? _rights;
+
+    /// <summary>It stands for the checked users and roles, which must not stay in memory for an idle client.</summary>
+    private long? _authChanges;
     private StoreError _error;
 
     public string Address => address;
@@ -40,7 +41,7 @@ internal sealed class RedisCaller(CallerAuthenticator authenticator, string addr
         if (caller is not null)
         {
             _caller = caller;
-            _state = null;
+            _authChanges = null;
         }
 
         return refusal;
@@ -49,7 +50,7 @@ internal sealed class RedisCaller(CallerAuthenticator authenticator, string addr
     public void SignOut()
     {
         _caller = authenticator.ByCertificate(certificate);
-        _state = null;
+        _authChanges = null;
     }
 
     /// <summary>Why the client gets no answers, or null.</summary>
@@ -80,7 +81,7 @@ internal sealed class RedisCaller(CallerAuthenticator authenticator, string addr
             return true;
         }
 
-        if (_rights is not { } rights || !hash.Sources.All(rights.MayRead))
+        if (RightsIn(state) is not { } rights || !hash.Sources.All(rights.MayRead))
         {
             return false;
         }
@@ -95,26 +96,25 @@ internal sealed class RedisCaller(CallerAuthenticator authenticator, string addr
     }
 
     /// <summary>Whether the user may learn that there is no such key.</summary>
-    public bool MayMiss(AuthState state, string application, string environment)
-    {
-        Look(state);
-        return _rights is { } rights
-            && (
-                rights.MayReadSome(application, ConfigNames.DefaultEnvironment)
-                || rights.MayReadSome(application, environment)
-            );
-    }
+    public bool MayMiss(AuthState state, string application, string environment) =>
+        RightsIn(state) is { } rights
+        && (
+            rights.MayReadSome(application, ConfigNames.DefaultEnvironment)
+            || rights.MayReadSome(application, environment)
+        );
+
+    private ConfigRights? RightsIn(AuthState state) =>
+        state.Identify(_caller, out var rights) == StoreError.None ? new(rights!, _caller?.User ?? "") : null;
 
     private void Look(AuthState state)
     {
-        if (ReferenceEquals(state, _state))
+        if (state.Changes == _authChanges)
         {
             return;
         }
 
         _allowed.Clear();
-        _error = state.Identify(_caller, out var rights);
-        _rights = _error == StoreError.None ? new(rights!, _caller?.User ?? "") : null;
-        _state = state;
+        _error = state.Identify(_caller, out _);
+        _authChanges = state.Changes;
     }
 }

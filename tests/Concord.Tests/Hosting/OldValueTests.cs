@@ -1,9 +1,12 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Concord.Mvcc;
+using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
+using Concord.Server.Auth;
 using Concord.Server.Calls;
 using Concord.Server.Etcd;
+using Concord.Server.Redis;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Google.Protobuf;
@@ -135,15 +138,7 @@ public sealed class OldValueTests
 
             await ReplaceAsync(server, 1);
 
-            // Other parts of the server may have a recent state.
-            await Wait.UntilAsync(
-                () =>
-                {
-                    GC.Collect();
-                    return states.Count(static state => state.IsAlive) < Keys / 2;
-                },
-                "the earlier states are gone"
-            );
+            await UntilMostAreGoneAsync(states);
         }
         finally
         {
@@ -219,6 +214,85 @@ public sealed class OldValueTests
         );
         await ending.CancelAsync();
     }
+
+    [Fact]
+    public async Task A_sign_in_that_waits_keeps_no_state_of_the_store()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+        var services = server.Server.Services;
+        var store = services.GetRequiredService<EtcdStore>();
+
+        // With this cost, the answer for an unknown user waits longer than the test runs.
+        using var passwords = new PasswordVerifier(cost: 24, TimeProvider.System);
+        var callers = ActivatorUtilities.CreateInstance<CallerAuthenticator>(services, passwords, false);
+        List<Task> signIns = [];
+        List<WeakReference> states = [];
+        for (var i = 0; i < Keys; i++)
+        {
+            var put = new WriteCommand(new PutOperation("k"u8.ToArray(), default)) { Caller = Caller.Server };
+            await store.ProposeAsync(put, _cancellation);
+            states.Add(State(server));
+            signIns.Add(callers.CheckPasswordAsync($"nobody{i}", "wrong", "", _cancellation).AsTask());
+            await store.Raw.ReadAsync(_cancellation);
+        }
+
+        await UntilMostAreGoneAsync(states);
+        Assert.DoesNotContain(signIns, static signIn => signIn.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_checked_caller_keeps_no_earlier_users_and_roles()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+        var store = server.Server.Services.GetRequiredService<EtcdStore>();
+        var callers = server.Server.Services.GetRequiredService<CallerAuthenticator>();
+        List<object> checkers = [];
+        List<WeakReference> states = [];
+        for (var i = 0; i < Keys; i++)
+        {
+            await store.ProposeAsync(new AuthCommand(new AddRole($"r{i}")) { Caller = Caller.Server }, _cancellation);
+            states.Add(Check());
+        }
+
+        await UntilMostAreGoneAsync(states);
+        GC.KeepAlive(checkers);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference Check()
+        {
+            var view = store.View;
+            var redis = new RedisCaller(callers, "", null);
+            var watch = new WatchGrant(new("root", view.Auth.Revision), KeyRange.All, false, false);
+            Assert.NotNull(redis.Refusal(view.Auth));
+            Assert.Equal(StoreError.None, watch.Check(view));
+            checkers.AddRange([redis, watch]);
+            return new(view.Auth);
+        }
+    }
+
+    [Fact]
+    public async Task A_pair_without_its_value_does_not_keep_the_value()
+    {
+        await using var server = await StartAsync();
+        var stored = server.Server.Services.GetRequiredService<EtcdStore>().View.Get("k0"u8)!;
+
+        var pair = EtcdAnswers.ToPair(stored, keysOnly: true);
+
+        Assert.Equal(Bytes("k0"), pair.Key);
+        Assert.True(MemoryMarshal.TryGetArray(pair.Key.Memory, out var key));
+        Assert.Equal(key.Count, key.Array!.Length);
+    }
+
+    /// <summary>Other parts of the server may have a recent state.</summary>
+    private static Task UntilMostAreGoneAsync(List<WeakReference> states) =>
+        Wait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                return states.Count(static state => state.IsAlive) < states.Count / 2;
+            },
+            "the earlier states are gone"
+        );
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference StoredArray(EtcdStore store, ByteString key)

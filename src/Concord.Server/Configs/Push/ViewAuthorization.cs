@@ -1,4 +1,3 @@
-using Concord.Mvcc.Auth;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Views;
 
@@ -11,7 +10,8 @@ namespace Concord.Server.Configs.Push;
 /// </summary>
 internal sealed class ViewAuthorization(ConfigStore store)
 {
-    private AuthState? _auth;
+    /// <summary>It stands for the checked users and roles, which must not stay in memory for a slow client.</summary>
+    private long? _authChanges;
 
     /// <summary>It stands for the view, which must not stay in memory for a slow client.</summary>
     private object? _view;
@@ -20,7 +20,7 @@ internal sealed class ViewAuthorization(ConfigStore store)
     public ConfigError? Refusal(ResolvedView view)
     {
         var state = store.View();
-        if (ReferenceEquals(_auth, state.Auth) && ReferenceEquals(_view, view.Token))
+        if (state.Auth.Changes == _authChanges && ReferenceEquals(_view, view.Token))
         {
             return null;
         }
@@ -34,7 +34,7 @@ internal sealed class ViewAuthorization(ConfigStore store)
             return refusal.Error;
         }
 
-        (_auth, _view) = (state.Auth, view.Token);
+        (_authChanges, _view) = (state.Auth.Changes, view.Token);
         return null;
     }
 }

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
-using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
 using Concord.Server.Calls;
 using Concord.Server.Http.Grpc;
@@ -25,7 +24,9 @@ internal sealed class InstancesSubscription : IDisposable
     private readonly FollowerSignal _signal;
     private readonly CancellationToken _cancellation;
     private readonly CancellationTokenRegistration _cancelling;
-    private AuthState? _judged;
+
+    /// <summary>It stands for the checked users and roles, which must not stay in memory for a slow client.</summary>
+    private long? _authChanges;
     private volatile bool _hasWaitExpired;
     private bool _hasAnswered;
 
@@ -232,10 +233,10 @@ internal sealed class InstancesSubscription : IDisposable
     {
         _entry.ThrowIfFailed();
         var view = _store.View();
-        if (!ReferenceEquals(_judged, view.Auth))
+        if (view.Auth.Changes != _authChanges)
         {
             _store.Rights(view).RequireSee(_entry.Query);
-            _judged = view.Auth;
+            _authChanges = view.Auth.Changes;
         }
     }
 }
