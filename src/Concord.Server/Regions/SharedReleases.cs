@@ -37,50 +37,19 @@ internal sealed class SharedReleases(
         CancellationToken cancellation
     )
     {
-        var view = await store.ReadAsync(cancellation).ConfigureAwait(false);
-        var state = configs.State(view);
-        var target = state.Spelled([ReleaseTarget.From(application, environment, "", [], null)])[0];
-        (application, environment) = (target.Application, target.Environment);
-        var last = state.Release(state.LastRelease(application, environment))?.Record;
-        var documents = Published(state, application, environment);
-        if (documents.Count == 0)
-        {
-            throw new ConfigException(
-                new ConfigError(
-                    ConfigErrorCode.UnknownEnvironment,
-                    $"Nothing is published for {application}/{environment}.",
-                    "application",
-                    "Publish it here first."
-                )
-            );
-        }
-
-        var release = new SharedRelease(regions.Here?.Name ?? "", last?.Author ?? "", last?.Message ?? "", documents)
-        {
-            Environment = environment,
-        };
-        var content = JsonSerializer.SerializeToUtf8Bytes(release, RegionJson.Default.SharedRelease);
-        if (content.Length > GlobalValues.BytesMax)
-        {
-            throw new ConfigException(
-                new ConfigError(
-                    ConfigErrorCode.TooLarge,
-                    $"{application}/{environment} has {content.Length} bytes, "
-                        + $"and the limit for a release of all regions is {GlobalValues.BytesMax}.",
-                    "application",
-                    "Divide the configuration into several applications."
-                )
-            );
-        }
-
-        var shared = SharedName(state, application, environment);
+        // The call may wait for other regions, so it must not keep a view of the store.
+        var (shared, content, noted) = Prepare(
+            await store.ReadAsync(cancellation).ConfigureAwait(false),
+            application,
+            environment
+        );
         values.RequireRoom(RegionKeys.Releases + shared, content.Length);
         var (value, _) = await values
             .ChangeAsync(RegionKeys.Releases + shared, _ => content, cancellation)
             .ConfigureAwait(false);
         try
         {
-            await NoteAsync(shared, value.Version, view, cancellation).ConfigureAwait(false);
+            await NoteAsync(shared, value.Version, noted, cancellation).ConfigureAwait(false);
         }
         catch (StoreException)
         {
@@ -141,15 +110,61 @@ internal sealed class SharedReleases(
             : own;
     }
 
+    /// <returns>The shared name, the release, and the revision of the note for this name (0 for none).</returns>
+    private (string Shared, byte[] Content, long Noted) Prepare(
+        KeySpaceView view,
+        string application,
+        string environment
+    )
+    {
+        var state = configs.State(view);
+        var target = state.Spelled([ReleaseTarget.From(application, environment, "", [], null)])[0];
+        (application, environment) = (target.Application, target.Environment);
+        var last = state.Release(state.LastRelease(application, environment))?.Record;
+        var documents = Published(state, application, environment);
+        if (documents.Count == 0)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.UnknownEnvironment,
+                    $"Nothing is published for {application}/{environment}.",
+                    "application",
+                    "Publish it here first."
+                )
+            );
+        }
+
+        var release = new SharedRelease(regions.Here?.Name ?? "", last?.Author ?? "", last?.Message ?? "", documents)
+        {
+            Environment = environment,
+        };
+        var content = JsonSerializer.SerializeToUtf8Bytes(release, RegionJson.Default.SharedRelease);
+        if (content.Length > GlobalValues.BytesMax)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.TooLarge,
+                    $"{application}/{environment} has {content.Length} bytes, "
+                        + $"and the limit for a release of all regions is {GlobalValues.BytesMax}.",
+                    "application",
+                    "Divide the configuration into several applications."
+                )
+            );
+        }
+
+        var shared = SharedName(state, application, environment);
+        return (shared, content, view.Get(KnownValues.Bytes(RegionKeys.Followed + shared))?.ModRevision ?? 0);
+    }
+
     /// <summary>Notes which version is published here.</summary>
     /// <param name="seen">
-    /// The note is written only if this region has published no other version since this state. With null, it is always
-    /// written.
+    /// The note is written only if this region has published no other version since the note had this revision. With
+    /// null, it is always written.
     /// </param>
-    private async Task NoteAsync(string target, long version, KeySpaceView? seen, CancellationToken cancellation)
+    private async Task NoteAsync(string target, long version, long? seen, CancellationToken cancellation)
     {
         var key = KnownValues.Bytes(RegionKeys.Followed + target);
-        Comparison[] conditions = seen is null ? [] : [KnownValues.Unchanged(key, seen.Get(key)?.ModRevision ?? 0)];
+        Comparison[] conditions = seen is null ? [] : [KnownValues.Unchanged(key, seen.Value)];
         await store
             .ProposeAsync(
                 new WriteCommand(
