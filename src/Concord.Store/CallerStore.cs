@@ -59,30 +59,34 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     /// <summary>Like <see cref="Read"/>, but the caller's code may run for a long time afterwards.</summary>
     protected async ValueTask<KeySpaceView> ReadForWorkAsync(CancellationToken cancellation)
     {
-        var view = await ReadAndYieldAsync(cancellation).ConfigureAwait(false);
-        return await InTurnAsync(view, isToServe: false, cancellation).ConfigureAwait(false);
+        await CatchUpAsync(cancellation).ConfigureAwait(false);
+        return await InTurnAsync(isToServe: false, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>A call that had to wait gets a newer view, because a write from the old one might conflict.</summary>
-    private async ValueTask<KeySpaceView> InTurnAsync(
-        KeySpaceView view,
-        bool isToServe,
-        CancellationToken cancellation
-    ) => Turn is { } turn && await turn.TakeAsync(isToServe, cancellation).ConfigureAwait(false) ? View() : view;
-
-    private async ValueTask<KeySpaceView> ReadAndYieldAsync(CancellationToken cancellation)
+    /// <summary>
+    /// The call gets its view only after the wait. An earlier one would keep all values that the store drops meanwhile,
+    /// and a write from it might conflict.
+    /// </summary>
+    private async ValueTask<KeySpaceView> InTurnAsync(bool isToServe, CancellationToken cancellation)
     {
-        var read = IsForPage ? store.ReadForPageAsync(cancellation) : store.ReadAsync(cancellation);
-        if (read.IsCompleted)
+        if (Turn is { } turn)
         {
-            return await read.ConfigureAwait(false);
+            await turn.TakeAsync(isToServe, cancellation).ConfigureAwait(false);
         }
 
-        var view = await read.ConfigureAwait(false);
+        return View();
+    }
 
-        // The store completes many calls on one thread. Planning and resolving would delay the other ones.
-        await Task.Yield();
-        return view;
+    private async ValueTask CatchUpAsync(CancellationToken cancellation)
+    {
+        var read = IsForPage ? store.ReadForPageAsync(cancellation) : store.ReadAsync(cancellation);
+        var waits = !read.IsCompleted;
+        await read.ConfigureAwait(false);
+        if (waits)
+        {
+            // The store completes many calls on one thread. Planning and resolving would delay the other ones.
+            await Task.Yield();
+        }
     }
 
     /// <summary>
@@ -92,19 +96,18 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     /// </summary>
     protected async ValueTask<(KeySpaceView View, bool IsNewest)> ReadIfPossibleAsync(CancellationToken cancellation)
     {
-        KeySpaceView view;
         bool isNewest;
         try
         {
-            view = await ReadAndYieldAsync(cancellation).ConfigureAwait(false);
+            await CatchUpAsync(cancellation).ConfigureAwait(false);
             isNewest = !IsForPage || store.Status.HasLeader;
         }
         catch (StoreException e) when (e.Failure is StoreFailure.NoLeader or StoreFailure.TimedOut)
         {
-            (view, isNewest) = (View(), false);
+            isNewest = false;
         }
 
-        return (await InTurnAsync(view, isToServe: true, cancellation).ConfigureAwait(false), isNewest);
+        return (await InTurnAsync(isToServe: true, cancellation).ConfigureAwait(false), isNewest);
     }
 
     /// <param name="required">The permissions that the caller needs. They are checked again when the write is

@@ -3,8 +3,8 @@ namespace Concord.Store;
 /// <summary>The place of one call among those that may work at the same time.</summary>
 public interface ICallTurn
 {
-    /// <summary>Waits until the call may work. Returns true if it had to wait.</summary>
+    /// <summary>Waits until the call may work.</summary>
     /// <param name="isToServe">True if the call only reads, and also works without a leader.</param>
     /// <exception cref="StoreException">The call has waited too long.</exception>
-    ValueTask<bool> TakeAsync(bool isToServe, CancellationToken cancellation);
+    ValueTask TakeAsync(bool isToServe, CancellationToken cancellation);
 }

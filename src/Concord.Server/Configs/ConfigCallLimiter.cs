@@ -68,18 +68,17 @@ internal sealed class ConfigCallLimiter : Interceptor
         private FairPlaces? _held;
         private long _began;
 
-        public async ValueTask<bool> TakeAsync(bool isToServe, CancellationToken cancellation)
+        public async ValueTask TakeAsync(bool isToServe, CancellationToken cancellation)
         {
             if (_held is not null)
             {
-                return false;
+                return;
             }
 
             var places = isToServe ? turns.Reading : turns.Editing;
             using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             var entering = places.EnterAsync(user, timeLimit.Token);
-            var waits = !entering.IsCompleted;
-            if (waits)
+            if (!entering.IsCompleted)
             {
                 timeLimit.CancelAfter(WaitMax);
             }
@@ -97,7 +96,6 @@ internal sealed class ConfigCallLimiter : Interceptor
             }
 
             (_began, _held) = (turns._time.GetTimestamp(), places);
-            return waits;
         }
 
         public void GiveWay()

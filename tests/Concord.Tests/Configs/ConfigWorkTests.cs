@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Concord.Server.Calls;
 using Concord.Server.Configs;
 using Concord.Server.Configs.Documents;
@@ -7,6 +8,7 @@ using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Views;
 using Concord.Store;
+using Concord.Tests.Client;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
@@ -52,8 +54,33 @@ public sealed class ConfigWorkTests
         Assert.Equal((ConfigErrorCode.MalformedDocument, 2), (error.Code, error.Line));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_call_that_waits_for_a_place_keeps_no_state_of_the_store(bool isToServe)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.WriteAsync("k"u8.ToArray(), default);
+        var limiter = new ConfigCallLimiter(centre.Time);
+        var places = isToServe ? limiter.Reading : limiter.Editing;
+        for (var i = 0; i < limiter.Places; i++)
+        {
+            await places.EnterAsync("others", Cancellation);
+        }
+
+        using var turn = new ConfigCallLimiter.Turn(limiter, "ann");
+        var asker = centre.Store.For(null);
+        asker.Turn = turn;
+        var reading = isToServe ? asker.ReadToServeAsync(Cancellation) : asker.ReadAsync(Cancellation);
+
+        await UntilPresentStateIsGoneAsync(centre);
+        Assert.False(reading.IsCompleted);
+        places.Leave();
+        await reading;
+    }
+
     [Fact]
-    public async Task A_list_with_instances_of_other_members_waits_for_a_place()
+    public async Task A_list_with_instances_of_other_members_waits_for_a_place_without_a_state()
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "a=1\n");
@@ -80,6 +107,7 @@ public sealed class ConfigWorkTests
         asker.Turn = turn;
         var listing = fleet.ListAsync(asker, "orders", "prod", Cancellation);
 
+        await UntilPresentStateIsGoneAsync(centre);
         Assert.False(listing.IsCompleted);
         limiter.Reading.Leave();
         Assert.Single((await listing).Instances);
@@ -533,4 +561,21 @@ public sealed class ConfigWorkTests
 
     private static string Keys(string prefix, int count) =>
         string.Concat(Enumerable.Range(0, count).Select(i => $"{prefix}{i}=v\n"));
+
+    private static async Task UntilPresentStateIsGoneAsync(ConfigCentre centre)
+    {
+        var state = State();
+        await centre.WriteAsync("k"u8.ToArray(), default);
+        await Wait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                return !state.IsAlive;
+            },
+            "the earlier state is gone"
+        );
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference State() => new(centre.Store.View());
+    }
 }

@@ -57,16 +57,7 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
     )
     {
         var others = await OthersAsync();
-        var state = asker.State();
-        var wanted = application is null || environment is null ? environment : state.Spelled(application, environment);
-        var visible = others.Instances.Where(one =>
-            IsOf(one.Status.View, application, wanted)
-            && state.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
-        );
-        var hasOthers = visible.Any();
-        var connected = hasOthers
-            ? hub.Connected(state, application, wanted)
-            : hub.Instances(asker, application, environment);
+        var (wanted, hasOthers, connected) = Find();
         if (hasOthers && asker.Turn is { } turn)
         {
             // Their layers are read here, which can need tens of megabytes. The hub is asked first, because the call
@@ -74,7 +65,8 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
             await turn.TakeAsync(isToServe: true, cancellation);
         }
 
-        var told = visible
+        var state = asker.State();
+        var told = Visible(state, wanted)
             .GroupBy(static one => one.Status.View.With(Labels.Empty))
             .SelectMany(family => ByView(state, family))
             .SelectMany(same =>
@@ -91,6 +83,22 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
         var own = connected.Select(one => ConnectedInstance.Of(one, store.MemberName(), state.Rights));
         var all = asker.Counted(told.Concat(own), static one => one.AnswerBytes);
         return (all.OrderBy(static one => one.Place, StringComparer.Ordinal).ToList(), others.Silent);
+
+        // The wait must not keep a state, because that has all values that the store drops meanwhile.
+        (string? Wanted, bool HasOthers, IReadOnlyList<ViewSubscription> Connected) Find()
+        {
+            var now = asker.State();
+            var name = application is null || environment is null ? environment : now.Spelled(application, environment);
+            return Visible(now, name).Any()
+                ? (name, true, hub.Connected(now, application, name))
+                : (name, false, hub.Instances(asker, application, environment));
+        }
+
+        IEnumerable<ConnectedInstance> Visible(ConfigState now, string? name) =>
+            others.Instances.Where(one =>
+                IsOf(one.Status.View, application, name)
+                && now.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
+            );
     }
 
     /// <summary>
