@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
@@ -19,50 +20,9 @@ internal static partial class TomlEditor
         var (before, first) = (text, set[0].Key);
         while (set.Count > 0)
         {
-            var places = new Places(Parse(text, "set"));
-            var changes = new List<TextChange>();
-            var lists = new List<string>();
-            var later = new List<KeyValuePair<string, string>>();
-            foreach (var (key, value) in set)
-            {
-                LongWork.Step();
-                var name = places.Values.ContainsKey(key) ? key : KeyText.Normalise(key);
-                if (lists.Exists(list => KeyText.IsAtOrBelow(name, list)))
-                {
-                    later.Add(new(key, value));
-                }
-                else if (places.Values.TryGetValue(name, out var found))
-                {
-                    changes.Add(new(found.Span.Start.Offset, found.Span.End.Offset + 1, Written(found, key, value)));
-                }
-                else if (KeyText.Upwards(name).FirstOrDefault(places.Values.ContainsKey) is { } holder)
-                {
-                    changes.Add(
-                        places.Append(
-                            places.Values[holder],
-                            name[(holder.Length + 1)..].Split(KeyText.Separator),
-                            key,
-                            value
-                        )
-                    );
-                }
-                else
-                {
-                    var (table, at) = places.TableOf(name, text);
-                    var rest = (table is null ? name : name[(table.Length + 1)..]).Split(KeyText.Separator);
-                    if (ListIn(rest) is > 0 and var parts)
-                    {
-                        lists.Add(KeyText.Join(table, string.Join(KeyText.Separator, rest[..parts])));
-                    }
-
-                    changes.Add(new(at, at, Member(rest, value) + TextChange.NewLineOf(text), 0));
-                }
-            }
-
-            text = TextChange.Apply(text, changes);
+            (text, set) = SetOnce(text, set);
             DocumentEditor.CheckWritten(text.Length);
             TomlSize.Check(text);
-            set = later;
         }
 
         return IsValid(text) || !IsValid(before)
@@ -71,6 +31,59 @@ internal static partial class TomlEditor
                 $"'{ConfigNames.Shorten(first)}' conflicts with what the document defines.",
                 "set"
             );
+    }
+
+    /// <summary>
+    /// Returns the new text, and the keys that must wait because they belong to a new list. This is a method of its
+    /// own, so that the tree is garbage before the new text is parsed.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static (string Text, IReadOnlyList<KeyValuePair<string, string>> Later) SetOnce(
+        string text,
+        IReadOnlyList<KeyValuePair<string, string>> set
+    )
+    {
+        var places = new Places(Parse(text, "set"));
+        var changes = new List<TextChange>();
+        var lists = new List<string>();
+        var later = new List<KeyValuePair<string, string>>();
+        foreach (var (key, value) in set)
+        {
+            LongWork.Step();
+            var name = places.Values.ContainsKey(key) ? key : KeyText.Normalise(key);
+            if (lists.Exists(list => KeyText.IsAtOrBelow(name, list)))
+            {
+                later.Add(new(key, value));
+            }
+            else if (places.Values.TryGetValue(name, out var found))
+            {
+                changes.Add(new(found.Span.Start.Offset, found.Span.End.Offset + 1, Written(found, key, value)));
+            }
+            else if (KeyText.Upwards(name).FirstOrDefault(places.Values.ContainsKey) is { } holder)
+            {
+                changes.Add(
+                    places.Append(
+                        places.Values[holder],
+                        name[(holder.Length + 1)..].Split(KeyText.Separator),
+                        key,
+                        value
+                    )
+                );
+            }
+            else
+            {
+                var (table, at) = places.TableOf(name, text);
+                var rest = (table is null ? name : name[(table.Length + 1)..]).Split(KeyText.Separator);
+                if (ListIn(rest) is > 0 and var parts)
+                {
+                    lists.Add(KeyText.Join(table, string.Join(KeyText.Separator, rest[..parts])));
+                }
+
+                changes.Add(new(at, at, Member(rest, value) + TextChange.NewLineOf(text), 0));
+            }
+        }
+
+        return (TextChange.Apply(text, changes), later);
     }
 
     /// <summary>Removes the lines of keys, and tables that are empty then.</summary>
