@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using Concord.Server.Http.Grpc;
 using Microsoft.AspNetCore.Http.Features;
@@ -19,6 +20,7 @@ internal sealed class CountedAnswer(
 {
     private readonly PipeWriter _output = inner.Writer;
     private Stream? _stream;
+    private LongAnswer? _rest;
     private long _unflushed;
     private long _flushed;
 
@@ -52,34 +54,43 @@ internal sealed class CountedAnswer(
     /// Call this when the service has finished the call. Otherwise the rest of the answer would wait without being
     /// counted.
     /// </summary>
-    public ValueTask EndAsync() => _unflushed > LeanCall.SmallBytes ? new(FlushAsync().AsTask()) : default;
+    public ValueTask EndAsync() =>
+        _unflushed > LeanCall.SmallBytes || _rest is not null ? new(FlushAsync().AsTask()) : default;
 
     public override void Advance(int bytes)
     {
         _unflushed += bytes;
         WrittenBytes += bytes;
-        _output.Advance(bytes);
+        ((IBufferWriter<byte>?)_rest ?? _output).Advance(bytes);
     }
 
     // After an abort within the process, Kestrel returns an empty buffer if it is asked for no particular size.
-    public override Memory<byte> GetMemory(int sizeHint = 0) => _output.GetMemory(Math.Max(1, sizeHint));
+    public override Memory<byte> GetMemory(int sizeHint = 0) => WriterFor(sizeHint).GetMemory(Math.Max(1, sizeHint));
 
-    public override Span<byte> GetSpan(int sizeHint = 0) => _output.GetSpan(Math.Max(1, sizeHint));
+    public override Span<byte> GetSpan(int sizeHint = 0) => WriterFor(sizeHint).GetSpan(Math.Max(1, sizeHint));
 
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
         var bytes = _unflushed;
         (_unflushed, _flushed) = (0, bytes > 0 ? bytes : _flushed);
-        return bytes > LeanCall.SmallBytes
+        return bytes > LeanCall.SmallBytes || _rest is not null
             ? FlushAsync(bytes, cancellationToken)
             : _output.FlushAsync(cancellationToken);
     }
 
     public override void CancelPendingFlush() => _output.CancelPendingFlush();
 
-    public override void Complete(Exception? exception = null) => _output.Complete(exception);
+    public override void Complete(Exception? exception = null)
+    {
+        WriteRest();
+        _output.Complete(exception);
+    }
 
-    public override ValueTask CompleteAsync(Exception? exception = null) => _output.CompleteAsync(exception);
+    public override ValueTask CompleteAsync(Exception? exception = null)
+    {
+        WriteRest();
+        return _output.CompleteAsync(exception);
+    }
 
     public void DisableBuffering() => inner.DisableBuffering();
 
@@ -88,10 +99,28 @@ internal sealed class CountedAnswer(
     public Task SendFileAsync(string path, long offset, long? count, CancellationToken cancellationToken = default) =>
         inner.SendFileAsync(path, offset, count, cancellationToken);
 
-    Task IHttpResponseBodyFeature.CompleteAsync() => inner.CompleteAsync();
+    Task IHttpResponseBodyFeature.CompleteAsync()
+    {
+        WriteRest();
+        return inner.CompleteAsync();
+    }
+
+    /// <summary>If an answer is counted twice, only the inner writer cuts it. That one must see it whole.</summary>
+    private IBufferWriter<byte> WriterFor(int sizeHint)
+    {
+        if (_unflushed + sizeHint > LongAnswer.DirectBytes && inner is not CountedAnswer)
+        {
+            _rest ??= new();
+        }
+
+        return (IBufferWriter<byte>?)_rest ?? _output;
+    }
+
+    private void WriteRest() => Interlocked.Exchange(ref _rest, null)?.WriteTo(_output);
 
     private async ValueTask<FlushResult> FlushAsync(long bytes, CancellationToken cancellation)
     {
+        var rest = Interlocked.Exchange(ref _rest, null);
         if (!share.TryHoldAnswer(bytes))
         {
             refused();
@@ -101,7 +130,9 @@ internal sealed class CountedAnswer(
 
         try
         {
-            return await _output.FlushAsync(cancellation).ConfigureAwait(false);
+            return await (rest?.SendAsync(_output, cancellation) ?? _output.FlushAsync(cancellation)).ConfigureAwait(
+                false
+            );
         }
         finally
         {

@@ -11,6 +11,9 @@ internal sealed class PooledBytes : IBufferWriter<byte>
 {
     private const int BytesMin = 4096;
 
+    /// <summary>The pool keeps an array of each size for each thread, so larger ones would fill the memory.</summary>
+    private const int PooledMax = 2 << 20;
+
     private byte[] _array = [];
     private int _start;
     private int _end;
@@ -83,14 +86,15 @@ internal sealed class PooledBytes : IBufferWriter<byte>
         count = Math.Max(count, 1);
         if (_array.Length - _end < count)
         {
-            Replace(ArrayPool<byte>.Shared.Rent(Math.Max(BytesMin, Length + Math.Max(count, Length))));
+            var size = Math.Max(BytesMin, Length + Math.Max(count, Length));
+            Replace(size > PooledMax ? new byte[size] : ArrayPool<byte>.Shared.Rent(size));
         }
     }
 
     private void Replace(byte[] array)
     {
         Span.CopyTo(array);
-        if (_array.Length > 0)
+        if (_array.Length is > 0 and <= PooledMax)
         {
             ArrayPool<byte>.Shared.Return(_array);
         }
