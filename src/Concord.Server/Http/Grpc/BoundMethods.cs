@@ -48,21 +48,34 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
     /// <summary>Counts each request of a stream with its real size, until the next one arrives.</summary>
     private sealed class CountedRequests<TRequest>(
         IAsyncStreamReader<TRequest> input,
-        HttpContext http,
+        ServerCallContext call,
         RequestCounter count
     ) : IAsyncStreamReader<TRequest>
         where TRequest : class
     {
+        private static readonly TimeSpan CancellationMax = TimeSpan.FromSeconds(1);
+
         public TRequest Current => input.Current;
 
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
-            if (!await input.MoveNext(cancellationToken).ConfigureAwait(false))
+            try
             {
-                return false;
+                if (!await input.MoveNext(cancellationToken).ConfigureAwait(false))
+                {
+                    return false;
+                }
+            }
+            catch (IOException error) when (error is not BadHttpRequestException)
+            {
+                // Kestrel reports a reset here before it cancels the call. Without the cancellation, the service would
+                // take the error for a failure of the server.
+                await Task.Delay(CancellationMax, call.CancellationToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                throw;
             }
 
-            count(http, MessageFields.BytesOf((IMessage)input.Current));
+            count(call.GetHttpContext(), MessageFields.BytesOf((IMessage)input.Current));
             return true;
         }
     }
@@ -159,7 +172,7 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
             IAsyncStreamReader<TRequest> input,
             ServerCallContext call
         )
-            where TRequest : class => new(input, call.GetHttpContext(), count);
+            where TRequest : class => new(input, call, count);
 
         private TRequest Counted<TRequest>(TRequest request, ServerCallContext call)
             where TRequest : class
