@@ -15,6 +15,12 @@ internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServ
     private const double FullShare = 0.75;
 
     /// <summary>
+    /// Above this share, pools keep no large arrays. They must be gone before a call needs their room, because one call
+    /// can take memory faster than the heap is checked.
+    /// </summary>
+    private const double PoolingShare = 0.25;
+
+    /// <summary>
     /// The heap must grow by this share before it is collected again, or before more clients are closed. If the stored
     /// data fills it, closing clients does not help.
     /// </summary>
@@ -58,6 +64,10 @@ internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServ
     {
         var used = heap.UsedBytes;
         (_alive, _closedAt) = (Math.Min(_alive, used), Math.Min(_closedAt, used));
+        if (used > PoolingShare * heap.Most)
+        {
+            heap.DropPooled();
+        }
 
         // A full collection stops all threads, so it comes only if that of the young objects frees too little.
         if (used > Mark && (used = heap.Collect(isFull: false)) > Mark - (_step / 2))
@@ -110,6 +120,8 @@ internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServ
 
         public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);
 
+        public void DropPooled() => PooledArrays.DropLarge();
+
         public long Collect(bool isFull)
         {
             GC.Collect(isFull ? GC.MaxGeneration : 1, GCCollectionMode.Forced, blocking: true);
@@ -125,6 +137,9 @@ internal interface IHeap
 
     /// <summary>Includes garbage.</summary>
     long UsedBytes { get; }
+
+    /// <summary>Makes garbage of the large arrays that are only kept for later use.</summary>
+    void DropPooled();
 
     /// <summary>Returns the bytes that are used afterwards.</summary>
     /// <param name="isFull">False to collect only the young objects.</param>

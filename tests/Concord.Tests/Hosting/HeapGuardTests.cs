@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
 using Concord.Server.Calls;
 
 namespace Concord.Tests.Hosting;
@@ -33,6 +35,31 @@ public sealed class HeapGuardTests : IDisposable
     }
 
     [Fact]
+    public void Pools_keep_their_arrays_only_while_the_heap_has_much_room()
+    {
+        _heap.Pooled = 10;
+        Check(alive: 10);
+        Assert.Equal(10, _heap.Pooled);
+
+        _heap.Pooled = 50;
+        Check(alive: 40);
+        Assert.Equal(0, _heap.Pooled);
+        Assert.Empty(_closedAt);
+    }
+
+    [Fact]
+    public void The_large_arrays_of_the_shared_pools_become_garbage()
+    {
+        // The thread keeps the last array of a size, and the pool of the processor keeps the one before it.
+        WeakReference[] arrays = [.. TwoReturned<byte>(), .. TwoReturned<char>()];
+
+        PooledArrays.DropLarge();
+
+        GC.Collect();
+        Assert.All(arrays, static array => Assert.False(array.IsAlive));
+    }
+
+    [Fact]
     public void Data_that_fills_the_heap_closes_clients_only_when_it_grows()
     {
         foreach (var alive in (int[])[80, 80, 81, 80, 84, 84, 85])
@@ -58,6 +85,15 @@ public sealed class HeapGuardTests : IDisposable
         Assert.Equal([80, 80, 80], _closedAt);
     }
 
+    /// <summary>The arrays are larger than any that another test takes from the pool.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference[] TwoReturned<T>()
+    {
+        T[][] arrays = [ArrayPool<T>.Shared.Rent(64 << 20), ArrayPool<T>.Shared.Rent(64 << 20)];
+        Array.ForEach(arrays, static array => ArrayPool<T>.Shared.Return(array));
+        return [.. arrays.Select(static array => new WeakReference(array))];
+    }
+
     private TimeSpan Check(int alive, int young = 0, int old = 0)
     {
         (_heap.Alive, _heap.YoungGarbage, _heap.OldGarbage) = (alive, young, old);
@@ -75,13 +111,17 @@ public sealed class HeapGuardTests : IDisposable
 
         public int OldGarbage { get; set; }
 
+        public int Pooled { get; set; }
+
         public int YoungCollections { get; private set; }
 
         public int FullCollections { get; private set; }
 
         public long Most => 100 * Percent;
 
-        public long UsedBytes => (Alive + YoungGarbage + OldGarbage) * Percent;
+        public long UsedBytes => (Alive + Pooled + YoungGarbage + OldGarbage) * Percent;
+
+        public void DropPooled() => (OldGarbage, Pooled) = (OldGarbage + Pooled, 0);
 
         public long Collect(bool isFull)
         {
