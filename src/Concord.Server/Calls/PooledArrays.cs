@@ -6,8 +6,8 @@ namespace Concord.Server.Calls;
 
 /// <summary>
 /// Takes the large arrays out of .NET's shared pools of bytes and characters. A pool keeps an array of each size for
-/// each thread, and more for each processor. So a few requests of some megabytes leave a hundred megabytes behind, which
-/// no call counts.
+/// each thread, and more for each processor. So a few requests of some megabytes leave a hundred megabytes behind,
+/// which no call counts.
 /// </summary>
 /// <remarks>
 /// .NET empties the pools itself only if the memory of the whole machine or container is nearly used up. The heap
@@ -15,12 +15,12 @@ namespace Concord.Server.Calls;
 /// </remarks>
 internal static class PooledArrays
 {
-    /// <summary>The arrays at this place have 256 KiB, or as many characters. The size doubles with each place.</summary>
+    /// <summary>The arrays at this place have 262,144 elements. The size doubles with each place.</summary>
     private const int FirstLarge = 14;
 
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
 
-    /// <summary>The arrays become garbage. Other threads may use the pools meanwhile, as when .NET empties them.</summary>
+    /// <summary>Other threads may use the pools meanwhile, as when .NET empties them.</summary>
     public static void DropLarge()
     {
         DropLarge(ArrayPool<byte>.Shared);
