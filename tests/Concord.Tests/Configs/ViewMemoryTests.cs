@@ -42,6 +42,23 @@ public sealed class ViewMemoryTests
     }
 
     [Fact]
+    public async Task A_server_sent_event_is_made_without_a_growing_buffer()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync(
+            "orders/prod",
+            $"a={string.Concat(Enumerable.Repeat("\\u0001", 1000))}\n"
+                + string.Concat(Enumerable.Range(0, 500).Select(static i => $"k{i}=${{a}}\n"))
+        );
+        var full = new WatchEvent.Full(centre.View("orders", "prod"), 1);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var bytes = full.ServerSent.Length;
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 3_000_000, bytes * 3L / 2);
+    }
+
+    [Fact]
     public async Task Changes_since_several_versions_do_not_each_keep_a_copy_of_the_view()
     {
         await using var centre = new ConfigCentre();

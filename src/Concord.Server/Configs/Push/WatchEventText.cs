@@ -15,9 +15,26 @@ namespace Concord.Server.Configs.Push;
 /// </summary>
 internal static class WatchEventText
 {
+    /// <summary>
+    /// The event is measured first. Escapes can make it six times as large as its view, a growing buffer would take
+    /// three times that, and the events of several views are made at the same time.
+    /// </summary>
     public static byte[] Encode(WatchEvent next)
     {
-        var buffer = new ArrayBufferWriter<byte>();
+        if (next is WatchEvent.Heartbeat heartbeat)
+        {
+            return Heartbeat(heartbeat, "");
+        }
+
+        var measured = new Parts(null);
+        Encode(next, measured);
+        var bytes = new byte[measured.Length];
+        Encode(next, new Parts(bytes));
+        return bytes;
+    }
+
+    private static void Encode(WatchEvent next, IBufferWriter<byte> buffer)
+    {
         switch (next)
         {
             case WatchEvent.Full full:
@@ -28,8 +45,6 @@ internal static class WatchEventText
                 Begin(buffer, "delta", new(delta.StoreRevision, delta.View.Version));
                 Write(buffer, json => Delta(json, delta));
                 break;
-            case WatchEvent.Heartbeat heartbeat:
-                return Heartbeat(heartbeat, "");
             case WatchEvent.Refusal refusal:
                 buffer.Write("event: refusal\ndata: "u8);
                 Write(buffer, json => Refusal(json, refusal.Error));
@@ -39,7 +54,6 @@ internal static class WatchEventText
         }
 
         buffer.Write("\n\n"u8);
-        return buffer.WrittenSpan.ToArray();
     }
 
     /// <param name="version">The version that the client has. It differs from connection to connection.</param>
@@ -52,10 +66,10 @@ internal static class WatchEventText
         return buffer.WrittenSpan.ToArray();
     }
 
-    private static void Begin(ArrayBufferWriter<byte> buffer, string name, ResumePoint id) =>
+    private static void Begin(IBufferWriter<byte> buffer, string name, ResumePoint id) =>
         buffer.Write(Encoding.UTF8.GetBytes($"event: {name}\nid: {id}\ndata: "));
 
-    private static void Write(ArrayBufferWriter<byte> buffer, Action<Utf8JsonWriter> members)
+    private static void Write(IBufferWriter<byte> buffer, Action<Utf8JsonWriter> members)
     {
         using var json = new Utf8JsonWriter(
             buffer,
@@ -122,5 +136,28 @@ internal static class WatchEventText
         }
 
         json.WriteEndArray();
+    }
+
+    /// <summary>Counts each written part, and copies it to the target if there is one.</summary>
+    private sealed class Parts(byte[]? target) : IBufferWriter<byte>
+    {
+        private byte[] _part = new byte[256];
+
+        public int Length { get; private set; }
+
+        public void Advance(int count)
+        {
+            if (target is not null)
+            {
+                _part.AsSpan(0, count).CopyTo(target.AsSpan(Length));
+            }
+
+            Length += count;
+        }
+
+        public Memory<byte> GetMemory(int sizeHint = 0) =>
+            sizeHint <= _part.Length ? _part : _part = new byte[sizeHint];
+
+        public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
     }
 }
