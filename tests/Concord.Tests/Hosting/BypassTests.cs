@@ -327,6 +327,29 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
+    public async Task Frames_that_were_held_back_count_until_the_client_has_read_them()
+    {
+        var wire = new Wire { Room = long.MaxValue };
+        var frames = new PooledBytes();
+        for (var i = 0; i < 100; i++)
+        {
+            Frame.Write(frames, FrameType.Data, FrameOptions.None, 1, new byte[Frame.LengthMax]);
+        }
+
+        var flush = wire.Output.WriteAsync(frames.Memory, TestContext.Current.CancellationToken);
+        wire.Output.GrowWindow(1 << 30);
+        wire.Output.EndBatch();
+        Assert.InRange(wire.Held, 90 * Frame.LengthMax, 100 * Frame.LengthMax);
+
+        var read = wire.ToClient.Reader.CopyToAsync(Stream.Null, TestContext.Current.CancellationToken);
+        await flush;
+        await wire.Output.EndAsync(Patience);
+        await wire.ToClient.Writer.CompleteAsync();
+        await read;
+        Assert.Equal(0, wire.Held);
+    }
+
+    [Fact]
     public void Kestrel_gets_a_burst_of_calls_in_turns()
     {
         var wire = new Wire();

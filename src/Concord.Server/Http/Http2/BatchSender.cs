@@ -14,6 +14,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
     private const int BatchBytes = 64 << 10;
 
     private PooledBytes _sending = new();
+    private int _sendingBytes;
     private bool _isSending;
     private bool _isQueued;
     private bool _isBlocked;
@@ -29,6 +30,9 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
 
     /// <summary>The client reads more slowly than the writers write.</summary>
     public bool IsBehind => _isBlocked || IsFull;
+
+    /// <summary>The collected bytes, and those of a write that has not ended. Requires the lock.</summary>
+    public long UnsentBytes => IsClosed ? 0 : (long)Outgoing.Length + _sendingBytes;
 
     /// <summary>Nothing is sent any more.</summary>
     public bool IsClosed { get; private set; }
@@ -65,6 +69,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
             }
 
             (_sending, Outgoing, _isSending) = (Outgoing, _sending, true);
+            _sendingBytes = _sending.Length;
         }
 
         _ = SendAsync();
@@ -164,7 +169,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
         _sending.Clear();
         lock (gate)
         {
-            (_isSending, _isBlocked, _failure) = (false, false, failure);
+            (_isSending, _isBlocked, _sendingBytes, _failure) = (false, false, 0, failure);
             if (isClosed)
             {
                 Close();

@@ -47,6 +47,12 @@ internal sealed class BypassOutput : PipeWriter
     private readonly Dictionary<int, long> _credit = [];
     private readonly List<(int Stream, PooledBytes Unsent)> _waiting = [];
     private long _held;
+
+    /// <summary>
+    /// The bytes that were held back and now wait for the socket. Their calls have ended, so they still count here.
+    /// </summary>
+    private long _released;
+
     private long _window = FirstWindow;
     private int _streamWindow = FirstWindow;
 
@@ -373,10 +379,12 @@ internal sealed class BypassOutput : PipeWriter
             _waiting.Clear();
         }
 
+        var before = _heldBack.Length;
         WriteKestrels(_heldBack);
+        _released = Math.Min(_released + before - _heldBack.Length, _sender.UnsentBytes);
 
         // The buffers count as a whole, because a client may read all of an answer but its last byte.
-        var held = (long)_heldBack.Capacity;
+        var held = _heldBack.Capacity + _released;
         foreach (var (stream, rest) in _waiting)
         {
             WriteRest(stream, rest);
