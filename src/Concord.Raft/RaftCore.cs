@@ -248,7 +248,8 @@ public sealed class RaftCore
 
         var log = _state.Log;
         var keepFrom = log.CatchUpStart(snapshot, _state.Options.CatchUpEntries, _state.Options.CatchUpBytes);
-        var dropTo = RaftLog.Max(_roles.Replication.CompactionBound(keepFrom), log.Base);
+        var lowest = log.CatchUpStart(snapshot, int.MaxValue, _state.Options.TransferLogBytes);
+        var dropTo = _roles.Replication.CompactionBound(keepFrom, lowest);
         log.Compact(metadata, dropTo);
         _state.Memberships.CompactTo(dropTo);
     }

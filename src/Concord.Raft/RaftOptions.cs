@@ -108,6 +108,12 @@ public sealed record RaftOptions
     /// </summary>
     public long CatchUpBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>
+    /// The most bytes of entries that stay for a follower while it receives a snapshot. A slow transfer would otherwise
+    /// fill the leader's memory. Beyond this, the follower needs another snapshot afterwards.
+    /// </summary>
+    public long TransferLogBytes { get; init; } = long.MaxValue;
+
     /// <summary>Readers that wait for a read round. Any more are refused.</summary>
     public int MaxPendingReads { get; init; } = 65_536;
 
@@ -158,6 +164,7 @@ public sealed record RaftOptions
         Require(errors, MaxApplyBytes >= 1, $"{nameof(MaxApplyBytes)} must be at least 1.");
         Require(errors, CatchUpEntries >= 0, $"{nameof(CatchUpEntries)} must not be negative.");
         Require(errors, CatchUpBytes >= 0, $"{nameof(CatchUpBytes)} must not be negative.");
+        Require(errors, TransferLogBytes >= 0, $"{nameof(TransferLogBytes)} must not be negative.");
         Require(errors, MaxPendingReads >= 1, $"{nameof(MaxPendingReads)} must be at least 1.");
         Require(errors, MaxReadRounds >= 1, $"{nameof(MaxReadRounds)} must be at least 1.");
         Require(

@@ -261,11 +261,12 @@ internal sealed class Replication
     /// <summary>
     /// Lowers <paramref name="wanted"/>, so that the entries after a snapshot that is being sent stay in the log.
     /// </summary>
-    public LogIndex CompactionBound(LogIndex wanted)
+    /// <param name="lowest">The entries after an older snapshot take too much memory, so they do not stay.</param>
+    public LogIndex CompactionBound(LogIndex wanted, LogIndex lowest)
     {
         foreach (var follower in _followers)
         {
-            if (follower.Mode == ReplicationMode.Snapshot)
+            if (follower.Mode == ReplicationMode.Snapshot && follower.PendingSnapshot >= lowest)
             {
                 wanted = RaftLog.Min(wanted, follower.PendingSnapshot);
             }

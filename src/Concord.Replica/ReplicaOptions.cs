@@ -56,6 +56,9 @@ public sealed record ReplicaOptions
     /// <summary>Upper bound in bytes for the entries that <see cref="CatchUpEntries"/> keeps in memory.</summary>
     public long CatchUpBytes { get; init; } = 64L << 20;
 
+    /// <inheritdoc cref="RaftOptions.TransferLogBytes"/>
+    public long TransferLogBytes { get; init; } = long.MaxValue;
+
     /// <summary>Above this size of the key space, writes that add data are refused.</summary>
     public long QuotaBytes { get; init; } = 8L << 30;
 

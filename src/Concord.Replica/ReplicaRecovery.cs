@@ -128,6 +128,7 @@ internal static class ReplicaRecovery
             SlowFlushTicks = SlowFlushHeartbeats * options.HeartbeatTicks,
             CatchUpEntries = options.CatchUpEntries,
             CatchUpBytes = options.CatchUpBytes,
+            TransferLogBytes = options.TransferLogBytes,
 
             // One append to the log takes at most 64 MiB, frames included. All uncommitted entries must fit into one.
             MaxUncommittedBytes = 2 * options.PendingBytesMax > 48 << 20 ? 48 << 20 : 2 * options.PendingBytesMax,

@@ -289,6 +289,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             CatchUpEntries = options.SnapshotCatchUpEntries,
             SnapshotLogBytes = logBytes,
             CatchUpBytes = logBytes,
+            TransferLogBytes = MemoryShare.TransferLogBytes(ProcessLimits.MemoryBytes),
             PendingBytesMax = logBytes / 2,
             QuotaBytes = options.QuotaBackendBytes,
             RequestBytesMax = options.MaxRequestBytes,

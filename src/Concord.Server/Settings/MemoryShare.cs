@@ -52,6 +52,9 @@ internal static class MemoryShare
     /// </summary>
     public static long LogBytes(long memoryBytes) => Math.Clamp(memoryBytes / 16, 4 << 20, 64 << 20);
 
+    /// <summary>The log that a leader keeps for a member that receives a snapshot: an eighth of the memory.</summary>
+    public static long TransferLogBytes(long memoryBytes) => memoryBytes / 8;
+
     /// <summary>
     /// The number of client connections: a quarter of the memory, and all file descriptors that the server does not
     /// need itself.

@@ -214,6 +214,34 @@ public sealed class SnapshotAndLimitTests
     }
 
     [Fact]
+    public void Entries_stay_for_a_snapshot_that_is_being_sent_until_they_have_too_many_bytes()
+    {
+        var core = Of(3, o => o with { CatchUpEntries = 0, TransferLogBytes = 2_500 }).BecomeSettledLeader();
+        WriteAndCompact();
+        var sent = core.Core.Snapshot.Index;
+        core.Core.ReportUnreachable(Peer(3));
+        Assert.Single(core.Run().OfType<RaftMessage.InstallSnapshot>());
+
+        WriteAndCompact();
+        WriteAndCompact();
+        Assert.Equal(sent.Next, core.Core.FirstIndex);
+        WriteAndCompact();
+        Assert.Equal(core.Core.LastIndex.Next, core.Core.FirstIndex);
+
+        core.Core.ReportSnapshot(Peer(3), delivered: true);
+        var next = core.Receive(core.Accept(Peer(3), sent)).OfType<RaftMessage.InstallSnapshot>();
+        Assert.Equal(core.Core.LastIndex, Assert.Single(next).Snapshot.Index);
+
+        void WriteAndCompact()
+        {
+            core.Core.Propose(new byte[1000]);
+            core.Run();
+            core.Receive(core.Accept(Peer(2), core.Core.LastIndex));
+            core.Core.Compact(core.Core.AppliedIndex);
+        }
+    }
+
+    [Fact]
     public void Without_a_quorum_the_log_stops_growing_and_one_large_proposal_is_always_possible()
     {
         var core = Of(3, o => o with { MaxUncommittedBytes = 1000 }).BecomeSettledLeader();
