@@ -56,8 +56,8 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
         CancellationToken cancellation
     )
     {
-        var others = await OthersAsync();
-        var (wanted, hasOthers, connected) = Find();
+        await OthersAsync();
+        var (wanted, hasOthers, own) = Find();
         if (hasOthers && asker.Turn is { } turn)
         {
             // Their layers are read here, which can need tens of megabytes. The hub is asked first, because the call
@@ -65,8 +65,8 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
             await turn.TakeAsync(isToServe: true, cancellation);
         }
 
-        var state = asker.State();
-        var told = Visible(state, wanted)
+        var (state, others) = (asker.State(), _last!);
+        var told = (hasOthers ? Visible(others, state, wanted) : [])
             .GroupBy(static one => one.Status.View.With(Labels.Empty))
             .SelectMany(family => ByView(state, family))
             .SelectMany(same =>
@@ -80,22 +80,27 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
                         one.Server
                     ))
             );
-        var own = connected.Select(one => ConnectedInstance.Of(one, store.MemberName(), state.Rights));
-        var all = asker.Counted(told.Concat(own), static one => one.AnswerBytes);
+        var all = own.Concat(
+            asker.Counted(told, static one => one.AnswerBytes, own.Sum(static one => one.AnswerBytes))
+        );
         return (all.OrderBy(static one => one.Place, StringComparer.Ordinal).ToList(), others.Silent);
 
-        // The wait must not keep a state, because that has all values that the store drops meanwhile.
-        (string? Wanted, bool HasOthers, IReadOnlyList<ViewSubscription> Connected) Find()
+        // The wait must keep only what is counted. A state has all values that the store drops meanwhile, an ended
+        // subscription has its view, and the other members give a new answer twice a second.
+        (string? Wanted, bool HasOthers, List<ConnectedInstance> Own) Find()
         {
             var now = asker.State();
             var name = application is null || environment is null ? environment : now.Spelled(application, environment);
-            return Visible(now, name).Any()
-                ? (name, true, hub.Connected(now, application, name))
-                : (name, false, hub.Instances(asker, application, environment));
+            var hasSome = Visible(_last!, now, name).Any();
+            var found = hasSome
+                ? hub.Connected(now, application, name)
+                : hub.Instances(asker, application, environment);
+            var copies = found.Select(one => ConnectedInstance.Of(one, store.MemberName(), now.Rights));
+            return (name, hasSome, [.. asker.Counted(copies, static one => one.AnswerBytes)]);
         }
 
-        IEnumerable<ConnectedInstance> Visible(ConfigState now, string? name) =>
-            others.Instances.Where(one =>
+        IEnumerable<ConnectedInstance> Visible(Others answer, ConfigState now, string? name) =>
+            answer.Instances.Where(one =>
                 IsOf(one.Status.View, application, name)
                 && now.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
             );

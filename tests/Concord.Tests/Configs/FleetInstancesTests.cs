@@ -1,0 +1,75 @@
+using Concord.Protocol.V1;
+using Concord.Server.Configs;
+using Concord.Server.Configs.Push;
+using Concord.Tests.Client;
+using Google.Protobuf;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Concord.Tests.Configs;
+
+public sealed class FleetInstancesTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_waiting_list_keeps_neither_ended_views_nor_old_answers_of_members()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/prod", "a=1\n");
+        var connection = new Mute();
+        centre.Hub.Add(connection);
+        var entry = new ListInstancesResponse.Types.Entry
+        {
+            Instance = new() { Id = "there" },
+            View = new() { Application = "orders", Environment = "prod" },
+        };
+        var told = new ListInstancesResponse { Entries = { entry } }.ToByteArray();
+        var twin = new OtherServers(
+            _ => Task.FromResult<IReadOnlyList<(string, ReadOnlyMemory<byte>?)>>([("twin", told)]),
+            static _ => { },
+            static () => 0
+        );
+        var clock = new FakeTimeProvider();
+        var fleet = new FleetInstances(centre.Hub, centre.Store, twin, clock);
+        var limiter = new ConfigCallLimiter(clock);
+        for (var i = 0; i < limiter.Places; i++)
+        {
+            await limiter.Reading.EnterAsync("others", Cancellation);
+        }
+
+        using var turn = new ConfigCallLimiter.Turn(limiter, "ann");
+        var asker = centre.Store.For(null);
+        asker.Turn = turn;
+        var (view, answer) = (await Task.Run(Follow), await Task.Run(AskAsync));
+        var listing = fleet.ListAsync(asker, "orders", "prod", Cancellation);
+
+        await Task.Run(() => centre.Hub.Unsubscribe(connection.Subscriptions[0]), Cancellation);
+        clock.Advance(TimeSpan.FromSeconds(1));
+        await Task.Run(AskAsync);
+
+        await Wait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                return !view.IsAlive && !answer.IsAlive;
+            },
+            "the view and the earlier answer are gone"
+        );
+        Assert.False(listing.IsCompleted);
+        limiter.Reading.Leave();
+        Assert.Equal(["here", "there"], (await listing).Instances.Select(static one => one.Status.Instance.Id).Order());
+
+        WeakReference Follow()
+        {
+            var key = ConfigCentre.Key("orders", "prod");
+            return new(centre.Hub.Subscribe(connection, centre.Store, 0, key, "", new("here", "", 1, "")).Entry);
+        }
+
+        async Task<WeakReference> AskAsync() => new(await fleet.OthersAsync());
+    }
+
+    private sealed class Mute : WatchConnection
+    {
+        protected override ValueTask WriteAsync(int subscription, WatchEvent next) => default;
+    }
+}
