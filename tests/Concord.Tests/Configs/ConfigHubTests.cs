@@ -242,10 +242,11 @@ public sealed class ConfigHubTests
         await using var centre = await StartAsync("a=1\n");
         var gone = new Client(centre);
         gone.Subscribe("orders", "prod");
+        var subscription = gone.Connection.Subscriptions[0];
         await centre.Hub.RemoveAsync(gone.Connection);
         new Client(centre).Subscribe("orders", "prod");
 
-        centre.Hub.Unsubscribe(gone.Connection.Subscriptions[0]);
+        centre.Hub.Unsubscribe(subscription);
 
         Assert.Equal(1, centre.Hub.ViewCount);
     }

@@ -169,8 +169,10 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         Assert.IsType<WatchEvent.Full>(entry.Published.From(versions[^3]));
     }
 
-    [Fact]
-    public async Task A_write_that_waits_for_its_client_keeps_no_view()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_write_that_waits_for_its_client_keeps_no_view(bool endsStream)
     {
         await _centre.ReleaseAsync("orders/default", "a=1\n");
         var pipe = new Pipe(new(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
@@ -179,7 +181,9 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         var view = ViewOf(connection);
         var writing = connection.WriteAllAsync(TimeProvider.System);
 
-        await connection.TakeAsync(new() { Unsubscribe = new() }, CancellationToken.None);
+        var ending = endsStream
+            ? _centre.Hub.RemoveAsync(connection)
+            : connection.TakeAsync(new() { Unsubscribe = new() }, CancellationToken.None).AsTask();
 
         await Wait.UntilAsync(
             () =>
@@ -191,7 +195,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         );
         Assert.False(writing.IsCompleted);
         await pipe.Reader.CompleteAsync();
-        await writing;
+        await Task.WhenAll(writing, ending);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -199,10 +199,19 @@ public sealed class RegistryHubTests : IAsyncDisposable
             0,
             Patience
         );
+        var view = await Task.Run(() => new WeakReference(following.Published));
         await _centre.FillAsync("orders", 200);
 
         _centre.Hub.Refresh(null, _centre.View.Revision);
 
+        await Wait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                return !view.IsAlive;
+            },
+            "the view has left the memory, although its follower is still there"
+        );
         await Assert.ThrowsAsync<StoreException>(() => following.NextAsync().AsTask());
         Assert.Equal((0L, 0), (memory.Taken, _centre.Hub.ViewCount));
     }

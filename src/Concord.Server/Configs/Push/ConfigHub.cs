@@ -369,6 +369,8 @@ internal sealed class ConfigHub : IDisposable
             _connections.Remove(connection);
             foreach (var subscription in connection.Subscriptions)
             {
+                // A write may wait for the client for any time, and the views are no longer counted.
+                connection.Remove(subscription);
                 Leave(subscription);
             }
         }

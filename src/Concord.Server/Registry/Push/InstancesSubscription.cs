@@ -454,14 +454,15 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
     /// <summary>The object of a tag and its place in a list, without its characters.</summary>
     private const long TagBytes = 32;
 
-    private volatile PublishedInstances _published = first;
+    private volatile PublishedInstances? _published = first;
     private volatile Exception? _failure;
 
     public InstanceQuery Query => query;
 
     public SharedReservation? Memory => memory;
 
-    public PublishedInstances Published => _published;
+    /// <inheritdoc cref="ThrowIfFailed"/>
+    public PublishedInstances Published => _published ?? throw ErrorFor(_failure!);
 
     /// <summary>The revision of the newest state that the view was resolved from, even if it looked the same.</summary>
     public long Checked { get; private set; } = first.Revision;
@@ -479,7 +480,13 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
     /// The view could not be resolved. Its followers must not continue as if nothing had changed: they get an error and
     /// begin again.
     /// </summary>
-    public void Fail(Exception failure) => _failure = failure;
+    public void Fail(Exception failure)
+    {
+        _failure = failure;
+
+        // A follower may wait for its client for any time, and the view is no longer counted.
+        _published = null;
+    }
 
     /// <exception cref="RegistryException">The view is too large; a new follower would get the same error.</exception>
     /// <exception cref="StoreException">Another error, which may not occur again.</exception>
@@ -487,9 +494,7 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
     {
         if (_failure is { } failure)
         {
-            throw failure is RegistryException refusal
-                ? new RegistryException(refusal.Error)
-                : StoreFailures.ViewFailed();
+            throw ErrorFor(failure);
         }
     }
 
@@ -514,7 +519,7 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
     /// <exception cref="StoreException">The view has grown, and there is no memory for that.</exception>
     public bool Refresh(ResolvedInstances view)
     {
-        var before = _published;
+        var before = Published;
         if (memory?.TryFollow(BytesOf(view)) == false)
         {
             throw SharedReservation.NoRoom();
@@ -525,6 +530,9 @@ internal sealed class InstancesEntry(InstanceQuery query, PublishedInstances fir
         Checked = view.Revision;
         return !ReferenceEquals(before, after);
     }
+
+    private static Exception ErrorFor(Exception failure) =>
+        failure is RegistryException refusal ? new RegistryException(refusal.Error) : StoreFailures.ViewFailed();
 }
 
 /// <summary>Encodes the answers of Watch with their gRPC prefix. Each is encoded once for all followers.</summary>
