@@ -11,7 +11,7 @@ public enum ProposalRefusal
     /// <summary>Leadership is being transferred. Propose to the next leader.</summary>
     Transferring = 2,
 
-    /// <summary><see cref="RaftOptions.MaxUncommittedBytes"/> are waiting for a quorum.</summary>
+    /// <summary><see cref="RaftOptions.MaxUncommittedBytes"/> are waiting for a quorum or for the disk.</summary>
     Overloaded = 3,
 
     /// <summary>An entry is larger than <see cref="RaftOptions.MaxEntryBytes"/>.</summary>

@@ -214,6 +214,11 @@ public sealed class RaftCore
         _state.Log.PersistedTo(durable.LastIndex);
         _state.Durable = durable.HardState ?? _state.Durable;
         _state.Outbox.Install = durable.Snapshot ?? _state.Outbox.Install;
+        if (_state.IsLeader)
+        {
+            _roles.Replication.Settle();
+        }
+
         _roles.Persisted();
     }
 

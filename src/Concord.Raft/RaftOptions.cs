@@ -90,7 +90,8 @@ public sealed record RaftOptions
     public long MaxInflightBytes { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>
-    /// The most bytes that are proposed and not committed. This limits the leader's memory while there is no quorum.
+    /// The most bytes that are proposed and not committed, or not durable on the leader. This limits the leader's
+    /// memory while there is no quorum or its disk is slow.
     /// </summary>
     public long MaxUncommittedBytes { get; init; } = 64 * 1024 * 1024;
 

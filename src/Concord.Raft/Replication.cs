@@ -10,7 +10,10 @@ internal sealed class Replication
     private readonly List<Progress> _followers = [];
     private readonly Func<MemberId, long> _matchOf;
     private readonly Func<MemberId, bool?> _activeOf;
-    private long _uncommittedBytes;
+
+    /// <summary>The last entry that is committed, and durable on this member.</summary>
+    private LogIndex _settled;
+    private long _unsettledBytes;
 
     public Replication(MemberState state)
     {
@@ -45,11 +48,11 @@ internal sealed class Replication
         _followers.Clear();
         FollowMembership();
         _followers.ForEach(follower => follower.Active = false);
-        _uncommittedBytes = 0;
         var log = _state.Log;
-        for (var i = log.Committed.Next; i <= log.LastIndex; i = i.Next)
+        (_settled, _unsettledBytes) = (RaftLog.Max(log.Base, RaftLog.Min(log.Committed, log.Persisted)), 0);
+        for (var i = _settled.Next; i <= log.LastIndex; i = i.Next)
         {
-            _uncommittedBytes += RaftLog.Weigh(log[i]);
+            _unsettledBytes += RaftLog.Weigh(log[i]);
         }
 
         if (log.LastIndex == LogIndex.Zero)
@@ -68,7 +71,7 @@ internal sealed class Replication
     {
         var entry = new LogEntry(_state.Log.LastIndex.Next, _state.Term, kind, data);
         _state.Append(entry);
-        _uncommittedBytes += RaftLog.Weigh(entry);
+        _unsettledBytes += RaftLog.Weigh(entry);
         if (kind == EntryKind.Membership)
         {
             FollowMembership();
@@ -78,11 +81,12 @@ internal sealed class Replication
     }
 
     /// <summary>
-    /// Whether there is room for a proposal of this size among the uncommitted entries. A single proposal always fits,
-    /// however large it is.
+    /// Whether there is room for a proposal of this size among the entries that wait for a quorum or for this member's
+    /// disk. The followers can commit without that disk and forward further calls, so a slow disk would fill the
+    /// leader's memory. A single proposal always fits, however large it is.
     /// </summary>
     public bool HasRoom(long bytes) =>
-        _state.Log.Committed == _state.Log.LastIndex || _uncommittedBytes + bytes <= _state.Options.MaxUncommittedBytes;
+        _settled == _state.Log.LastIndex || _unsettledBytes + bytes <= _state.Options.MaxUncommittedBytes;
 
     /// <summary>Tracks the members of the newest configuration. New ones start at the end of the log.</summary>
     public void FollowMembership()
@@ -123,13 +127,20 @@ internal sealed class Replication
             return false;
         }
 
-        for (var i = log.Committed.Next; i <= agreed; i = i.Next)
-        {
-            _uncommittedBytes -= RaftLog.Weigh(log[i]);
-        }
-
         log.CommitTo(agreed);
+        Settle();
         return true;
+    }
+
+    /// <summary>Frees the room of the entries that have become committed and durable.</summary>
+    public void Settle()
+    {
+        var log = _state.Log;
+        while (_settled < RaftLog.Min(log.Committed, log.Persisted))
+        {
+            _settled = _settled.Next;
+            _unsettledBytes -= RaftLog.Weigh(log[_settled]);
+        }
     }
 
     /// <summary>True if the follower's log is now known to reach further.</summary>

@@ -34,6 +34,9 @@ internal sealed class ReplicaLoop
     /// <summary>Compacted versions that one turn drops when there is nothing else to do.</summary>
     private const int TrimWhenIdle = 8192;
 
+    /// <summary>A snapshot that is due waits for this many turns that drop versions, because the log grows.</summary>
+    private const int TurnsBeforeSnapshotMax = 1024;
+
     /// <summary>
     /// A turn that spends more time on applying entries delays other calls. etcd warns at the same limit.
     /// </summary>
@@ -77,11 +80,13 @@ internal sealed class ReplicaLoop
     private readonly MemberConditions? _conditions;
     private readonly RemovalMonitor _removal;
     private readonly QuotaMonitor _quota;
+    private readonly ExportLimit _exports;
     private readonly FullDiskHelper _fullDisks;
     private long _lastTick;
     private long _lastCheck;
     private long _snapshotNotBefore;
     private long _snapshotFailedBytes;
+    private int _turnsBeforeSnapshot;
     private bool _isSnapshotUnreadable;
     private long _stopBefore;
     private Membership? _publishedMembership;
@@ -136,6 +141,7 @@ internal sealed class ReplicaLoop
         _answers = new(node, _calls, _leader, _peerMessages, _metrics);
         _handOver = new(node);
         _quota = new(options.QuotaBytes, events);
+        _exports = new(node, shared.Inbox, options);
         _fullDisks = new(node, _conditions, parts.SendSnapshot);
         _removal = new(node, options.ElectionTicks, shared.Fail, options.Steps?.BelievesOneMember == true);
         _tickTimestamps = (long)Math.Round(options.TickInterval.TotalSeconds * options.Time.TimestampFrequency);
@@ -271,14 +277,7 @@ internal sealed class ReplicaLoop
     public Task<StateExport> ExportAsync()
     {
         var done = new TaskCompletionSource<StateExport>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _shared.Inbox.Call(
-            () =>
-            {
-                var (metadata, view) = _node.BeginExport();
-                done.SetResult(new(metadata, view, () => _shared.Inbox.Call(_node.EndExport)));
-            },
-            () => done.TrySetException(StoreFailures.Stopped())
-        );
+        _shared.Inbox.Call(() => done.SetResult(_exports.Begin()), () => done.TrySetException(StoreFailures.Stopped()));
         return done.Task;
     }
 
@@ -553,6 +552,7 @@ internal sealed class ReplicaLoop
         _handOver.CheckProgress();
         _check?.HashIfReached(_node.View, _node.AppliedIndex);
         _quota.Update(_node.SizeBytes);
+        _exports.Update();
         _calls.Complete(_answeredHere);
     }
 
@@ -650,7 +650,7 @@ internal sealed class ReplicaLoop
         _peerMessages?.DropReceivedIfOld();
         // On a full disk, a new snapshot makes room, because the log and the older snapshots that it replaces are
         // removed. A snapshot that did not fit may fit as soon as much data was deleted.
-        if (
+        var isDue =
             (
                 _node.IsSnapshotDue
                 || (_isSnapshotUnreadable && _node.CanSnapshotAgain)
@@ -660,19 +660,21 @@ internal sealed class ReplicaLoop
                 )
             )
             && (_node.IsLeading || _node.Role == RaftRole.Follower)
-            && (Now >= _snapshotNotBefore || _node.SizeBytes < _snapshotFailedBytes / 2)
-        )
+            && (Now >= _snapshotNotBefore || _node.SizeBytes < _snapshotFailedBytes / 2);
+
+        // Watchers that have not got a change yet may want the version before it.
+        var isMore =
+            _shared.Watches.Position >= _node.View.CompactedRevision
+            && _node.Trim(isDue || _turn.Requests.Count == 0 ? TrimWhenIdle : TrimPerTurn);
+
+        // Nothing is dropped during a snapshot, and on a slow disk the next one is due when it ends. So it waits.
+        if (isDue && (!isMore || ++_turnsBeforeSnapshot > TurnsBeforeSnapshotMax))
         {
+            _turnsBeforeSnapshot = 0;
             BeginSnapshot();
         }
 
-        // Watchers that have not got a change yet may want the version before it.
-        if (_shared.Watches.Position < _node.View.CompactedRevision)
-        {
-            return false;
-        }
-
-        return _node.Trim(_turn.Requests.Count == 0 ? TrimWhenIdle : TrimPerTurn);
+        return isMore;
     }
 
     private void BeginSnapshot()

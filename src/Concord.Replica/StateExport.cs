@@ -8,7 +8,12 @@ namespace Concord.Replica;
 /// The whole state after one log entry, for a backup. Its history is kept in memory until it is disposed, so dispose it
 /// soon.
 /// </summary>
-internal sealed class StateExport(SnapshotMetadata metadata, KeySpaceView view, Action release) : IStateExport
+internal sealed class StateExport(
+    SnapshotMetadata metadata,
+    KeySpaceView view,
+    Action release,
+    CancellationToken outgrown
+) : IStateExport
 {
     private Action? _release = release;
 
@@ -21,6 +26,8 @@ internal sealed class StateExport(SnapshotMetadata metadata, KeySpaceView view, 
     public long Term => Metadata.Term.Value;
 
     public bool IsEmpty => Metadata.Membership.Voters.Count == 0;
+
+    public CancellationToken Outgrown => outgrown;
 
     public byte[] EncodeMembership() => MembershipCodec.Encode(Metadata.Membership);
 

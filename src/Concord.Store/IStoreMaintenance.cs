@@ -46,6 +46,11 @@ public interface IStateExport : IDisposable
     /// <summary>True if this member has not received the data of its cluster yet.</summary>
     bool IsEmpty { get; }
 
+    /// <summary>
+    /// Is cancelled when the history that stays for this export takes too much memory. Dispose the export at once then.
+    /// </summary>
+    CancellationToken Outgrown { get; }
+
     /// <summary>The members at that entry, in the form in which a backup holds them.</summary>
     byte[] EncodeMembership();
 }

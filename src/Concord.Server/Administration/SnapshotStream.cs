@@ -31,6 +31,7 @@ internal static class SnapshotStream
         using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limited.CancelAfter(TimeLimit);
         using var export = await maintenance.ExportAsync(limited.Token).ConfigureAwait(false);
+        using var outgrown = export.Outgrown.Register(limited.Cancel);
         if (export.IsEmpty)
         {
             throw AdministrationErrors.NothingToSave();

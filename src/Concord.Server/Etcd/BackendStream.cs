@@ -55,6 +55,7 @@ internal static class BackendStream
         try
         {
             using var export = await store.ExportAsync(limited.Token).ConfigureAwait(false);
+            using var outgrown = export.Outgrown.Register(limited.Cancel);
             if (export.IsEmpty)
             {
                 throw EtcdErrors.NothingToSave();

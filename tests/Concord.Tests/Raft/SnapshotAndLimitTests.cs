@@ -254,6 +254,23 @@ public sealed class SnapshotAndLimitTests
         Assert.True(core.Core.Propose("a"u8.ToArray()).Accepted);
     }
 
+    [Fact]
+    public void The_log_stops_growing_while_the_followers_commit_without_the_leaders_disk()
+    {
+        var leader = Of(3, o => o with { MaxUncommittedBytes = 1000 }).BecomeSettledLeader();
+        var core = leader.Core;
+        var index = core.Propose(new byte[900]).FirstIndex;
+        var write = core.TakeEffects().Write!;
+        core.Receive(leader.Accept(Peer(2), index));
+        core.Receive(leader.Accept(Peer(3), index));
+
+        Assert.Equal(index, core.CommitIndex);
+        Assert.Equal(ProposalRefusal.Overloaded, core.Propose(new byte[900]).Refusal);
+
+        core.Persisted(write.Sequence);
+        Assert.True(core.Propose(new byte[900]).Accepted);
+    }
+
     /// <summary>
     /// The limit must not prevent the first entry of a new leader. Otherwise nothing could ever be committed.
     /// </summary>

@@ -407,6 +407,60 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
+    public async Task Exports_end_when_the_key_space_grows_far_beyond_its_quota()
+    {
+        await using var replica = await StartAsync(
+            NewDisk(),
+            Options with
+            {
+                QuotaBytes = 20_000,
+                SnapshotLogBytes = 10_000,
+            }
+        );
+        await GrowAsync(40_000);
+        using (var first = await replica.ExportAsync(Patience))
+        {
+            await GrowAsync(6_000);
+            using var second = await replica.ExportAsync(Patience);
+            Assert.False(first.Outgrown.IsCancellationRequested);
+
+            await GrowAsync(6_000);
+            await Until(() => first.Outgrown.IsCancellationRequested && second.Outgrown.IsCancellationRequested);
+        }
+
+        using var later = await replica.ExportAsync(Patience);
+        await GrowAsync(1);
+        Assert.False(later.Outgrown.IsCancellationRequested);
+
+        // Like a write through another member, this one does not stop at the quota.
+        async Task GrowAsync(int bytes) => await replica.ProposeOverQuotaAsync(Put("a", new('x', bytes)), Patience);
+    }
+
+    [Fact]
+    public async Task Compacted_versions_are_dropped_between_snapshots_that_follow_each_other()
+    {
+        using var snapshots = new SemaphoreSlim(0);
+        var disk = NewDisk();
+        disk.Creating = path => _ = path.Contains("snapshots", StringComparison.Ordinal) && snapshots.Wait(-1);
+        await using var replica = await StartAsync(disk, Options with { SnapshotEntries = 1 });
+        try
+        {
+            await WriteSomeAsync(replica, 500, valueBytes: 1000);
+            var revision = replica.View.Revision;
+            await replica.ProposeAsync(new CompactCommand(revision), Patience);
+            await Until(() => replica.Watches.Position >= revision);
+            Assert.True(replica.Status.SizeBytes > 500_000);
+
+            snapshots.Release();
+            await Until(() => replica.Status.SizeBytes < 100_000);
+        }
+        finally
+        {
+            snapshots.Release(1000);
+        }
+    }
+
+    [Fact]
     public async Task Above_the_quota_growing_writes_are_refused_until_deleting_and_compacting_made_room()
     {
         await using var replica = await StartAsync(NewDisk(), Options with { QuotaBytes = 20_000 });

@@ -16,6 +16,9 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IDisk
     /// <summary>The number of writes to all files.</summary>
     public int Writes { get; private set; }
 
+    /// <summary>Gets the path before a file is created. It may block.</summary>
+    public Action<string>? Creating { get; set; }
+
     /// <summary>
     /// Delays all flushes until the result is disposed. Declare it with <c>using</c> after the replica: the replica
     /// waits for its disk when it is disposed, also after a failed test.
@@ -35,7 +38,11 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IDisk
 
     public SharedDisk AfterCrash(int seed, CrashLoss loss) => new(Locked(() => disk.CloneAfterCrash(seed, loss)));
 
-    public IDiskFile Create(string path) => new SharedFile(this, Locked(() => disk.Create(path)));
+    public IDiskFile Create(string path)
+    {
+        Creating?.Invoke(path);
+        return new SharedFile(this, Locked(() => disk.Create(path)));
+    }
 
     public IDiskFile Open(string path, bool writable) => new SharedFile(this, Locked(() => disk.Open(path, writable)));
 

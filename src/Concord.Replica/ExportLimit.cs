@@ -1,0 +1,44 @@
+using Concord.Node;
+
+namespace Concord.Replica;
+
+/// <summary>
+/// Ends the exports when the key space has grown far beyond its quota. A member drops no old versions during an export.
+/// Its quota only stops its own callers, and the other members have room and accept further writes. Only the replica's
+/// turns use this class.
+/// </summary>
+internal sealed class ExportLimit(NodeCore node, ReplicaInbox inbox, ReplicaOptions options)
+{
+    private readonly List<CancellationTokenSource> _running = [];
+
+    /// <summary>A small quota needs room for the writes that were in progress when it was reached.</summary>
+    private readonly long _marginBytes = Math.Max(options.QuotaBytes / 4, options.SnapshotLogBytes);
+
+    /// <summary>The quota, or the size at the first export. A store beyond its quota still needs backups.</summary>
+    private long _allowedBytes;
+
+    public StateExport Begin()
+    {
+        // Exports that overlap must not raise the limit step by step.
+        _allowedBytes = _running.Count == 0 ? Math.Max(options.QuotaBytes, node.SizeBytes) : _allowedBytes;
+        var (metadata, view) = node.BeginExport();
+        var outgrown = new CancellationTokenSource();
+        _running.Add(outgrown);
+        return new(metadata, view, () => inbox.Call(End), outgrown.Token);
+
+        void End()
+        {
+            _running.Remove(outgrown);
+            node.EndExport();
+        }
+    }
+
+    public void Update()
+    {
+        if (_running.Count > 0 && node.SizeBytes - _allowedBytes > _marginBytes)
+        {
+            // The callbacks must not run within the turn.
+            _running.ForEach(static export => _ = export.CancelAsync());
+        }
+    }
+}
