@@ -39,9 +39,6 @@ internal sealed class ConfigHub : IDisposable
     private long _failedToCatchUp;
     private long _ticksWithoutLeader;
 
-    /// <summary>The revision of the store that the views were last refreshed from. Guarded by the lock.</summary>
-    private long _refreshed;
-
     public ConfigHub(ConfigStore store, TimeProvider time)
     {
         _store = store;
@@ -271,7 +268,7 @@ internal sealed class ConfigHub : IDisposable
     /// Resolves a view that nobody follows yet. This is done before the lock is taken, because clients may ask for any
     /// number of views and everybody else waits for the lock.
     /// </summary>
-    private ReadyView? Resolve(ConfigStore store, ViewKey key, bool isHeld)
+    private ResolvedView? Resolve(ConfigStore store, ViewKey key, bool isHeld)
     {
         if (IsFollowed(key))
         {
@@ -281,7 +278,7 @@ internal sealed class ConfigHub : IDisposable
         var state = store.State();
         Known.RequireView(state, key, "subscribe.view", isHeld);
         var asked = ViewLayers.Of(state, key).AskedLabels;
-        return new(ResolvedView.Of(state, key.With(key.Labels.Only(asked))), state.Store.Revision);
+        return ResolvedView.Of(state, key.With(key.Labels.Only(asked)));
     }
 
     /// <param name="ready">The view, if it was resolved already.</param>
@@ -294,7 +291,7 @@ internal sealed class ConfigHub : IDisposable
         ViewKey key,
         string knownVersion,
         InstanceIdentity? instance,
-        ReadyView? ready,
+        ResolvedView? ready,
         List<ViewSubscription> behind
     )
     {
@@ -319,9 +316,7 @@ internal sealed class ConfigHub : IDisposable
             }
         }
 
-        // If something was published in between, the view may be an old one.
-        var isNew = ready?.StoreRevision >= Math.Max(_refreshed, state.LastRelease().Revision);
-        var entry = family.Join(key.Labels, state, store.Call, isNew ? ready : null);
+        var entry = family.Join(key.Labels, state, store.Call, new(_time), ready);
         _families[family.Key.Text] = family;
         var warrant = new ViewAuthorization(store);
         var subscription = new ViewSubscription(
@@ -507,7 +502,6 @@ internal sealed class ConfigHub : IDisposable
         {
             var state = _store.State();
             var time = new RefreshTime(_time);
-            _refreshed = state.Store.Revision;
             foreach (
                 var family in _families.Values.Where(family =>
                     changed is null || family.Failure is not null || family.Scopes.Overlaps(changed)

@@ -1,6 +1,7 @@
 using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Views;
+using Concord.Store;
 
 namespace Concord.Server.Configs.Push;
 
@@ -44,9 +45,16 @@ internal sealed class ViewFamily
 
     /// <summary>The view for these labels. It is resolved if nobody follows it yet.</summary>
     /// <param name="call">The call that its memory counts for.</param>
-    /// <param name="ready">A view that was resolved already. It is used if it is the one for these labels.</param>
-    /// <exception cref="Concord.Store.StoreException">There is no memory for another view.</exception>
-    public ViewEntry Join(Labels labels, ConfigState state, CallReservation? call, ReadyView? ready = null)
+    /// <param name="time">Limits the work, because all followers wait for the lock of the hub meanwhile.</param>
+    /// <param name="ready">A view that was resolved already. It is used if its layers have not changed since.</param>
+    /// <exception cref="StoreException">There is no memory or time for another view.</exception>
+    public ViewEntry Join(
+        Labels labels,
+        ConfigState state,
+        CallReservation? call,
+        RefreshTime time,
+        ResolvedView? ready
+    )
     {
         var reduced = labels.Only(_askedLabels);
         if (_entries.TryGetValue(reduced, out var known))
@@ -55,11 +63,17 @@ internal sealed class ViewFamily
         }
 
         var key = Key.With(reduced);
-        var (view, revision) =
-            ready?.View.Key.Equals(key) == true ? ready : new(ResolvedView.Of(state, key), state.Store.Revision);
+        var view =
+            ready?.Key.Equals(key) == true && ready.Layers.IsSame(ViewLayers.Of(state, key))
+                ? ready
+                : time.Resolve(null, state, key)
+                    ?? throw new StoreException(
+                        StoreFailure.TooManyRequests,
+                        "The view has just changed, and it takes too long to resolve it again."
+                    );
         var memory = call?.Keep();
         memory?.Begin(view.HeldBytes);
-        return Add(PublishedView.First(view, revision), memory);
+        return Add(PublishedView.First(view, state.Store.Revision), memory);
     }
 
     public void Leave(ViewSubscription subscription)
@@ -235,9 +249,6 @@ internal sealed class ViewFamily
         _releaseRevision = state.LastRelease().Revision;
     }
 }
-
-/// <summary>A view, and the revision of the store that it was resolved from.</summary>
-internal sealed record ReadyView(ResolvedView View, long StoreRevision);
 
 /// <summary>A view that somebody follows.</summary>
 /// <param name="memory">Counts its memory. Null where memory is not counted.</param>
