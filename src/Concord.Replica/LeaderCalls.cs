@@ -23,6 +23,7 @@ internal sealed class LeaderCalls
     private readonly NodeCore _node;
     private readonly ReplicaCalls _calls;
     private readonly IPeerNetwork? _network;
+    private readonly UnappliedCommands _unapplied;
 
     /// <summary>Calls that were sent to a leader and are not answered yet.</summary>
     private readonly Dictionary<long, MemberId> _sent = [];
@@ -46,8 +47,10 @@ internal sealed class LeaderCalls
     /// <param name="patienceTicks">How long to wait for the replies of a former leader. After a transfer of leadership
     /// it is alive and replies. If it is dead, its connection ends sooner. So this limit is for a former leader that is
     /// frozen or cut off.</param>
-    public LeaderCalls(NodeCore node, ReplicaCalls calls, IPeerNetwork? network, int patienceTicks)
+    /// <param name="bytesMax">The limit of <see cref="UnappliedCommands"/>.</param>
+    public LeaderCalls(NodeCore node, ReplicaCalls calls, IPeerNetwork? network, int patienceTicks, long bytesMax)
     {
+        _unapplied = new(node, bytesMax);
         _patienceTicks = patienceTicks;
         _node = node;
         _calls = calls;
@@ -120,13 +123,14 @@ internal sealed class LeaderCalls
         for (var i = 0; i < reply.Numbers.Count; i++)
         {
             var number = reply.Numbers[i];
-            if (!_sent.Remove(number) || _calls.Find(number) is null)
+            if (!_sent.Remove(number) || _calls.Find(number) is not { } request)
             {
                 continue;
             }
 
             if (reply.Outcome == RequestOutcome.Done)
             {
+                _unapplied.Add(reply.First + i, reply.Term, request.Bytes);
                 _node.Await(new(number), reply.First + i, reply.Term);
             }
             else
@@ -341,7 +345,7 @@ internal sealed class LeaderCalls
         switch (request.Kind)
         {
             case RequestKind.Propose:
-                return TryCollect(leader, number, request.Command);
+                return !_unapplied.IsFull && TryCollect(leader, number, request.Command);
             case RequestKind.KeepAlive or RequestKind.TimeToLive:
                 const int LeaseCallBytes = 32;
                 return TrySend(

@@ -89,7 +89,9 @@ internal sealed class ReplicaEngine : IDisposable
                 () => new(Shared.Facts.AppliedIndex),
                 message => receive([message], 0),
                 peerEvents,
-                steps?.RunOnPool
+                steps?.RunOnPool,
+                // On a full disk, only a newer snapshot may make the room that the earlier one waits for.
+                () => _loop!.HoldsReceivedState && !IsDiskFull
             );
             var transport = steps?.Transport(_incoming)
                 ?? new SocketTransport(peers, SocketTransport.Feeding(_incoming), peerEvents);

@@ -129,7 +129,7 @@ internal sealed class ReplicaLoop
         _network = parts.Network;
         _events = events;
         _calls = new(shared, options);
-        _leader = new(node, _calls, parts.Network, options.ElectionTicks);
+        _leader = new(node, _calls, parts.Network, options.ElectionTicks, options.PendingBytesMax);
         if (parts.Network is { } network)
         {
             _check = new(shared, network, node.Id, events, options.Steps?.RunOnThread);
@@ -356,6 +356,9 @@ internal sealed class ReplicaLoop
         End();
         return true;
     }
+
+    /// <summary>True while a received snapshot is loaded and not installed. Any thread may read it.</summary>
+    internal bool HoldsReceivedState => _peerMessages?.Received is not null;
 
     /// <summary>The longest time until the next turn.</summary>
     internal TimeSpan StepWithin => UntilTick(Now);

@@ -9,12 +9,15 @@ namespace Concord.Replica.Peers;
 /// </summary>
 /// <param name="applied">Returns the last applied entry. Older snapshots are not needed.</param>
 /// <param name="runOnPool">Replaces the thread pool in the simulator.</param>
+/// <param name="isInstalling">Returns true while the state of an earlier snapshot waits in memory for the log. Offers
+/// are refused meanwhile, because the memory is planned for two states and not for three.</param>
 internal sealed class SnapshotReceiver(
     SnapshotStore snapshots,
     Func<LogIndex> applied,
     Action<PeerMessage.Snapshot> received,
     PeerLog events,
-    Action<Action>? runOnPool = null
+    Action<Action>? runOnPool = null,
+    Func<bool>? isInstalling = null
 ) : IDisposable
 {
     private readonly SnapshotIntake _intake = new(snapshots, applied, received, events);
@@ -121,6 +124,11 @@ internal sealed class SnapshotReceiver(
         }
 
         var offer = SnapshotFrames.ReadOffer(transfer.From, payload);
+        if (isInstalling?.Invoke() == true)
+        {
+            throw new PeerProtocolException("an earlier snapshot still waits for the disk of this member");
+        }
+
         var known = _intake.Begin(offer);
         SnapshotFrames.WriteNumber(known, answer);
         if (known == SnapshotFrames.NotWanted)

@@ -242,6 +242,34 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
+    public async Task A_snapshot_is_refused_until_the_earlier_one_is_installed()
+    {
+        using var storage = Open(1);
+        using var target = Open(2);
+        Write(storage, keys: 10);
+        var isInstalling = true;
+        using var receiver = new SnapshotReceiver(
+            target.Snapshots,
+            static () => LogIndex.Zero,
+            static _ => { },
+            Log,
+            isInstalling: () => Volatile.Read(ref isInstalling)
+        );
+        using PeerEnd a = new(1),
+            b = new(2, snapshot: SocketTransport.Feeding(receiver));
+        PeerEnd.Connect(a, b);
+        using var sender = Sender(a, storage);
+
+        sender.Send(Message);
+        Assert.False(await _done.Reader.ReadAsync(Patience));
+        Assert.Empty(target.Snapshots.List());
+
+        Volatile.Write(ref isInstalling, false);
+        sender.Send(Message);
+        Assert.True(await _done.Reader.ReadAsync(Patience));
+    }
+
+    [Fact]
     public void A_snapshot_whose_checksum_is_not_the_senders_is_not_kept()
     {
         using var source = Open(1);

@@ -13,6 +13,7 @@ namespace Concord.Tests.Replica;
 public sealed class LeaderCallsTests : IDisposable
 {
     private const int Patience = 10;
+    private const int BytesMax = 1000;
     private static readonly MemberId Leader = new(2);
 
     private readonly SentMessages _network = new();
@@ -42,7 +43,7 @@ public sealed class LeaderCallsTests : IDisposable
             new(_watches, _node.View, 0, new(NullLogger.Instance)),
             new ReplicaOptions { Identity = new(1, 1, "n1") }
         );
-        _leader = new(_node, _calls, _network, Patience);
+        _leader = new(_node, _calls, _network, Patience, BytesMax);
     }
 
     public void Dispose() => _watches.Dispose();
@@ -150,6 +151,37 @@ public sealed class LeaderCallsTests : IDisposable
         Assert.Equal(1, _leader.Postponed);
     }
 
+    /// <summary>This member's key space does not grow meanwhile, so its quota would never stop the writes.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Commands_wait_while_too_many_that_have_timed_out_are_not_applied_here(bool isReplaced)
+    {
+        var first = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[BytesMax + 1], default);
+        first.Deadline = 1;
+        Begin(first);
+        _leader.Flush();
+        var sent = Assert.Single(_network.Messages.OfType<PeerMessage.Propose>());
+        _leader.Receive(new PeerMessage.Proposed(sent.Numbers, RequestOutcome.Done, new(1), new(1)));
+        _calls.TimeOut(now: 2, StoreFailures.NoLeaderInTime);
+
+        Begin(ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[1], default));
+        _leader.Flush();
+        Assert.Single(_network.Messages.OfType<PeerMessage.Propose>());
+
+        LogEntry[] entries = [new(new(1), new(1), EntryKind.Empty, default)];
+        _node.Receive(
+            isReplaced
+                ? new RaftMessage.Heartbeat(Leader, _node.Id, new(2), LogIndex.Zero, 0)
+                : new RaftMessage.AppendEntries(Leader, _node.Id, new(1), LogIndex.Zero, Term.Zero, entries, new(1))
+        );
+        _node.Persisted(_node.TakeEffects().Writes[^1].Sequence);
+        _node.TakeEffects();
+        _leader.Retry();
+        _leader.Flush();
+        Assert.Equal(2, _network.Messages.OfType<PeerMessage.Propose>().Count());
+    }
+
     /// <summary>If the transfer fails, this leader ends the leases whose time has run out meanwhile.</summary>
     [Fact]
     public void A_leader_renews_leases_while_it_transfers_its_leadership()
@@ -163,7 +195,7 @@ public sealed class LeaderCallsTests : IDisposable
         Assert.Equal(TransferResult.Started, group[1].TransferLeadership(new(3)));
 
         var renewal = ReplicaRequest<long?>.Rent(RequestKind.KeepAlive, default, new LeaseId(7));
-        new LeaderCalls(group[1], _calls, _network, Patience).Begin(_calls.Add(renewal), renewal);
+        new LeaderCalls(group[1], _calls, _network, Patience, BytesMax).Begin(_calls.Add(renewal), renewal);
         group.Settle();
         group.TickAll(10);
 

@@ -64,7 +64,7 @@ public sealed class ReceivedSnapshotTests : IDisposable
         _handler = new(
             _node,
             calls,
-            new(_node, calls, network, options.ElectionTicks),
+            new(_node, calls, network, options.ElectionTicks, options.PendingBytesMax),
             network,
             new(shared, network, Me, events, options.Steps.RunOnThread),
             new(network),

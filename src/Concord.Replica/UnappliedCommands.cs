@@ -1,0 +1,39 @@
+using Concord.Node;
+using Concord.Raft;
+
+namespace Concord.Replica;
+
+/// <summary>
+/// Counts the commands of this member that the leader has accepted and this member has not applied, also after their
+/// calls have timed out. A member checks the quota against its own state. If it applies nothing, for example because
+/// its disk hangs, it would accept writes until the memory of the other members is used up.
+/// </summary>
+internal sealed class UnappliedCommands(NodeCore node, long bytesMax)
+{
+    /// <summary>The bytes that a command takes besides its data, so that tiny commands are limited too.</summary>
+    private const int OverheadBytes = 64;
+
+    private readonly Queue<(LogIndex Index, Term Term, long Bytes)> _accepted = new();
+    private long _bytes;
+
+    /// <summary>True if further commands have to wait until this member has applied some of the earlier ones.</summary>
+    public bool IsFull
+    {
+        get
+        {
+            // The log of a later leader may never reach the index of an earlier leader's entry.
+            while (_accepted.TryPeek(out var oldest) && (oldest.Index <= node.AppliedIndex || oldest.Term < node.Term))
+            {
+                _bytes -= _accepted.Dequeue().Bytes;
+            }
+
+            return _bytes > bytesMax;
+        }
+    }
+
+    public void Add(LogIndex index, Term term, long bytes)
+    {
+        _accepted.Enqueue((index, term, bytes + OverheadBytes));
+        _bytes += bytes + OverheadBytes;
+    }
+}
