@@ -21,6 +21,9 @@ public sealed class Visit
     /// <summary>Each word is searched in every row. The search of the API has the same limit.</summary>
     private const int FilterWordsMax = 16;
 
+    /// <summary>The web server accepts no longer address.</summary>
+    private const int PlaceCharactersMax = 8 * 1024;
+
     private readonly ConsoleHost _host;
     private readonly string? _session;
     private string? _token;
@@ -201,11 +204,13 @@ public sealed class Visit
     }
 
     /// <summary>Redirects after a form was carried out, so that a reload does not send it again.</summary>
-    /// <param name="place">Relative to the console's root.</param>
+    /// <param name="place">Relative to the console's root. The first page replaces one that is too long.</param>
     public Task GoTo(string place)
     {
         Http.Response.StatusCode = StatusCodes.Status303SeeOther;
-        Http.Response.Headers.Location = Place.ToRoot + place;
+
+        // A form can name a place of megabytes, and HTTP/2 keeps the headers of an answer for seconds after it is sent.
+        Http.Response.Headers.Location = Place.ToRoot + (place.Length > PlaceCharactersMax ? "" : place);
         return Task.CompletedTask;
     }
 }

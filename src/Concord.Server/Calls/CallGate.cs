@@ -73,11 +73,12 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
             Drop<IRequestCookiesFeature>(http);
         }
 
+        var headerBytes = HeaderBytes(http.Response.Headers);
+        streams.WeighAnswerHeaders(stream, headerBytes);
         switch (http.Response.BodyWriter)
         {
             // An error of gRPC has only headers. They wait like a body if the client does not read.
             case CountedAnswer { WrittenBytes: 0 }:
-                var headerBytes = HeaderBytes(http.Response.Headers);
                 streams.WeighAnswer(stream, headerBytes, headerBytes);
                 break;
             case CountedAnswer answer:

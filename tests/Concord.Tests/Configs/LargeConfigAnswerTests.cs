@@ -45,6 +45,29 @@ public sealed class LargeConfigAnswerTests
     }
 
     [Fact]
+    public async Task An_error_of_gRPC_quotes_only_the_beginning_of_a_long_name()
+    {
+        await using var server = await AuthServer.StartAsync();
+        var request = new PutDraftRequest
+        {
+            Id = new()
+            {
+                Application = "shop",
+                Environment = "prod",
+                Name = "application",
+            },
+            Document = new() { Format = Format.Yaml, Content = "a: *" + new string('x', 400_000) },
+        };
+
+        var error = await Assert.ThrowsAsync<RpcException>(async () =>
+            await new ConfigsClient(server.Anonymous).PutDraftAsync(request, cancellationToken: Cancellation)
+        );
+
+        Assert.StartsWith("There is no anchor 'xxx", error.Status.Detail, StringComparison.Ordinal);
+        Assert.InRange(error.Status.Detail.Length, 1, 10_000);
+    }
+
+    [Fact]
     public async Task Errors_of_gRPC_count_while_their_client_does_not_read()
     {
         const int Calls = 500;

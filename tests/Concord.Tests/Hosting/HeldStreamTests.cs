@@ -154,6 +154,50 @@ public sealed class HeldStreamTests
         Assert.Equal((false, 0L), (_streams.IsTurnOver, _held));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Long_headers_count_while_Kestrel_keeps_their_ended_stream(bool isSentBeforeTheCallEnds)
+    {
+        ForEach(stream => _streams.Received(new(0, FrameType.Headers, FrameOptions.EndStream, stream)));
+        ForEach(stream => EndWithLongHeaders(stream, isSentBeforeTheCallEnds));
+
+        _time.Advance(TimeSpan.FromSeconds(5));
+        _streams.Expire();
+        Assert.InRange(_held, Streams * 90_000, Streams * 100_000);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        _streams.Expire();
+        Assert.Equal(0, _held);
+    }
+
+    [Fact]
+    public void Calls_that_follow_each_other_count_as_one_ended_stream()
+    {
+        ForEach(stream =>
+        {
+            _streams.Received(new(0, FrameType.Headers, FrameOptions.EndStream, stream));
+            EndWithLongHeaders(stream, isSentBeforeTheCallEnds: false);
+        });
+
+        Assert.InRange(_held, 1, 100_000);
+    }
+
+    private void EndWithLongHeaders(int stream, bool isSentBeforeTheCallEnds)
+    {
+        var end = new Frame(0, FrameType.Headers, FrameOptions.EndStream, stream);
+        _streams.Weigh(stream, 50_000);
+        if (isSentBeforeTheCallEnds)
+        {
+            _streams.Sent(end);
+        }
+
+        _streams.WeighAnswerHeaders(stream, 50_000);
+        if (!isSentBeforeTheCallEnds)
+        {
+            _streams.Sent(end);
+        }
+    }
+
     private static RangeRequest Get(long revision = 0) =>
         new() { Key = ByteString.CopyFromUtf8("a"), Revision = revision };
 

@@ -112,6 +112,17 @@ public sealed partial class ConsoleTests(RestServer server) : IClassFixture<Rest
         Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
     }
 
+    [Fact]
+    public async Task A_form_cannot_make_the_server_repeat_a_long_address_in_a_header()
+    {
+        using var visitor = new Visitor(server.Url);
+        var form = (await visitor.OpenAsync("new")).Form("theme");
+
+        await visitor.SubmitAsync(form, "Dark", HttpStatusCode.OK, ("back", "apps/" + new string('x', 500_000)));
+
+        Assert.Equal(visitor.Root, visitor.Place);
+    }
+
     [GeneratedRegex(@"<script>|<style|\sstyle=|\son[a-z]+=|javascript:", RegexOptions.IgnoreCase)]
     private static partial Regex Inline();
 }

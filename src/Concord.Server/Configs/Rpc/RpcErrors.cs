@@ -1,5 +1,6 @@
 using Concord.Protocol.V1;
 using Concord.Server.Configs.Model;
+using Concord.Server.Errors;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -32,8 +33,15 @@ internal static class RpcErrors
             Remedy = StoreErrorCode.Remedy(error.Failure),
         };
 
-    public static RpcException Make(StatusCode status, string message, ErrorDetail detail) =>
-        new(new Status(status, message), new Metadata { { ConcordHeaders.Error, detail.ToByteArray() } });
+    /// <summary>A parser may quote most of a document. Such a text is cut, because it travels in headers.</summary>
+    public static RpcException Make(StatusCode status, string message, ErrorDetail detail)
+    {
+        detail.Message = Problems.Shorten(detail.Message);
+        return new(
+            new Status(status, Problems.Shorten(message)),
+            new Metadata { { ConcordHeaders.Error, detail.ToByteArray() } }
+        );
+    }
 
     private static StatusCode Status(ConfigErrorCode code) =>
         code switch

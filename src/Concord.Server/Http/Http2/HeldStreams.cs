@@ -8,6 +8,7 @@ namespace Concord.Server.Http.Http2;
 /// Kestrel keeps a stream longer than its call: before a thread begins the call, while the end of an answer waits for
 /// the client's window, and for some seconds after an answer if the client has not ended its side. It reports none of
 /// this, so this class follows the frames. Kestrel also keeps the part of a body that its call has not read.
+/// An ended stream waits in a pool of its connection for some seconds, and it still has all its headers there.
 /// </remarks>
 /// <param name="hold">A callback that gets the bytes. It returns false if there is no room for them.</param>
 internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
@@ -33,12 +34,21 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
     /// <summary>Smaller tables keep their size.</summary>
     private const int TableMin = 1024;
 
+    /// <summary>Kestrel keeps so many ended streams of a connection for later calls.</summary>
+    private const int PooledMax = 100;
+
+    /// <summary>Kestrel drops an ended stream after this time, if no call has taken it.</summary>
+    private static readonly TimeSpan PoolTime = TimeSpan.FromSeconds(5);
+
     /// <summary>Kestrel waits this long for the end of a request that it has answered.</summary>
     private static readonly TimeSpan Drain = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, Held> _streams = [];
     private readonly Queue<(int Stream, long Since)> _draining = new();
+
+    /// <summary>The ended streams, oldest first. Only headers beyond the usual size count.</summary>
+    private readonly List<(long Bytes, long Since)> _pooled = [];
     private long _bytes;
     private long _unreadBytes;
     private long _counted;
@@ -63,6 +73,12 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
             if (frame.Type == FrameType.Headers && frame.Stream > _lastStream)
             {
                 (_lastStream, _begunInTurn) = (frame.Stream, _begunInTurn + 1);
+                if (_pooled.Count > 0)
+                {
+                    // Kestrel takes the newest one.
+                    Unpool(_pooled.Count - 1);
+                }
+
                 Set(frame.Stream, default, new(StreamBytes));
             }
 
@@ -79,6 +95,11 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
             if (frame.Type == FrameType.Reset && !held.IsWeighed)
             {
                 _resetBytes += held.Bytes;
+            }
+
+            if (frame.Type != FrameType.Reset && held.IsAnswered)
+            {
+                Pool(held);
             }
 
             var isGone = frame.Type == FrameType.Reset || held.IsAnswered;
@@ -108,6 +129,7 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
             }
             else if (known.IsAsked)
             {
+                Pool(known);
                 Set(frame.Stream, known, default);
             }
             else
@@ -115,7 +137,8 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
                 // If Kestrel has refused the request itself, nobody has seen its headers.
                 var bytes = known.IsWeighed ? known.Bytes : StreamBytesMax;
                 _draining.Enqueue((frame.Stream, time.GetTimestamp()));
-                Set(frame.Stream, known, new(bytes, IsWeighed: true, IsAnswered: true));
+                var answered = new Held(bytes, IsWeighed: true, IsAnswered: true, PooledBytes: known.PooledBytes);
+                Set(frame.Stream, known, answered);
             }
         }
     }
@@ -128,7 +151,32 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
             if (_streams.TryGetValue(stream, out var held))
             {
                 var bytes = StreamBytes + Math.Max(0, headerBytes - UsualTextBytes);
-                Set(stream, held, held with { Bytes = bytes, IsWeighed = true });
+                Set(stream, held, held with { Bytes = bytes, IsWeighed = true, PooledBytes = bytes - StreamBytes });
+            }
+        }
+    }
+
+    /// <summary>The call of a stream has ended, so the size of the headers of its answer is known.</summary>
+    public void WeighAnswerHeaders(int stream, long headerBytes)
+    {
+        var bytes = headerBytes - UsualTextBytes;
+        if (bytes <= 0)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            if (_streams.TryGetValue(stream, out var held))
+            {
+                Set(stream, held, held with { PooledBytes = held.PooledBytes + bytes });
+            }
+            else if (_pooled is [.., var newest])
+            {
+                // The answer was sent before the call ended.
+                _pooled[^1] = newest with { Bytes = newest.Bytes + bytes };
+                _bytes += bytes;
+                Count();
             }
         }
     }
@@ -178,8 +226,19 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
         {
             while (_draining.TryPeek(out var first) && time.GetElapsedTime(first.Since) > Drain)
             {
-                Set(first.Stream, _streams.GetValueOrDefault(first.Stream), default);
+                if (_streams.TryGetValue(first.Stream, out var held))
+                {
+                    Pool(held);
+                    Set(first.Stream, held, default);
+                }
+
                 _draining.Dequeue();
+            }
+
+            while (_pooled is [var oldest, ..] && time.GetElapsedTime(oldest.Since) > PoolTime)
+            {
+                Unpool(0);
+                Count();
             }
 
             if (_streams.Capacity > Math.Max(TableMin, 8 * _streams.Count))
@@ -215,6 +274,21 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
         {
             Set(stream, held, held with { UnreadBytes = Math.Max(0, held.UnreadBytes + bytes) });
         }
+    }
+
+    private void Pool(Held ended)
+    {
+        if (_pooled.Count < PooledMax)
+        {
+            _pooled.Add((ended.PooledBytes, time.GetTimestamp()));
+            _bytes += ended.PooledBytes;
+        }
+    }
+
+    private void Unpool(int index)
+    {
+        _bytes -= _pooled[index].Bytes;
+        _pooled.RemoveAt(index);
     }
 
     private void Set(int stream, Held before, Held after)
@@ -256,6 +330,7 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
     /// <param name="IsWeighed">Its call has begun, so the size of its headers is known.</param>
     /// <param name="IsAsked">The client has ended its side.</param>
     /// <param name="IsAnswered">Kestrel has ended its side.</param>
+    /// <param name="PooledBytes">What will count while it is in the pool.</param>
     private readonly record struct Held(
         long Bytes,
         bool IsWeighed = false,
@@ -263,6 +338,7 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
         bool IsAnswered = false,
         long SentBytes = 0,
         long AnswerBytes = 0,
-        long UnreadBytes = 0
+        long UnreadBytes = 0,
+        long PooledBytes = 0
     );
 }
