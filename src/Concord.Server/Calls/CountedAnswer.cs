@@ -130,9 +130,9 @@ internal sealed class CountedAnswer(
 
         try
         {
-            return await (rest?.SendAsync(_output, cancellation) ?? _output.FlushAsync(cancellation)).ConfigureAwait(
-                false
-            );
+            return rest is null
+                ? await _output.FlushAsync(cancellation).ConfigureAwait(false)
+                : await rest.SendAsync(_output, cancellation).ConfigureAwait(false);
         }
         finally
         {
