@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Collections;
 using System.IO.Pipelines;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
@@ -23,6 +24,7 @@ internal sealed class WatchOutput(PipeWriter body)
 {
     private const byte HeaderTag = 1 << 3 | 2;
     private const byte WatchIdTag = 2 << 3;
+    private const byte FragmentTag = 7 << 3;
     private const byte EventTag = 11 << 3 | 2;
 
     private const byte TypeTag = 1 << 3;
@@ -55,11 +57,44 @@ internal sealed class WatchOutput(PipeWriter body)
     /// <summary>The size of the events that the next flush writes in parts, or 0.</summary>
     public int LongBytes => _long.Length;
 
+    /// <summary>The number of pairs that the next flush writes in parts.</summary>
+    public int LongPairs => (_long.Changes?.Count ?? 0) + (_long.Previous?.Count(static pair => pair is not null) ?? 0);
+
     /// <summary>The size of the list of previous pairs that the next flush keeps while it waits.</summary>
     public long ListBytes => (long)IntPtr.Size * (_long.Previous?.Length ?? 0);
 
     /// <summary>The previous pairs that the next flush keeps while it waits, or null.</summary>
     public IReadOnlyList<KeyVersion?>? LongPrevious => _long.Previous;
+
+    /// <summary>
+    /// Divides an answer of <paramref name="bytesMax"/> or more between two events. A single event is never divided.
+    /// The parts share the list of changes, because a client may take any time to read one.
+    /// </summary>
+    public static IEnumerable<(WatchNotice.Events Part, bool HasMore)> Split(
+        ResponseHeader header,
+        WatchNotice.Events events,
+        bool previousPairs,
+        int bytesMax
+    )
+    {
+        var changes = events.Changes;
+        long emptyBytes = FieldSize(header.CalculateSize()) + NumberSize(events.WatchId) + NumberSize(1);
+        var (start, bytes) = (0, emptyBytes);
+        for (var i = 0; i < changes.Count; i++)
+        {
+            var size = FieldSize(EventSize(changes[i], previousPairs ? PreviousOf(events, changes[i]) : null));
+            if (i > start && bytes + size >= bytesMax)
+            {
+                yield return (events with { Changes = new Slice(changes, start, i - start) }, true);
+                (start, bytes) = (i, emptyBytes);
+            }
+
+            bytes += size;
+        }
+
+        var rest = start == 0 ? events : events with { Changes = new Slice(changes, start, changes.Count - start) };
+        yield return (rest, false);
+    }
 
     public void Add(WatchResponse answer)
     {
@@ -70,15 +105,17 @@ internal sealed class WatchOutput(PipeWriter body)
     }
 
     /// <param name="header">Use the same object for all answers with the same header.</param>
-    public void Add(ResponseHeader header, WatchNotice.Events events, bool previousPairs)
+    /// <param name="hasMore">The answer is a fragment, and not the last one.</param>
+    public void Add(ResponseHeader header, WatchNotice.Events events, bool previousPairs, bool hasMore = false)
     {
+        var fragment = hasMore ? 1 : 0;
         var isSameHeader = ReferenceEquals(_header.Header, header);
         var headerSize = isSameHeader ? _header.Length : FieldSize(header.CalculateSize());
         var isSame = ReferenceEquals(_events.Changes, events.Changes) && _events.PreviousPairs == previousPairs;
         var previous = isSame || !previousPairs ? null : PreviousOf(events);
         var eventsSize = isSame ? _events.Length : EventsSize(events.Changes, previous);
         var isLong = eventsSize > LeanCall.PartBytes;
-        var size = checked(headerSize + NumberSize(events.WatchId) + eventsSize);
+        var size = checked(headerSize + NumberSize(events.WatchId) + NumberSize(fragment) + eventsSize);
         var span = Message(size, isLong ? size - eventsSize : size);
         if (isSameHeader)
         {
@@ -92,6 +129,7 @@ internal sealed class WatchOutput(PipeWriter body)
         }
 
         var end = WriteNumber(span, headerSize, WatchIdTag, events.WatchId);
+        end = WriteNumber(span, end, FragmentTag, fragment);
         if (isLong)
         {
             _long = (events.Changes, previous, eventsSize);
@@ -164,11 +202,10 @@ internal sealed class WatchOutput(PipeWriter body)
     /// because the store may drop compacted versions at any time.
     /// </summary>
     private static KeyVersion?[] PreviousOf(WatchNotice.Events events) =>
-        [
-            .. events.Changes.Select(change =>
-                events.Before(change) is { IsTombstone: false } previous ? previous : null
-            ),
-        ];
+        [.. events.Changes.Select(change => PreviousOf(events, change))];
+
+    private static KeyVersion? PreviousOf(WatchNotice.Events events, KeyVersion change) =>
+        events.Before(change) is { IsTombstone: false } previous ? previous : null;
 
     private static int EventsSize(IReadOnlyList<KeyVersion> changes, KeyVersion?[]? previous)
     {
@@ -221,5 +258,17 @@ internal sealed class WatchOutput(PipeWriter body)
         BinaryPrimitives.WriteInt32BigEndian(_buffer.AsSpan(_length + 1), size);
         _length += LeanCall.PrefixBytes;
         return _buffer.AsSpan(_length, room);
+    }
+
+    private sealed class Slice(IReadOnlyList<KeyVersion> all, int start, int count) : IReadOnlyList<KeyVersion>
+    {
+        public int Count => count;
+
+        public KeyVersion this[int index] => all[start + index];
+
+        public IEnumerator<KeyVersion> GetEnumerator() =>
+            Enumerable.Range(start, count).Select(index => all[index]).GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 }

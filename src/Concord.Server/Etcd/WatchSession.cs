@@ -35,6 +35,12 @@ internal sealed class WatchSession(
     /// </summary>
     private const int NoticesMax = 512;
 
+    /// <summary>
+    /// The JSON gateway makes about 200 bytes of objects for each pair. This is a third of that, because an announced
+    /// answer counts three times.
+    /// </summary>
+    private const long ParsedPairBytes = 64;
+
     private static readonly byte[] FirstKey = [0];
 
     private readonly WatchGrants _grants = new(stream, share);
@@ -208,25 +214,19 @@ internal sealed class WatchSession(
                         Add(notice, header);
                     }
                     else if (
-                        !await WriteFragmentsAsync(events, header, backlog, notices, cancellation).ConfigureAwait(false)
+                        !await WriteFragmentsAsync(events, header, backlog, notices, historyBytes, cancellation)
+                            .ConfigureAwait(false)
                     )
                     {
                         return;
                     }
 
-                    if (_output.IsFull)
+                    if (
+                        _output.IsFull
+                        && !await FlushAsync(backlog, notices, notice, historyBytes, cancellation).ConfigureAwait(false)
+                    )
                     {
-                        var previous = _output.LongPrevious;
-                        var flush = FlushFullAsync(historyBytes, cancellation);
-                        if (!flush.IsCompleted)
-                        {
-                            backlog.Keep(notices, notice, previous);
-                        }
-
-                        if (!await flush.ConfigureAwait(false))
-                        {
-                            return;
-                        }
+                        return;
                     }
                 }
 
@@ -305,6 +305,7 @@ internal sealed class WatchSession(
         ResponseHeader header,
         WatchBacklog backlog,
         List<WatchNotice> taken,
+        long historyBytes,
         CancellationToken cancellation
     )
     {
@@ -315,21 +316,47 @@ internal sealed class WatchSession(
             return true;
         }
 
-        var all = WatchAnswers.ToEvents(StoredSecrets.Hide(view.Auth, grant.Caller, events), grant.PreviousPairs);
-        foreach (var fragment in WatchAnswers.Split(header, events.WatchId, all, store.Limits.FragmentBytesMax))
+        var visible = StoredSecrets.Hide(view.Auth, grant.Caller, events);
+        foreach (
+            var (part, hasMore) in WatchOutput.Split(
+                header,
+                visible,
+                grant.PreviousPairs,
+                store.Limits.FragmentBytesMax
+            )
+        )
         {
-            _output.Add(fragment);
-            if (_output.IsFull)
+            _output.Add(header, part, grant.PreviousPairs, hasMore);
+            if (
+                _output.IsFull
+                && !await FlushAsync(backlog, taken, part, historyBytes, cancellation).ConfigureAwait(false)
+            )
             {
-                backlog.Keep(taken, events, previous: null);
-                if (!await _output.FlushAsync(cancellation).ConfigureAwait(false))
-                {
-                    return false;
-                }
+                return false;
             }
         }
 
         return true;
+    }
+
+    /// <summary>Flushes a full output. The notices count in the backlog while the client does not read.</summary>
+    /// <returns>False if the client has disconnected.</returns>
+    private ValueTask<bool> FlushAsync(
+        WatchBacklog backlog,
+        List<WatchNotice> taken,
+        WatchNotice present,
+        long historyBytes,
+        CancellationToken cancellation
+    )
+    {
+        var previous = _output.LongPrevious;
+        var flush = FlushFullAsync(historyBytes, cancellation);
+        if (!flush.IsCompleted)
+        {
+            backlog.Keep(taken, present, previous);
+        }
+
+        return flush;
     }
 
     /// <summary>
@@ -350,7 +377,7 @@ internal sealed class WatchSession(
     /// <returns>False if the client has disconnected.</returns>
     private async ValueTask<bool> FlushFullAsync(long historyBytes, CancellationToken cancellation)
     {
-        if (share?.TryAnnounceAnswer(_output.LongBytes) == false)
+        if (share?.TryAnnounceAnswer(_output.LongBytes + (ParsedPairBytes * _output.LongPairs)) == false)
         {
             throw EtcdErrors.TooManyRequests();
         }

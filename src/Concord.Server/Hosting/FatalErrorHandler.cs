@@ -25,11 +25,15 @@ internal static partial class FatalErrorHandler
     private static readonly TimeSpan Together = TimeSpan.FromSeconds(10);
 
     private static byte[]? _reserve;
-    private static int _isEnding;
+    private static int _endingThread;
 
     // This reference keeps the timer from being collected.
     private static Timer? _deadline;
     private static long _lastFailure = long.MinValue;
+
+    /// <summary>How many calls of <see cref="OnOutOfMemory"/> this thread is in.</summary>
+    [ThreadStatic]
+    private static int _depth;
 
     /// <summary>Starts to handle errors of this process. Call it once.</summary>
     public static void Watch()
@@ -37,13 +41,9 @@ internal static partial class FatalErrorHandler
         _reserve = GC.AllocateUninitializedArray<byte>(ReserveBytes);
         AppDomain.CurrentDomain.FirstChanceException += static (_, raised) =>
         {
-            if (
-                raised.Exception is OutOfMemoryException and not InsufficientMemoryException
-                && !IsAboutThread(raised.Exception)
-                && IsHeapFull()
-            )
+            if (raised.Exception is OutOfMemoryException and not InsufficientMemoryException)
             {
-                EndForMemory();
+                OnOutOfMemory(raised.Exception);
             }
         };
         AppDomain.CurrentDomain.UnhandledException += static (_, raised) =>
@@ -75,6 +75,30 @@ internal static partial class FatalErrorHandler
             Timeout.InfiniteTimeSpan
         );
 
+    /// <summary>
+    /// The checks and the last message need memory too. If they fail, the runtime calls this method again, and would do
+    /// so until the stack overflows.
+    /// </summary>
+    private static void OnOutOfMemory(Exception error)
+    {
+        try
+        {
+            if (++_depth > 2)
+            {
+                Exit(ExitCode.OutOfMemory);
+            }
+
+            if (_depth > 1 || (!IsAboutThread(error) && IsHeapFull()))
+            {
+                EndForMemory();
+            }
+        }
+        finally
+        {
+            _depth--;
+        }
+    }
+
     /// <summary>The runtime throws the same error if the system has no more threads or file descriptors.</summary>
     private static bool IsAboutThread(Exception error) =>
         error.StackTrace?.Contains("System.Threading.Thread.StartCore", StringComparison.Ordinal) == true;
@@ -103,7 +127,8 @@ internal static partial class FatalErrorHandler
 
     private static void End(int code, string reason)
     {
-        if (Interlocked.Exchange(ref _isEnding, 1) != 0)
+        var thread = Environment.CurrentManagedThreadId;
+        if (Interlocked.CompareExchange(ref _endingThread, thread, 0) is not 0 and var ending && ending != thread)
         {
             // Another thread is ending the process. This one must not continue.
             Thread.Sleep(Timeout.Infinite);
@@ -114,6 +139,11 @@ internal static partial class FatalErrorHandler
             error.Write(Encoding.UTF8.GetBytes(reason));
         }
 
+        Exit(code);
+    }
+
+    private static void Exit(int code)
+    {
         if (OperatingSystem.IsWindows())
         {
             Environment.Exit(code);

@@ -62,6 +62,47 @@ public sealed class WatchOutputTests
         Assert.Equal(expected, await MessagesAsync(pipe.Reader));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Fragments_are_written_as_the_generated_messages_write_them(bool previousPairs)
+    {
+        var (changes, view) = Changes();
+        var header = new ResponseHeader { Revision = view.Revision };
+        var events = new WatchNotice.Events(3, view.Revision, changes, view.CompactedRevision);
+        foreach (var bytesMax in Enumerable.Range(1, 150).Append(30_000))
+        {
+            var pipe = new Pipe(new(pauseWriterThreshold: 0));
+            var output = new WatchOutput(pipe.Writer);
+            foreach (var (part, hasMore) in WatchOutput.Split(header, events, previousPairs, bytesMax))
+            {
+                output.Add(header, part, previousPairs, hasMore);
+            }
+
+            Assert.True(await output.FlushAsync(TestContext.Current.CancellationToken));
+            await pipe.Writer.CompleteAsync();
+            var expected = WatchAnswers.Split(header, 3, WatchAnswers.ToEvents(events, previousPairs), bytesMax);
+            Assert.Equal(expected.Select(static one => one.ToByteArray()), await MessagesAsync(pipe.Reader));
+        }
+    }
+
+    [Fact]
+    public void A_fragment_of_many_small_events_takes_no_memory_for_each()
+    {
+        var (changes, view) = Changes();
+        var header = new ResponseHeader { Revision = view.Revision };
+        var events = new WatchNotice.Events(3, view.Revision, [.. Enumerable.Repeat(changes[0], 200_000)], 0);
+        var output = new WatchOutput(new Pipe().Writer);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var (part, hasMore) = WatchOutput.Split(header, events, previousPairs: false, 2 << 20).First();
+        output.Add(header, part, previousPairs: false, hasMore);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+        Assert.True(hasMore);
+        Assert.InRange(output.LongPairs, 100_000, 199_999);
+    }
+
     /// <summary>
     /// The replica drops compacted versions while a slow watcher gets its events. A previous version may then disappear
     /// at any moment. The event has it or not, but the message is whole.

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Concord.Protocol.Etcd;
 using Google.Protobuf;
 
 namespace Concord.Server.Etcd.Json;
@@ -20,6 +21,10 @@ internal static class JsonAnswers
         Formatter.Format(answer, text);
         text.Write(isOfStream ? "}" : "");
         text.Flush();
+
+        // The call keeps the message while its client reads, and only the text counts. Small events take three times
+        // as much memory as their text.
+        (answer as WatchResponse)?.Events.Clear();
     }
 
     /// <summary>Collects some characters, because the formatter writes names one character at a time.</summary>

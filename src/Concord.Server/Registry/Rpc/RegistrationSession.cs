@@ -520,7 +520,12 @@ internal sealed class RegistrationSession(
                 }
             }
 
-            tell(removed);
+            if (removed.Count > 0)
+            {
+                // Empty lists would pile up behind a notice that the client does not read.
+                tell(removed);
+            }
+
             if (isDone)
             {
                 caller.RequireCaller();

@@ -1,11 +1,12 @@
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
+using Concord.Server.Etcd;
 using Concord.Store;
 using Google.Protobuf;
 
-namespace Concord.Server.Etcd;
+namespace Concord.Tests.Etcd;
 
-/// <summary>Converts the events of a watch to the messages of etcd.</summary>
+/// <summary>Makes the answers of a watch with the generated messages, as a model for the server.</summary>
 internal static class WatchAnswers
 {
     /// <summary>Makes each event when it is read, because one revision can have millions.</summary>
