@@ -69,6 +69,19 @@ internal static class EtcdErrors
                 + $"name narrower ranges, or do it in parts"
         );
 
+    public static RpcException TooManyOverlaps(int rangesMax) =>
+        Error(
+            StatusCode.ResourceExhausted,
+            $"etcdserver: more than {rangesMax} ranges of the transaction overlap; read each range once"
+        );
+
+    public static RpcException AppliedWithoutAnswer(long bytesMax) =>
+        Error(
+            StatusCode.ResourceExhausted,
+            $"etcdserver: the transaction was applied, but its answer would have more than {bytesMax} bytes; "
+                + $"read the keys with another request"
+        );
+
     public static RpcException TooManyRequests() =>
         Error(StatusCode.ResourceExhausted, "etcdserver: too many requests");
 

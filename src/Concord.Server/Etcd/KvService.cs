@@ -82,10 +82,15 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         {
             StoredSecrets.RequireNoComparison(store.View, caller, transaction);
             var write = new WriteCommand(transaction) { Caller = caller };
-            var proposal = TransactionCost.IsSmall(transaction, store.Limits)
+            var isSmall = TransactionCost.IsSmall(transaction, store.Limits);
+            var proposal = isSmall
                 ? store.ProposeAsync(write, isBrief: http is null, cancellation)
                 : ProposeMeasuredAsync(write, transaction, http, cancellation);
             result = await proposal.ConfigureAwait(false);
+            if (!isSmall)
+            {
+                UnseenWrites.RequireRoom(transaction, (TransactionResult)result.Result!, store.Limits);
+            }
         }
 
         return TransactionAnswer.From(
@@ -288,6 +293,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         ValueTask<CommandResult> ProposeAsync(CancellationToken ending)
         {
             RequireRoom(store.View, transaction, http);
+            UnseenWrites.RequireFewOverlaps(transaction, store.View.Revision);
             return store.ProposeAsync(write, isBrief: http is null, ending);
         }
     }

@@ -120,6 +120,70 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
     }
 
     [Fact]
+    public async Task Only_a_few_ranges_of_a_write_may_list_the_same_new_keys()
+    {
+        var many = Enumerable.Range(0, 100);
+        var error = await Assert.ThrowsAsync<RpcException>(() =>
+            server
+                .Kv.TxnAsync(PutAndRead("overlap/", 1, many.Select(static _ => ("overlap/", "overlap0"))))
+                .ResponseAsync
+        );
+        Assert.Contains("overlap", error.Status.Detail, StringComparison.Ordinal);
+        Assert.Empty((await server.Kv.RangeAsync(new() { Key = EtcdServer.Bytes("overlap/0") })).Kvs);
+
+        var apart = many.Select(static i => ($"overlap/{i:000}", $"overlap/{i + 1:000}"));
+        Assert.True((await server.Kv.TxnAsync(PutAndRead("overlap/", 1, apart))).Succeeded);
+    }
+
+    [Fact]
+    public async Task Thousands_of_comparisons_may_not_examine_the_same_keys()
+    {
+        var compare = new Compare { Key = EtcdServer.Bytes("compared/"), RangeEnd = EtcdServer.Bytes("compared0") };
+        var nested = new RequestOp { RequestTxn = new() { Compare = { Enumerable.Repeat(compare, 50) } } };
+
+        var error = await Assert.ThrowsAsync<RpcException>(() =>
+            server.Kv.TxnAsync(new() { Success = { Enumerable.Repeat(nested, 50) } }).ResponseAsync
+        );
+        Assert.Contains("overlap", error.Status.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_answer_that_new_keys_make_far_too_large_is_not_made()
+    {
+        var store = new EtcdStore(
+            server.Services.GetRequiredService<LocalReplica>(),
+            new(new()) { AnswerBytesMax = 10_000 }
+        );
+        var request = PutAndRead("grown/", 100, Enumerable.Repeat(("grown/", "grown0"), UnseenWrites.OverlapsMax));
+
+        var error = await Assert.ThrowsAsync<RpcException>(() =>
+            new KvService(store)
+                .TxnAsync(request, new DefaultHttpContext(), TestContext.Current.CancellationToken)
+                .AsTask()
+        );
+        Assert.Contains("was applied", error.Status.Detail, StringComparison.Ordinal);
+    }
+
+    private static TxnRequest PutAndRead(string prefix, int puts, IEnumerable<(string Start, string End)> ranges) =>
+        new()
+        {
+            Success =
+            {
+                Enumerable
+                    .Range(0, puts)
+                    .Select(i => new RequestOp { RequestPut = new() { Key = EtcdServer.Bytes(prefix + i) } }),
+                ranges.Select(static range => new RequestOp
+                {
+                    RequestRange = new()
+                    {
+                        Key = EtcdServer.Bytes(range.Start),
+                        RangeEnd = EtcdServer.Bytes(range.End),
+                    },
+                }),
+            },
+        };
+
+    [Fact]
     public async Task A_delete_that_returns_too_much_is_refused_and_deletes_nothing()
     {
         var store = new EtcdStore(
