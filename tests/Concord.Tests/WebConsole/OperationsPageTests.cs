@@ -73,6 +73,7 @@ public sealed class OperationsPageTests(RestServer server) : IClassFixture<RestS
 
         Assert.Equal(["(this key)|", "a/|3", "b|"], Rows(await _visitor.OpenAsync("keys?prefix=tree/")));
         Assert.Equal(["1|", "2|", "b/|1"], Rows(await _visitor.OpenAsync("keys?prefix=tree/a/")));
+        Assert.Equal(["1|", "2|", "b/|1"], Rows(await _visitor.OpenAsync("keys?prefix=tree/a/&from=t")));
         Assert.Contains("tree/|5", Rows(await _visitor.OpenAsync("keys")));
         Assert.Contains("trees|", Rows(await _visitor.OpenAsync("keys")));
         Assert.Contains(

@@ -30,11 +30,10 @@ public sealed record KeyLevel(IReadOnlyList<KeyEntry> Entries, string Next)
     {
         var (keys, cancellation) = (new KV.KVClient(visit.Api), visit.Aborted);
         var (entries, end, revision) = (new List<KeyEntry>(), After(prefix), 0L);
-        var at = from.IsEmpty
-            ? prefix.IsEmpty
-                ? First
-                : prefix
-            : from;
+
+        // Somebody who edits the prefix in the address may leave a start that comes before it.
+        var start = from.Span.SequenceCompareTo(prefix.Span) > 0 ? from : prefix;
+        var at = start.IsEmpty ? First : start;
         while (true)
         {
             // The whole level is read at one revision.
