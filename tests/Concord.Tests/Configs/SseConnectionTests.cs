@@ -14,7 +14,7 @@ public sealed class SseConnectionTests
         using var hub = new ConfigHub(centre.Store, TimeProvider.System);
         var pipe = new Pipe();
         await pipe.Reader.CompleteAsync();
-        var connection = new SseConnection(pipe.Writer, CancellationToken.None);
+        var connection = new SseConnection(pipe.Writer, null, CancellationToken.None);
         hub.Add(connection);
         hub.Subscribe(connection, centre.Store, 0, centre.View("shop", "prod").Key, "", null);
 

@@ -1,4 +1,6 @@
+using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
+using Concord.Store;
 
 namespace Concord.Server.Configs.Push;
 
@@ -95,6 +97,10 @@ internal abstract class WatchConnection
                 await WritePendingAsync(time);
             }
         }
+        catch (StoreException e) when (e.Failure == StoreFailure.TooManyRequests)
+        {
+            CloseForMemory();
+        }
         catch (Exception e)
         {
             // Nearly always the client is gone. The handler awaits Completion, which throws this error.
@@ -136,6 +142,16 @@ internal abstract class WatchConnection
     {
         LacksMemory = true;
         Close();
+    }
+
+    /// <summary>Counts a message before anything of it is written.</summary>
+    /// <exception cref="StoreException">There is no room for it. The connection is then closed.</exception>
+    protected static void Hold(ReadOnlyMemory<byte> message, CallReservation? call)
+    {
+        if (!SharedMessage.TryHold(message, call))
+        {
+            throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
+        }
     }
 
     /// <summary>It must not keep the event while it waits for the client, because the event keeps its view.</summary>

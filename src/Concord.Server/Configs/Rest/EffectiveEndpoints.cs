@@ -127,7 +127,7 @@ internal static class EffectiveEndpoints
     )
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, leaderLost);
-        var connection = new SseConnection(http.Response.BodyWriter, http.RequestAborted);
+        var connection = new SseConnection(http.Response.BodyWriter, store.Call, http.RequestAborted);
         http.Response.ContentType = "text/event-stream";
         http.Response.Headers.CacheControl = "no-store";
         http.Response.Headers["X-Accel-Buffering"] = "no";
@@ -137,6 +137,10 @@ internal static class EffectiveEndpoints
         {
             await hub.SubscribeAsync(connection, store, 0, key, from, null, http.RequestAborted);
             await connection.Completion.WaitAsync(ending.Token);
+            if (connection.LacksMemory && !http.Response.HasStarted)
+            {
+                throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
+            }
         }
         catch (OperationCanceledException) when (leaderLost.IsCancellationRequested)
         {

@@ -1,10 +1,12 @@
 using System.IO.Pipelines;
+using Concord.Server.Calls;
 using Concord.Server.Configs.Push;
 
 namespace Concord.Server.Configs.Rest;
 
 /// <summary>One server-sent events response.</summary>
-internal sealed class SseConnection(PipeWriter output, CancellationToken aborted) : WatchConnection
+internal sealed class SseConnection(PipeWriter output, CallReservation? call, CancellationToken aborted)
+    : WatchConnection
 {
     private string _version = "";
 
@@ -24,7 +26,8 @@ internal sealed class SseConnection(PipeWriter output, CancellationToken aborted
 
     private async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, bool isLast)
     {
-        var result = await output.WriteAsync(bytes, aborted);
+        Hold(bytes, call);
+        var result = await SharedMessage.WriteAsync(output, bytes, call, aborted);
         if (result.IsCompleted || isLast)
         {
             // The client has gone, or has lost the only view of the response. An exception would be logged as a

@@ -61,12 +61,15 @@ internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, Time
 
     protected override ValueTask WriteAsync(int subscription, WatchEvent next)
     {
-        WatchFrame.Write(output, subscription, next.Proto.Span);
-        return FlushAsync();
+        var message = next.Proto;
+        Hold(message, store.Call);
+        WatchFrame.Begin(output, subscription, message.Length);
+        return SendAsync(message);
     }
 
     /// <summary>If the client is gone, the token of the call says so.</summary>
-    private async ValueTask FlushAsync() => await output.FlushAsync();
+    private async ValueTask SendAsync(ReadOnlyMemory<byte> message) =>
+        await SharedMessage.WriteAsync(output, message, store.Call, CancellationToken.None);
 
     protected override (int Subscription, WatchEvent Event)? TakeExtra()
     {
@@ -179,7 +182,7 @@ internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, Time
 }
 
 /// <summary>
-/// Writes a WatchConfigResponse with its gRPC prefix. The number of the subscription belongs to the stream. The event
+/// Begins a WatchConfigResponse with its gRPC prefix. The number of the subscription belongs to the stream. The event
 /// after it was encoded once for all streams.
 /// </summary>
 internal static class WatchFrame
@@ -187,19 +190,18 @@ internal static class WatchFrame
     private const byte SubscriptionTag =
         (WatchConfigResponse.SubscriptionFieldNumber << 3) | (int)WireFormat.WireType.Varint;
 
-    public static void Write(IBufferWriter<byte> output, int subscription, ReadOnlySpan<byte> next)
+    public static void Begin(IBufferWriter<byte> output, int subscription, int eventBytes)
     {
         var numberBytes = subscription == 0 ? 0 : 1 + CodedOutputStream.ComputeInt32Size(subscription);
         var head = output.GetSpan(LeanCall.PrefixBytes + numberBytes);
         head[0] = 0;
-        BinaryPrimitives.WriteInt32BigEndian(head[1..], numberBytes + next.Length);
+        BinaryPrimitives.WriteInt32BigEndian(head[1..], numberBytes + eventBytes);
         if (numberBytes > 0)
         {
             WriteNumber(head.Slice(LeanCall.PrefixBytes, numberBytes), subscription);
         }
 
         output.Advance(LeanCall.PrefixBytes + numberBytes);
-        output.Write(next);
     }
 
     private static void WriteNumber(Span<byte> field, int subscription)

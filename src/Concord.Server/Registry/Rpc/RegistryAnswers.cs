@@ -25,40 +25,9 @@ internal static class RegistryAnswers
         CallReservation? call,
         CancellationToken cancellation
     ) =>
-        message.Length <= LeanCall.PartBytes
-            ? output.WriteAsync(message, cancellation)
-            : WritePartsAsync(output, message, call, cancellation);
-
-    private static async ValueTask<FlushResult> WritePartsAsync(
-        PipeWriter output,
-        ReadOnlyMemory<byte> message,
-        CallReservation? call,
-        CancellationToken cancellation
-    )
-    {
-        // All of it counts, because a slow client keeps the message when the view has a newer one.
-        if (call?.TryHoldAnswer(message.Length) == false)
-        {
-            throw NoRoom();
-        }
-
-        try
-        {
-            // The flush of a longer part would replace that count.
-            FlushResult result = default;
-            for (var at = 0; at < message.Length && !result.IsCompleted; at += LeanCall.SmallBytes)
-            {
-                var part = message.Slice(at, Math.Min(LeanCall.SmallBytes, message.Length - at));
-                result = await output.WriteAsync(part, cancellation);
-            }
-
-            return result;
-        }
-        finally
-        {
-            call?.TryHoldAnswer(0);
-        }
-    }
+        SharedMessage.TryHold(message, call)
+            ? SharedMessage.WriteAsync(output, message, call, cancellation)
+            : ValueTask.FromException<FlushResult>(NoRoom());
 
     private static StoreException NoRoom() =>
         new(StoreFailure.TooManyRequests, $"{CallGate.Message} A shorter list needs less.");

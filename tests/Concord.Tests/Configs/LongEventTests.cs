@@ -1,0 +1,71 @@
+using System.IO.Pipelines;
+using Concord.Server.Calls;
+using Concord.Server.Configs.Push;
+using Concord.Server.Configs.Rest;
+using Concord.Server.Configs.Rpc;
+
+namespace Concord.Tests.Configs;
+
+/// <summary>A release gives all followers an event at once, so their copies must not come before the count.</summary>
+public sealed class LongEventTests
+{
+    private const int ValueBytes = 400_000;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_follower_without_room_gets_no_copy_of_a_long_event(bool isGrpc)
+    {
+        await using var centre = new ConfigCentre();
+        using var hub = new ConfigHub(centre.Store, TimeProvider.System);
+        using var call = new CallReservation(new(ValueBytes), "a");
+        var pipe = new Pipe(new(pauseWriterThreshold: 0));
+        var connection = await FollowAsync(centre, hub, pipe, call, isGrpc);
+
+        await connection.WriteAllAsync(TimeProvider.System);
+
+        Assert.True(connection.LacksMemory);
+        Assert.True(connection.Completion.IsCompletedSuccessfully);
+        Assert.Equal(0, pipe.Writer.UnflushedBytes);
+        Assert.False(pipe.Reader.TryRead(out _));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_long_event_counts_whole_and_is_copied_as_fast_as_it_is_read(bool isGrpc)
+    {
+        await using var centre = new ConfigCentre();
+        using var hub = new ConfigHub(centre.Store, TimeProvider.System);
+        var memory = new CallMemory(10 * ValueBytes);
+        using var call = new CallReservation(memory, "a");
+        var pipe = new Pipe();
+        var connection = await FollowAsync(centre, hub, pipe, call, isGrpc);
+
+        var writing = connection.WriteAllAsync(TimeProvider.System);
+
+        Assert.True(memory.Taken > ValueBytes);
+        Assert.True(pipe.Reader.TryRead(out var read));
+        Assert.True(read.Buffer.Length < ValueBytes / 2);
+        await pipe.Reader.CompleteAsync();
+        await writing;
+        Assert.True(memory.Taken < ValueBytes);
+    }
+
+    private static async Task<WatchConnection> FollowAsync(
+        ConfigCentre centre,
+        ConfigHub hub,
+        Pipe pipe,
+        CallReservation call,
+        bool isGrpc
+    )
+    {
+        await centre.ReleaseAsync("shop/prod", "a=" + new string('x', ValueBytes));
+        WatchConnection connection = isGrpc
+            ? new GrpcWatchConnection(hub, centre.Store.For(null, call), TimeProvider.System, pipe.Writer)
+            : new SseConnection(pipe.Writer, call, CancellationToken.None);
+        hub.Add(connection);
+        hub.Subscribe(connection, centre.Store, 0, centre.View("shop", "prod").Key, "", null);
+        return connection;
+    }
+}
