@@ -125,6 +125,8 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     public bool IsAlone => Members.Count <= 1;
 
+    public long PendingBytes => _shared.PendingBytes;
+
     /// <summary>The leader that this member knows; 0 if there is none.</summary>
     public ulong LeaderId => _shared.Facts.LeaderId;
 

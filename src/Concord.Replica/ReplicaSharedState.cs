@@ -45,6 +45,8 @@ internal sealed class ReplicaSharedState(
 
     public int Pending => Volatile.Read(ref _pending);
 
+    public long PendingBytes => Volatile.Read(ref _pendingBytes);
+
     /// <summary>Counts a new call. False if the limit is reached.</summary>
     public bool TryReserve(long bytes, ReplicaOptions options)
     {

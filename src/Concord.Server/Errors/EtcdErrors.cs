@@ -69,7 +69,7 @@ internal static class EtcdErrors
                 + $"name narrower ranges, or do it in parts"
         );
 
-    public static RpcException TooManyOverlaps(int rangesMax) =>
+    public static RpcException TooManyOverlaps(long rangesMax) =>
         Error(
             StatusCode.ResourceExhausted,
             $"etcdserver: more than {rangesMax} ranges of the transaction overlap; read each range once"

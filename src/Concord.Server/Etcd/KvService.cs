@@ -293,7 +293,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         ValueTask<CommandResult> ProposeAsync(CancellationToken ending)
         {
             RequireRoom(store.View, transaction, http);
-            UnseenWrites.RequireFewOverlaps(transaction, store.View.Revision);
+            UnseenWrites.RequireFewOverlaps(transaction, store.View.Revision, store.Raw.PendingBytes, store.Limits);
             return store.ProposeAsync(write, isBrief: http is null, ending);
         }
     }

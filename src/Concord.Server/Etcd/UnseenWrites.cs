@@ -9,26 +9,52 @@ namespace Concord.Server.Etcd;
 /// </summary>
 internal static class UnseenWrites
 {
-    /// <summary>So many ranges of a proposed transaction may list the same key.</summary>
-    public const int OverlapsMax = 16;
+    /// <summary>So many ranges of a proposed transaction may list the same key, whatever else is written.</summary>
+    public const int FewOverlaps = 16;
 
-    /// <summary>
-    /// So many ranges may examine the same key, which takes only time. This is enough for the comparisons and both
-    /// branches of a transaction with the default number of operations.
-    /// </summary>
-    private const int ExaminationsMax = 3 * 128;
+    /// <summary>A key takes so much in the list of a range, including the room that the list keeps free.</summary>
+    private const int ListedKeyBytes = 16;
+
+    /// <summary>A put in a command has at least so many bytes.</summary>
+    private const int PutBytesMin = 6;
 
     /// <summary>A page of this size is short, whatever is written before it.</summary>
     private const int ShortPage = 16;
 
+    /// <summary>A transaction without nesting is refused only while many other writes are in progress.</summary>
+    /// <param name="pendingBytes">The size of the commands of this member that are not applied yet.</param>
     /// <exception cref="Grpc.Core.RpcException">Too many ranges overlap.</exception>
-    public static void RequireFewOverlaps(TransactionOperation transaction, long revision)
+    public static void RequireFewOverlaps(
+        TransactionOperation transaction,
+        long revision,
+        long pendingBytes,
+        EtcdLimits limits
+    )
     {
         List<KeyRange> listed = [];
         List<KeyRange> examined = [];
-        Collect(transaction, revision, listed, examined);
-        RequireFewOverlaps(listed, OverlapsMax);
-        RequireFewOverlaps(examined, ExaminationsMax);
+        var puts = Collect(transaction, revision, listed, examined);
+
+        // The limit of operations applies to each branch, and to the comparisons.
+        var branchMax = (long)limits.Operations.OperationsMax;
+        RequireAtMost(Overlaps(examined), 3 * branchMax);
+        var overlaps = Overlaps(listed);
+        RequireAtMost(overlaps, 2 * branchMax);
+        if (overlaps <= FewOverlaps)
+        {
+            return;
+        }
+
+        var keysMax = 2 * limits.AnswerBytesMax / ListedKeyBytes / overlaps;
+        if (puts > keysMax)
+        {
+            throw EtcdErrors.TooManyOverlaps(FewOverlaps);
+        }
+
+        if (puts + (pendingBytes / PutBytesMin) > keysMax)
+        {
+            throw EtcdErrors.TooManyRequests();
+        }
     }
 
     /// <summary>The answer has objects for each pair, so it is measured again before it is made.</summary>
@@ -42,11 +68,20 @@ internal static class UnseenWrites
         }
     }
 
-    private static void RequireFewOverlaps(List<KeyRange> ranges, int most)
+    private static void RequireAtMost(int overlaps, long most)
     {
-        if (ranges.Count <= most)
+        if (overlaps > most)
         {
-            return;
+            throw EtcdErrors.TooManyOverlaps(most);
+        }
+    }
+
+    /// <summary>The most ranges that have the same key. 0 if there are only a few ranges.</summary>
+    private static int Overlaps(List<KeyRange> ranges)
+    {
+        if (ranges.Count <= FewOverlaps)
+        {
+            return 0;
         }
 
         List<(ReadOnlyMemory<byte> Key, int Step)> edges = [];
@@ -63,35 +98,34 @@ internal static class UnseenWrites
         edges.Sort(
             static (a, b) => a.Key.Span.SequenceCompareTo(b.Key.Span) is not 0 and var order ? order : a.Step - b.Step
         );
-        var open = 0;
+        var (open, most) = (0, 0);
         foreach (var (_, step) in edges)
         {
             open += step;
-            if (open > most)
-            {
-                throw EtcdErrors.TooManyOverlaps(most);
-            }
+            most = Math.Max(most, open);
         }
+
+        return most;
     }
 
-    private static void Collect(Operation operation, long revision, List<KeyRange> listed, List<KeyRange> examined)
+    /// <returns>The number of puts.</returns>
+    private static int Collect(Operation operation, long revision, List<KeyRange> listed, List<KeyRange> examined)
     {
         switch (operation)
         {
             case TransactionOperation transaction:
                 examined.AddRange(transaction.Comparisons.Select(static comparison => comparison.Range));
-                foreach (var inner in transaction.Success.Concat(transaction.Failure))
-                {
-                    Collect(inner, revision, listed, examined);
-                }
-
-                break;
+                return transaction
+                    .Success.Concat(transaction.Failure)
+                    .Sum(inner => Collect(inner, revision, listed, examined));
             case DeleteOperation delete:
                 examined.Add(delete.Range);
-                break;
+                return 0;
             case RangeOperation range when range.Revision <= 0 || range.Revision > revision:
                 (IsShort(range) ? examined : listed).Add(range.Range);
-                break;
+                return 0;
+            default:
+                return operation is PutOperation ? 1 : 0;
         }
     }
 

@@ -120,19 +120,67 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
     }
 
     [Fact]
-    public async Task Only_a_few_ranges_of_a_write_may_list_the_same_new_keys()
+    public async Task All_ranges_of_a_write_without_nesting_may_overlap()
     {
-        var many = Enumerable.Range(0, 100);
+        var answer = await server.Kv.TxnAsync(PutAndRead("flat/", 1, Enumerable.Repeat(("flat/", "flat0"), 127)));
+
+        Assert.Equal(127, answer.Responses.Count(static one => one.ResponseRange?.Kvs.Count == 1));
+    }
+
+    [Fact]
+    public async Task Thousands_of_nested_ranges_may_not_list_the_same_new_keys()
+    {
         var error = await Assert.ThrowsAsync<RpcException>(() =>
-            server
-                .Kv.TxnAsync(PutAndRead("overlap/", 1, many.Select(static _ => ("overlap/", "overlap0"))))
-                .ResponseAsync
+            server.Kv.TxnAsync(Nested(static _ => ("overlap/", "overlap0"))).ResponseAsync
         );
         Assert.Contains("overlap", error.Status.Detail, StringComparison.Ordinal);
-        Assert.Empty((await server.Kv.RangeAsync(new() { Key = EtcdServer.Bytes("overlap/0") })).Kvs);
+        Assert.Empty((await server.Kv.RangeAsync(new() { Key = EtcdServer.Bytes("overlap/0/0") })).Kvs);
 
-        var apart = many.Select(static i => ($"overlap/{i:000}", $"overlap/{i + 1:000}"));
-        Assert.True((await server.Kv.TxnAsync(PutAndRead("overlap/", 1, apart))).Succeeded);
+        Assert.True(
+            (await server.Kv.TxnAsync(Nested(static i => ($"overlap/{i:0000}", $"overlap/{i + 1:0000}")))).Succeeded
+        );
+
+        static TxnRequest Nested(Func<int, (string, string)> range) =>
+            new()
+            {
+                Success =
+                {
+                    Enumerable
+                        .Range(0, 50)
+                        .Select(i => new RequestOp
+                        {
+                            RequestTxn = PutAndRead($"overlap/{i}/", 1, Enumerable.Range(50 * i, 50).Select(range)),
+                        }),
+                },
+            };
+    }
+
+    [Theory]
+    [InlineData(UnseenWrites.FewOverlaps, 100_000, 8 << 20, null)]
+    [InlineData(100, 1, 10_000, null)]
+    [InlineData(100, 1, 8 << 20, "too many requests")]
+    [InlineData(100, 100_000, 0, "overlap")]
+    public void Many_ranges_may_overlap_only_while_few_keys_are_being_written(
+        int ranges,
+        int puts,
+        long pendingBytes,
+        string? refusal
+    )
+    {
+        var range = new Concord.Mvcc.RangeOperation(Concord.Mvcc.KeyRange.All);
+        var put = new Concord.Mvcc.PutOperation("k"u8.ToArray(), default);
+        var transaction = new Concord.Mvcc.TransactionOperation(
+            [],
+            [.. Enumerable.Repeat(put, puts), .. Enumerable.Repeat(range, ranges)],
+            []
+        );
+
+        var error = Record.Exception(() =>
+            UnseenWrites.RequireFewOverlaps(transaction, 1, pendingBytes, new(new()) { AnswerBytesMax = 16 << 20 })
+        );
+
+        Assert.Equal(refusal is null, error is null);
+        Assert.Contains(refusal ?? "", error?.Message ?? "", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -154,7 +202,7 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
             server.Services.GetRequiredService<LocalReplica>(),
             new(new()) { AnswerBytesMax = 10_000 }
         );
-        var request = PutAndRead("grown/", 100, Enumerable.Repeat(("grown/", "grown0"), UnseenWrites.OverlapsMax));
+        var request = PutAndRead("grown/", 100, Enumerable.Repeat(("grown/", "grown0"), UnseenWrites.FewOverlaps));
 
         var error = await Assert.ThrowsAsync<RpcException>(() =>
             new KvService(store)
