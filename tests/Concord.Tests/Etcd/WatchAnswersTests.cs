@@ -1,5 +1,4 @@
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd;
 using CsCheck;
 using Google.Protobuf;
 
