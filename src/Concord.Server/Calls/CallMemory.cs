@@ -15,6 +15,9 @@ internal sealed class CallMemory(long most)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, long> _ofAddress = [];
+
+    /// <summary>For each shared message, how many calls of each address keep it.</summary>
+    private readonly Dictionary<ReadOnlyMemory<byte>, Dictionary<string, int>> _shared = [];
     private long _taken;
     private long _spare;
 
@@ -54,27 +57,70 @@ internal sealed class CallMemory(long most)
         }
     }
 
-    private bool TryTake(string address, long bytes, long limit)
+    /// <summary>
+    /// Counts bytes that many calls may keep. They count once in the sum. They also count once for each address that
+    /// keeps them, so a client that does not read uses up only its own share. False if there is no room.
+    /// </summary>
+    public bool TryShare(string address, ReadOnlyMemory<byte> message)
+    {
+        lock (_lock)
+        {
+            var keepers = _shared.GetValueOrDefault(message) ?? [];
+            var calls = keepers.GetValueOrDefault(address);
+            if (calls == 0 && !TryTake(address, message.Length, Most, isInSum: keepers.Count > 0))
+            {
+                return false;
+            }
+
+            keepers[address] = calls + 1;
+            _shared[message] = keepers;
+            return true;
+        }
+    }
+
+    /// <summary>Ends one <see cref="TryShare"/>.</summary>
+    public void Unshare(string address, ReadOnlyMemory<byte> message)
+    {
+        lock (_lock)
+        {
+            var keepers = _shared[message];
+            if (--keepers[address] > 0)
+            {
+                return;
+            }
+
+            keepers.Remove(address);
+            Give(address, message.Length, staysInSum: keepers.Count > 0);
+            if (keepers.Count == 0)
+            {
+                _shared.Remove(message);
+            }
+        }
+    }
+
+    private bool TryTake(string address, long bytes, long limit, bool isInSum = false)
     {
         lock (_lock)
         {
             var own = _ofAddress.GetValueOrDefault(address);
-            if (own + bytes > limit - _taken)
+            if (own + (isInSum ? 0 : bytes) > limit - _taken)
             {
                 return false;
             }
 
             _ofAddress[address] = own + bytes;
-            _taken += bytes;
+            _taken += isInSum ? 0 : bytes;
             return true;
         }
     }
 
-    public void Give(string address, long bytes)
+    public void Give(string address, long bytes) => Give(address, bytes, staysInSum: false);
+
+    private void Give(string address, long bytes, bool staysInSum)
     {
         lock (_lock)
         {
-            _taken -= bytes;
+            _taken -= staysInSum ? 0 : bytes;
             var left = _ofAddress.GetValueOrDefault(address) - bytes;
             if (left == 0)
             {

@@ -37,6 +37,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     private long _watches;
     private long _unread;
     private long _taken;
+    private ReadOnlyMemory<byte> _shared;
     private bool _isOver;
 
     /// <summary>Over HTTP/2, the bytes of the body count with the stream until the call reads them.</summary>
@@ -67,6 +68,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     {
         lock (_lock)
         {
+            DropShared();
             if (_taken > 0)
             {
                 memory.Give(address, _taken);
@@ -117,6 +119,38 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
             ref _answer,
             Math.Max(_reserved, bytes > LeanCall.SmallBytes ? (isWithin ? CopiesWithin * bytes : bytes) : 0)
         );
+
+    /// <summary>
+    /// Counts a message that other calls may write too, until <see cref="DropShared"/>. False if there is no room for
+    /// it. A client within the process makes its own copies.
+    /// </summary>
+    public bool TryHoldShared(ReadOnlyMemory<byte> message)
+    {
+        lock (_lock)
+        {
+            DropShared();
+            if (isWithin || _isOver)
+            {
+                return TryHoldAnswer(message.Length);
+            }
+
+            var hasRoom = TryHoldAnswer(0) && memory.TryShare(address, message);
+            _shared = hasRoom ? message : default;
+            return hasRoom;
+        }
+    }
+
+    public void DropShared()
+    {
+        lock (_lock)
+        {
+            if (!_shared.IsEmpty)
+            {
+                memory.Unshare(address, _shared);
+                _shared = default;
+            }
+        }
+    }
 
     /// <summary>
     /// Sets the size of a message that is written in parts. Set 0 after the message. A client within the process

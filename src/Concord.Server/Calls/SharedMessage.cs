@@ -4,8 +4,8 @@ using Concord.Server.Http.Grpc;
 namespace Concord.Server.Calls;
 
 /// <summary>
-/// Writes a message that many followers get at the same moment. A long one counts before it is copied. A flush would
-/// count it too late, because the copies of hundreds of refused calls stay in memory until these calls have ended.
+/// Writes a message that many followers get at the same moment. A long one counts once for all of them. Each follower
+/// has a copy of only one part at a time, which is no larger than a short message.
 /// </summary>
 internal static class SharedMessage
 {
@@ -14,7 +14,7 @@ internal static class SharedMessage
     /// one.
     /// </summary>
     public static bool TryHold(ReadOnlyMemory<byte> message, CallReservation? call) =>
-        message.Length <= LeanCall.SmallBytes || call?.TryHoldAnswer(message.Length) != false;
+        message.Length <= LeanCall.SmallBytes || call?.TryHoldShared(message) != false;
 
     /// <summary>Call it after <see cref="TryHold"/>. A long message is written as fast as it is read.</summary>
     public static ValueTask<FlushResult> WriteAsync(
@@ -36,7 +36,7 @@ internal static class SharedMessage
     {
         try
         {
-            // The flush of a longer part would replace the count. So a prefix that was written already goes alone.
+            // The flush of a longer part would count for each follower. So a prefix that is written goes alone.
             var result = output is { CanGetUnflushedBytes: true, UnflushedBytes: > 0 }
                 ? await output.FlushAsync(cancellation)
                 : default;
@@ -50,6 +50,7 @@ internal static class SharedMessage
         }
         finally
         {
+            call?.DropShared();
             call?.TryHoldAnswer(0);
         }
     }

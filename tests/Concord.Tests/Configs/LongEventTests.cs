@@ -52,6 +52,56 @@ public sealed class LongEventTests
         Assert.True(memory.Taken < ValueBytes);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(20)]
+    public async Task A_long_event_counts_once_for_all_its_followers(int addresses)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod", "a=" + new string('x', ValueBytes));
+        using var hub = new ConfigHub(centre.Store, TimeProvider.System);
+        var memory = new CallMemory(5 * ValueBytes);
+        var followers = new List<(CallReservation Call, Pipe Pipe, SseConnection Connection, Task Writing)>();
+        for (var i = 0; i < 20; i++)
+        {
+            var (call, pipe) = (new CallReservation(memory, $"a{i % addresses}"), new Pipe());
+            var connection = new SseConnection(pipe.Writer, call, CancellationToken.None);
+            hub.Add(connection);
+            hub.Subscribe(connection, centre.Store, 0, centre.View("shop", "prod").Key, "", null);
+            followers.Add((call, pipe, connection, connection.WriteAllAsync(TimeProvider.System)));
+        }
+
+        Assert.DoesNotContain(followers, static one => one.Connection.LacksMemory);
+        foreach (var (call, pipe, _, writing) in followers)
+        {
+            Assert.InRange(memory.Taken, ValueBytes, 2 * ValueBytes);
+            Assert.InRange(memory.Of(call.Address), ValueBytes, 2 * ValueBytes);
+            await pipe.Reader.CompleteAsync();
+            await writing;
+            call.Dispose();
+        }
+
+        Assert.Equal((0, 0), (memory.Taken, memory.Of("a0")));
+    }
+
+    [Fact]
+    public void A_client_that_keeps_the_events_of_others_uses_up_only_its_own_share()
+    {
+        var memory = new CallMemory(10 * ValueBytes);
+        var slow = new List<CallReservation>();
+        for (var i = 0; i < 20; i++)
+        {
+            var message = new byte[ValueBytes];
+            using var fast = new CallReservation(memory, "fast");
+            slow.Add(new(memory, "slow"));
+            Assert.True(SharedMessage.TryHold(message, fast));
+            Assert.Equal(i < 5, SharedMessage.TryHold(message, slow[^1]));
+        }
+
+        slow.ForEach(static call => call.Dispose());
+        Assert.Equal(0, memory.Taken);
+    }
+
     private static async Task<WatchConnection> FollowAsync(
         ConfigCentre centre,
         ConfigHub hub,
