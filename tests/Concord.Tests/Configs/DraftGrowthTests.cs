@@ -163,6 +163,37 @@ public sealed class DraftGrowthTests
     }
 
     [Fact]
+    public async Task A_write_keeps_only_the_most_recent_authors_of_a_draft()
+    {
+        await using var centre = new ConfigCentre();
+        var names = Enumerable.Range(0, 500).Select(static i => $"job{i}").ToList();
+        var stored = Records.Encode(
+            new DraftRecord(ConfigFormat.Properties, "a=1", false, "ann", 0, 0) { Others = names }
+        );
+        await centre.WriteAsync(ConfigKeys.Draft(Orders), stored);
+
+        var written = await centre.Drafts.EditAsync(Orders, [new("b", "2")], [], null, "bob", default);
+
+        Assert.Equal(names, Records.DecodeDraft(stored).Others);
+        Assert.Equal(["ann", .. names.Take(99)], written.Record.Others);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_removal_does_not_compare_each_key_with_each_line(bool isIni)
+    {
+        var text = isIni ? "[g]\n" + Lines(1000, static i => $"k{i}=1") : Lines(1000, static i => $"g__k{i}=1");
+        var keys = Enumerable.Range(0, 1000).Select(static i => $"g.k{i}").ToList();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var left = isIni ? IniEditor.Remove(text, keys) : EnvEditor.Remove(text, keys);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 5_000_000);
+        Assert.Equal("", left);
+    }
+
+    [Fact]
     public void Documents_with_very_many_long_keys_are_not_merged()
     {
         var keys = $"{new string('p', 490)}:\n{Lines(3000, static i => $" k{i}: {{a: {{b: 1}}}}")}";

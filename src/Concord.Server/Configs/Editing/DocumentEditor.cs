@@ -311,6 +311,17 @@ internal static class DocumentEditor
         }
     }
 
+    /// <summary>Refuses a removal unless each of its keys is one of <paramref name="found"/> or their groups.</summary>
+    internal static void CheckFound(IReadOnlyList<string> keys, IEnumerable<string> found)
+    {
+        var missing = keys.Select(KeyText.Normalise).ToHashSet(KeyText.Identity);
+        missing.ExceptWith(found.SelectMany(KeyText.Upwards));
+        if (keys.FirstOrDefault(key => missing.Contains(KeyText.Normalise(key))) is { } unknown)
+        {
+            throw NotThere(unknown);
+        }
+    }
+
     internal static ConfigException CannotEdit(string message, string field) =>
         new(
             new ConfigError(

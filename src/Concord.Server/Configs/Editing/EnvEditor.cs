@@ -39,13 +39,7 @@ internal static partial class EnvEditor
         var lines = EnvReader.LinesOf(text);
         var groups = keys.Select(KeyText.Normalise).ToHashSet(KeyText.Identity);
         var removed = lines.FindAll(line => KeyText.Upwards(line.Key).Any(groups.Contains));
-        foreach (var key in keys)
-        {
-            if (!removed.Exists(line => KeyText.IsAtOrBelow(line.Key, KeyText.Normalise(key))))
-            {
-                throw DocumentEditor.NotThere(key);
-            }
-        }
+        DocumentEditor.CheckFound(keys, removed.Select(static line => line.Key));
 
         return TextChange.Apply(
             text,

@@ -67,13 +67,7 @@ internal static class IniEditor
         var (lines, _) = Read(text);
         var groups = keys.Select(KeyText.Normalise).ToHashSet(KeyText.Identity);
         var removed = lines.FindAll(line => line.ValueStart > 0 && KeyText.Upwards(line.Key).Any(groups.Contains));
-        foreach (var key in keys)
-        {
-            if (!removed.Exists(line => KeyText.IsAtOrBelow(line.Key, KeyText.Normalise(key))))
-            {
-                throw DocumentEditor.NotThere(key);
-            }
-        }
+        DocumentEditor.CheckFound(keys, removed.Select(static line => line.Key));
 
         var left = lines
             .Where(static line => line.ValueStart > 0)

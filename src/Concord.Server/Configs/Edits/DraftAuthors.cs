@@ -1,4 +1,5 @@
 using Concord.Server.Configs.Documents;
+using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Views;
 
 namespace Concord.Server.Configs.Edits;
@@ -13,6 +14,7 @@ internal static class DraftAuthors
     /// <summary>
     /// The earlier authors that the next version of the draft names. They stay unless it is certain that nothing of
     /// their work is left. No comparison of keys or lines can tell that, because a new value may build on theirs.
+    /// The most recent ones come first, and the oldest are dropped from a very long list.
     /// </summary>
     /// <param name="written">The next version. Null withdraws the configuration.</param>
     public static IReadOnlyList<string> Remaining(
@@ -38,6 +40,6 @@ internal static class DraftAuthors
             }
         }
 
-        return Others(state, draft, writer);
+        return [.. Others(state, draft, writer).Take(ConfigLimits.EarlierAuthors)];
     }
 }

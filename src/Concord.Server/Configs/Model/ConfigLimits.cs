@@ -153,6 +153,11 @@ internal static class ConfigLimits
 
     public const int AuthorCharacters = 200;
 
+    /// <summary>
+    /// Earlier authors that a write keeps in a draft. A job with a new name for each run would add them without end.
+    /// </summary>
+    public const int EarlierAuthors = 100;
+
     public const int MessageCharacters = 4_000;
 
     public const int ReasonCharacters = 2_000;

@@ -61,6 +61,9 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
     private readonly Dictionary<ConfigPath, PlannedChange> _planned = [];
     private readonly Dictionary<ConfigPath, ConfigNode> _plannedTrees = [];
 
+    /// <summary>The planned changes by application and environment.</summary>
+    private ILookup<(string, string), PlannedChange>? _plannedIn;
+
     /// <summary>Groups and values of the planned documents that were read.</summary>
     private int _plannedNodes;
 
@@ -93,6 +96,9 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
             after._planned[change.Path] = change;
         }
 
+        after._plannedIn = after._planned.Values.ToLookup(static change =>
+            (change.Path.Application, change.Path.Environment)
+        );
         return after;
     }
 
@@ -190,21 +196,19 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
             .OfType<PublishedHead>()
             .ToList();
         var stored = heads.Count;
-        foreach (
-            var change in _planned.Values.Where(change =>
-                change.Path.Application == application && change.Path.Environment == environment
-            )
-        )
+        if (_plannedIn?.Contains((application, environment)) == true)
         {
-            var planned = new PublishedHead(
-                change.Path,
-                0,
-                change.Document?.Format ?? default,
-                change.Document is null,
-                0
+            heads.RemoveAll(head => _planned.ContainsKey(head.Path));
+            heads.AddRange(
+                _plannedIn[(application, environment)]
+                    .Select(static change => new PublishedHead(
+                        change.Path,
+                        0,
+                        change.Document?.Format ?? default,
+                        change.Document is null,
+                        0
+                    ))
             );
-            heads.RemoveAll(head => head.Path.Equals(change.Path));
-            heads.Add(planned);
         }
 
         var bytes = heads.Sum(static head => head.HeldBytes);
