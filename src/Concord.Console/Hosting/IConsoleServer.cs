@@ -73,6 +73,9 @@ public interface IConsoleServer
     /// <exception cref="RpcException">They may not sign in, or that could not be checked.</exception>
     ValueTask<string> SignInAsync(ProvenPerson person, CancellationToken cancellation);
 
+    /// <summary>Takes a place for the stream of an open page, until it is disposed. Null if there is none.</summary>
+    IDisposable? TakeLivePlace(HttpContext http, string? user);
+
     /// <summary>Gives an item whenever an open page may be out of date.</summary>
     IAsyncEnumerable<bool> ChangesAsync(CancellationToken cancellation);
 

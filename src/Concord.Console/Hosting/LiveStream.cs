@@ -11,11 +11,6 @@ namespace Concord.WebConsole.Hosting;
 internal static class LiveStream
 {
     /// <summary>
-    /// Each stream takes some 20 KB and a watch. A page without a stream says that it is not kept up to date.
-    /// </summary>
-    private const int StreamsMax = 2_000;
-
-    /// <summary>
     /// People cannot read faster. Without the pause, a fleet that starts would make each page load a thousand times.
     /// </summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(400);
@@ -33,16 +28,15 @@ internal static class LiveStream
     private static readonly byte[] Hello = Encoding.UTF8.GetBytes("retry: 2000\ndata: hello\n\n");
     private static readonly byte[] Change = Encoding.UTF8.GetBytes("event: change\ndata: \n\n");
 
-    private static int _open;
-
     public static void Map(PageRoutes pages) => pages.Get("live", AnswerAsync);
 
     private static async Task AnswerAsync(Visit visit)
     {
         var answer = visit.Http.Response;
-        if (Interlocked.Increment(ref _open) > StreamsMax)
+        using var place = visit.Server.TakeLivePlace(visit.Http, visit.Visitor.User);
+        if (place is null)
         {
-            Interlocked.Decrement(ref _open);
+            // A page without a stream says that it is not kept up to date.
             answer.StatusCode = StatusCodes.Status503ServiceUnavailable;
             return;
         }
@@ -60,10 +54,6 @@ internal static class LiveStream
         catch (Exception e) when (over.IsCancellationRequested && e is OperationCanceledException or IOException)
         {
             // The page was closed, or the session has to be checked again.
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _open);
         }
     }
 

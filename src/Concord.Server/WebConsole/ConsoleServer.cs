@@ -39,6 +39,12 @@ internal sealed class ConsoleServer(
     /// <summary>There are at least two places, so that one long page does not delay all others.</summary>
     public FairPlaces Rendering { get; } = new(1 + MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
 
+    /// <summary>
+    /// Counts the streams of open pages, not bytes. Each takes some 20 KB and a watch. A visitor can have at most as
+    /// many as stay free for the others.
+    /// </summary>
+    public CallMemory LivePlaces { get; } = new(2_000);
+
     public CallInvoker Api => channel.Invoker;
 
     public IXmlRepository KeyRing { get; } = new FormKeyRing(store);
@@ -149,10 +155,21 @@ internal sealed class ConsoleServer(
         }
     }
 
+    public IDisposable? TakeLivePlace(HttpContext http, string? user)
+    {
+        var visitor = user ?? ForwardedClient.AddressOf(http);
+        return LivePlaces.TryTake(visitor, 1) ? new LivePlace(LivePlaces, visitor) : null;
+    }
+
     public IAsyncEnumerable<bool> ChangesAsync(CancellationToken cancellation) => news.FollowAsync(cancellation);
 
     public IReadOnlyList<string> Administrators() =>
         store.View.Auth is { IsEnabled: true } auth
             ? [.. auth.Users.Values.Where(static user => user.IsRoot).Select(static user => user.Name)]
             : [];
+
+    private sealed class LivePlace(CallMemory places, string visitor) : IDisposable
+    {
+        public void Dispose() => places.Give(visitor, 1);
+    }
 }

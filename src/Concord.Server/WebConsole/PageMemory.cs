@@ -47,9 +47,11 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
         {
             // The page may continue without this part.
             Interlocked.Add(ref _held, -bytes);
-            throw new RpcException(new(_refusal, CallGate.Message + " Try again after a pause."));
+            throw NoRoom();
         }
     }
+
+    private RpcException NoRoom() => new(new(_refusal, CallGate.Message + " Try again after a pause."));
 
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         TRequest request,
@@ -74,6 +76,11 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
         {
             answer = await answering;
         }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Internal && IsReset(e.Status.DebugException))
+        {
+            // An answer without room has begun already, so the server can only reset its stream.
+            throw NoRoom();
+        }
         catch (RpcException e)
         {
             // The details of a conflict have the values that collide.
@@ -84,6 +91,9 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
         Count(answer is IMessage message ? BytesOf(message) : 0);
         return answer;
     }
+
+    private static bool IsReset(Exception? error) =>
+        error is HttpProtocolException || (error is not null && IsReset(error.InnerException));
 
     private static long Objects(object? value) =>
         value switch

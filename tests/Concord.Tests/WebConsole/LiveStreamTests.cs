@@ -1,11 +1,48 @@
 using System.Net;
+using Concord.Server.WebConsole;
 using Concord.Tests.Auth;
+using Concord.Tests.Client;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using static Concord.Tests.Etcd.EtcdServer;
 
 namespace Concord.Tests.WebConsole;
 
 public sealed class LiveStreamTests
 {
+    [Fact]
+    public async Task A_user_with_very_many_open_pages_leaves_streams_for_the_others()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var server = await AuthServer.EnabledAsync();
+        var console = server.Server.Services.GetRequiredService<ConsoleServer>();
+        using var visitor = new Visitor(server.Server);
+        var page = await visitor.OpenAsync("apps");
+        await visitor.SubmitAsync(
+            page.Form("signin"),
+            "Sign in",
+            HttpStatusCode.OK,
+            ("user", "alice"),
+            ("password", "alice")
+        );
+        using var http = new HttpClient(
+            new SocketsHttpHandler { CookieContainer = visitor.Cookies, MaxResponseDrainSize = 0 }
+        );
+        var live = new Uri(visitor.Root, "live");
+        Assert.True(console.LivePlaces.TryTake("alice", 999));
+
+        using (var last = await http.GetAsync(live, HttpCompletionOption.ResponseHeadersRead, cancellation))
+        {
+            using var refused = await http.GetAsync(live, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            using var ofOther = console.TakeLivePlace(new DefaultHttpContext(), "bob");
+
+            Assert.Equal((HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable), (last.StatusCode, refused.StatusCode));
+            Assert.NotNull(ofOther);
+        }
+
+        await Wait.UntilAsync(() => console.LivePlaces.Taken == 999, "the closed page has given its place back");
+    }
+
     [Fact]
     public async Task A_deleted_user_hears_of_no_more_changes()
     {

@@ -94,6 +94,19 @@ public sealed class PageMemoryTests
         await RequireRefusalAsync(server, http, path, 170_000, HttpStatusCode.UnprocessableEntity);
     }
 
+    [Fact]
+    public async Task A_document_without_room_for_its_text_is_no_failure_of_the_server()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        var draft = Records.Encode(new DraftRecord(ConfigFormat.Text, new('x', 400_000), false, "ann", 0, 0));
+        var put = new PutOperation(ConfigKeys.Draft(ConfigCentre.Path("shop/prod")), draft);
+        await server.Server.Services.GetRequiredService<IStore>().ProposeAsync(new WriteCommand(put), Cancellation);
+
+        const string Path = "/console/apps/shop/prod/documents/application";
+        await RequireRefusalAsync(server, http, Path, 1_000_000, HttpStatusCode.UnprocessableEntity);
+    }
+
     private static async Task RequireRefusalAsync(
         AuthServer server,
         HttpClient http,
