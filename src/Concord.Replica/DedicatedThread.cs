@@ -59,11 +59,23 @@ internal sealed class DedicatedThread
 
     private void Run()
     {
-        foreach (var job in _jobs.GetConsumingEnumerable())
-        {
-            job();
-        }
+        while (RunNext()) { }
 
         _jobs.Dispose();
+    }
+
+    /// <summary>
+    /// A job may refer to a whole state of the store. A loop with a variable or an enumerator would keep it until the
+    /// next job.
+    /// </summary>
+    private bool RunNext()
+    {
+        if (!_jobs.TryTake(out var job, Timeout.Infinite))
+        {
+            return false;
+        }
+
+        job();
+        return true;
     }
 }

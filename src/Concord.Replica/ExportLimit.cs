@@ -11,11 +11,15 @@ internal sealed class ExportLimit(NodeCore node, ReplicaInbox inbox, ReplicaOpti
 {
     private readonly List<CancellationTokenSource> _running = [];
 
+    /// <summary>The running exports whose state was replaced by a snapshot of the leader.</summary>
+    private readonly List<CancellationTokenSource> _replaced = [];
+
     /// <summary>A small quota needs room for the writes that were in progress when it was reached.</summary>
     private readonly long _marginBytes = Math.Max(options.QuotaBytes / 4, options.SnapshotLogBytes);
 
     /// <summary>The quota, or the size at the first export. A store beyond its quota still needs backups.</summary>
     private long _allowedBytes;
+    private long _replacedBytes;
 
     public StateExport Begin()
     {
@@ -29,16 +33,34 @@ internal sealed class ExportLimit(NodeCore node, ReplicaInbox inbox, ReplicaOpti
         void End()
         {
             _running.Remove(outgrown);
+            _replaced.Remove(outgrown);
             node.EndExport();
+        }
+    }
+
+    /// <summary>Call it before the node takes the new state. The old one stays in memory for its exports.</summary>
+    public void StateReplaced()
+    {
+        if (_running.Count > _replaced.Count)
+        {
+            _replacedBytes = (_replaced.Count == 0 ? 0 : _replacedBytes) + node.SizeBytes;
+            _replaced.Clear();
+            _replaced.AddRange(_running);
         }
     }
 
     public void Update()
     {
-        if (_running.Count > 0 && node.SizeBytes - _allowedBytes > _marginBytes)
+        EndIfTooLarge(_running, node.SizeBytes);
+        EndIfTooLarge(_replaced, node.SizeBytes + _replacedBytes);
+    }
+
+    private void EndIfTooLarge(List<CancellationTokenSource> exports, long bytes)
+    {
+        if (exports.Count > 0 && bytes - _allowedBytes > _marginBytes)
         {
             // The callbacks must not run within the turn.
-            _running.ForEach(static export => _ = export.CancelAsync());
+            exports.ForEach(static export => _ = export.CancelAsync());
         }
     }
 }

@@ -27,26 +27,9 @@ internal sealed class ReplicaLoop
     private const int TurnsPerCallMax = 4;
 
     /// <summary>
-    /// Compacted versions that one turn drops. This takes some 100 µs, which a waiting call does not notice.
-    /// </summary>
-    private const int TrimPerTurn = 512;
-
-    /// <summary>Compacted versions that one turn drops when there is nothing else to do.</summary>
-    private const int TrimWhenIdle = 8192;
-
-    /// <summary>A snapshot that is due waits for this many turns that drop versions, because the log grows.</summary>
-    private const int TurnsBeforeSnapshotMax = 1024;
-
-    /// <summary>
     /// A turn that spends more time on applying entries delays other calls. etcd warns at the same limit.
     /// </summary>
     private static readonly TimeSpan SlowApply = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>
-    /// The pause after a failed snapshot. The log grows in the meantime, but the disk must not be busy with snapshots
-    /// alone.
-    /// </summary>
-    private static readonly TimeSpan SnapshotRetry = TimeSpan.FromSeconds(30);
 
     /// <summary>The time between two ticks while the loop rests (<see cref="MayRest"/>).</summary>
     private static readonly TimeSpan RestInterval = TimeSpan.FromSeconds(1);
@@ -82,12 +65,9 @@ internal sealed class ReplicaLoop
     private readonly QuotaMonitor _quota;
     private readonly ExportLimit _exports;
     private readonly FullDiskHelper _fullDisks;
+    private readonly ReplicaUpkeep _upkeep;
     private long _lastTick;
     private long _lastCheck;
-    private long _snapshotNotBefore;
-    private long _snapshotFailedBytes;
-    private int _turnsBeforeSnapshot;
-    private bool _isSnapshotUnreadable;
     private long _stopBefore;
     private Membership? _publishedMembership;
     private MemberId _publishedLeader;
@@ -143,6 +123,7 @@ internal sealed class ReplicaLoop
         _quota = new(options.QuotaBytes, events);
         _exports = new(node, shared.Inbox, options);
         _fullDisks = new(node, _conditions, parts.SendSnapshot);
+        _upkeep = new(node, shared, parts, _fullDisks, options.Time, events);
         _removal = new(node, options.ElectionTicks, shared.Fail, options.Steps?.BelievesOneMember == true);
         _tickTimestamps = (long)Math.Round(options.TickInterval.TotalSeconds * options.Time.TimestampFrequency);
         _lastTick = _lastCheck = Now;
@@ -243,11 +224,9 @@ internal sealed class ReplicaLoop
         });
 
     /// <summary>
-    /// Reports that the file of the snapshot at an entry is damaged or missing. If it was the newest snapshot, a new
-    /// one is written, because the members that need it get nothing else. May be called on any thread.
+    /// Reports that the file of the snapshot at an entry is damaged or missing. May be called on any thread.
     /// </summary>
-    public void SnapshotUnreadable(LogIndex index) =>
-        _shared.Inbox.Call(() => _isSnapshotUnreadable |= index >= _node.NewestSnapshot.Index);
+    public void SnapshotUnreadable(LogIndex index) => _shared.Inbox.Call(() => _upkeep.SnapshotUnreadable(index));
 
     /// <summary>
     /// Transfers leadership to another voter. Completes when that is done, or at once if this replica does not lead.
@@ -427,7 +406,8 @@ internal sealed class ReplicaLoop
             _shared.Inbox.ForceTurn();
         }
 
-        return Maintain();
+        _peerMessages?.DropReceivedIfOld();
+        return _upkeep.Run(isIdle: _turn.Requests.Count == 0, storeWantsSnapshot: _store?.WantsSnapshot == true);
     }
 
     /// <summary>Returns how long the loop's thread may wait for input.</summary>
@@ -643,63 +623,10 @@ internal sealed class ReplicaLoop
     {
         var received = _peerMessages?.TakeReceived(snapshot);
         var space = received?.Space ?? _parts.LoadSnapshot(snapshot);
+        _exports.StateReplaced();
+        _upkeep.StateReplaced();
         _node.Installed(snapshot, space);
         _events.SnapshotInstalled(snapshot.Index.Value, space.View.Revision);
-    }
-
-    /// <summary>Begins snapshots and drops compacted versions. True if there is more to drop at once.</summary>
-    private bool Maintain()
-    {
-        _peerMessages?.DropReceivedIfOld();
-        // On a full disk, a new snapshot makes room, because the log and the older snapshots that it replaces are
-        // removed. A snapshot that did not fit may fit as soon as much data was deleted.
-        var isDue =
-            (
-                _node.IsSnapshotDue
-                || (_isSnapshotUnreadable && _node.CanSnapshotAgain)
-                || (
-                    (_writer.IsDiskShort || _fullDisks.IsSnapshotWanted || _store?.WantsSnapshot == true)
-                    && _node.CanSnapshot
-                )
-            )
-            && (_node.IsLeading || _node.Role == RaftRole.Follower)
-            && (Now >= _snapshotNotBefore || _node.SizeBytes < _snapshotFailedBytes / 2);
-
-        // Watchers that have not got a change yet may want the version before it.
-        var isMore =
-            _shared.Watches.Position >= _node.View.CompactedRevision
-            && _node.Trim(isDue || _turn.Requests.Count == 0 ? TrimWhenIdle : TrimPerTurn);
-
-        // Nothing is dropped during a snapshot, and on a slow disk the next one is due when it ends. So it waits.
-        if (isDue && (!isMore || ++_turnsBeforeSnapshot > TurnsBeforeSnapshotMax))
-        {
-            _turnsBeforeSnapshot = 0;
-            BeginSnapshot();
-        }
-
-        return isMore;
-    }
-
-    private void BeginSnapshot()
-    {
-        _events.SnapshotBegun(_node.AppliedIndex.Value, _node.Snapshots.Entries, _node.Snapshots.Bytes);
-        var (metadata, view) = _node.BeginSnapshot();
-        _fullDisks.SnapshotBegins();
-        _parts.Snapshots.Write(metadata, view, succeeded => _shared.Inbox.Call(() =>
-            {
-                _node.EndSnapshot(metadata, succeeded);
-                _snapshotFailedBytes = succeeded ? 0 : view.SizeBytes;
-                if (succeeded)
-                {
-                    _fullDisks.SnapshotMade(view.SizeBytes);
-                    _isSnapshotUnreadable = false;
-                }
-
-                if (!succeeded || _writer.IsDiskShort)
-                {
-                    _snapshotNotBefore = Now + (long)(SnapshotRetry.TotalSeconds * _options.Time.TimestampFrequency);
-                }
-            }));
     }
 
     private bool IsFinished()

@@ -25,7 +25,9 @@ internal sealed class SnapshotWorker
     private readonly bool _isStepped;
     private readonly int _pieceBytes;
     private readonly DedicatedThread _thread;
-    private volatile bool _isStopping;
+
+    /// <summary>A snapshot is given up when this number changes.</summary>
+    private int _cancellations;
 
     public SnapshotWorker(SnapshotStore snapshots, LogWriter writer, ReplicaOptions options, ReplicaLog events)
     {
@@ -53,16 +55,19 @@ internal sealed class SnapshotWorker
         }
     }
 
-    /// <summary>Cancels the snapshot that is being written and removes its file.</summary>
+    /// <summary>Gives up the snapshot that is being written and removes its file.</summary>
+    public void Cancel() => Interlocked.Increment(ref _cancellations);
+
     public void Stop()
     {
-        _isStopping = true;
+        Cancel();
         _thread.Stop(waits: true);
     }
 
     private sealed class Writing(SnapshotWorker worker, SnapshotMetadata metadata, KeySpaceView view, Action<bool> done)
     {
         private readonly long _started = Stopwatch.GetTimestamp();
+        private readonly int _cancellations = Volatile.Read(ref worker._cancellations);
         private readonly KeySpaceSnapshotWriter _source = new(view);
         private readonly ArrayBufferWriter<byte> _piece = new(worker._pieceBytes);
         private SnapshotWriter? _file;
@@ -81,7 +86,7 @@ internal sealed class SnapshotWorker
                 var isMore = _source.WriteNext(_piece, worker._pieceBytes);
                 _file.Write(_piece.WrittenSpan);
                 _piece.ResetWrittenCount();
-                if (isMore && !worker._isStopping)
+                if (isMore && _cancellations == Volatile.Read(ref worker._cancellations))
                 {
                     return true;
                 }

@@ -65,7 +65,7 @@ internal static class AdministrationErrors
         Make(
             StatusCode.Aborted,
             "snapshot_overtaken",
-            "The client read the backup too slowly, and a compaction has removed the rest.",
+            "The client read the backup too slowly, and the server could not keep the rest any longer.",
             "Save it again from a host that is closer to the server, to a faster disk, or compact less often."
         );
 

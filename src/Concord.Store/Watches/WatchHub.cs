@@ -489,29 +489,29 @@ public sealed class WatchHub : IDisposable
         }
     }
 
+    /// <summary>
+    /// This method has no variable for the view. It would keep the last view and its compacted versions while the thread
+    /// waits, because .NET does not optimise a method that is called only once.
+    /// </summary>
     private void Run()
     {
-        while (TakeView() is { } view)
+        while (WaitForView())
         {
-            HandOut(view);
+            Step();
         }
     }
 
-    private KeySpaceView? TakeView()
+    /// <summary>False if the hub stops.</summary>
+    private bool WaitForView()
     {
         lock (_inbox)
         {
-            while (!_isStopping)
+            while (!_isStopping && !_isViewNew && _beforeCompaction.Count == 0)
             {
-                if (NextView() is { } view)
-                {
-                    return view;
-                }
-
                 Monitor.Wait(_inbox);
             }
 
-            return null;
+            return !_isStopping;
         }
     }
 
@@ -557,6 +557,7 @@ public sealed class WatchHub : IDisposable
             MoveTo(next - 1);
         }
 
+        _changes.Clear();
         AnswerProgressRequests();
     }
 

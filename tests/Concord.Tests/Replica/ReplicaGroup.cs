@@ -82,7 +82,7 @@ internal sealed class ReplicaGroup : IAsyncDisposable
         }
     }
 
-    public async Task StartAsync(int index, bool isForced = false)
+    public async Task StartAsync(int index, bool isForced = false, Func<ReplicaOptions, ReplicaOptions>? change = null)
     {
         var identity = new Concord.Storage.MemberIdentity(1, IdOf(index).Value, $"n{index}");
         var options = new ReplicaOptions
@@ -105,7 +105,7 @@ internal sealed class ReplicaGroup : IAsyncDisposable
             },
         };
         _replicas[index] = await LocalReplica.StartAsync(
-            options,
+            change?.Invoke(options) ?? options,
             _disks[index],
             NullLogger<LocalReplica>.Instance,
             Patience

@@ -1,0 +1,120 @@
+using Concord.Node;
+using Concord.Raft;
+
+namespace Concord.Replica;
+
+/// <summary>
+/// Drops compacted versions and begins snapshots. One class does both, because nothing is dropped during a snapshot.
+/// Only the replica's turns use this class.
+/// </summary>
+internal sealed class ReplicaUpkeep(
+    NodeCore node,
+    ReplicaSharedState shared,
+    ReplicaParts parts,
+    FullDiskHelper fullDisks,
+    TimeProvider time,
+    ReplicaLog events
+)
+{
+    /// <summary>
+    /// Compacted versions that one turn drops. This takes some 100 µs, which a waiting call does not notice.
+    /// </summary>
+    private const int TrimPerTurn = 512;
+
+    /// <summary>Compacted versions that one turn drops when there is nothing else to do.</summary>
+    private const int TrimWhenIdle = 8192;
+
+    /// <summary>A snapshot that is due waits for this many turns that drop versions, because the log grows.</summary>
+    private const int TurnsBeforeSnapshotMax = 1024;
+
+    /// <summary>
+    /// The pause after a failed snapshot. The log grows in the meantime, but the disk must not be busy with snapshots
+    /// alone.
+    /// </summary>
+    private static readonly TimeSpan SnapshotRetry = TimeSpan.FromSeconds(30);
+
+    private long _snapshotNotBefore;
+    private long _snapshotFailedBytes;
+    private int _turnsBeforeSnapshot;
+    private bool _isSnapshotUnreadable;
+    private bool _isSnapshotCancelled;
+
+    /// <summary>
+    /// The file of the snapshot at this entry is damaged or missing. If it was the newest snapshot, a new one is
+    /// written, because the members that need it get nothing else.
+    /// </summary>
+    public void SnapshotUnreadable(LogIndex index) => _isSnapshotUnreadable |= index >= node.NewestSnapshot.Index;
+
+    /// <summary>
+    /// A snapshot of the leader replaces the state. An own snapshot is older then, and it would keep the old state in
+    /// memory.
+    /// </summary>
+    public void StateReplaced()
+    {
+        _isSnapshotCancelled = true;
+        parts.Snapshots.Cancel();
+    }
+
+    /// <summary>Does the work of one turn. True if there is more to drop at once.</summary>
+    public bool Run(bool isIdle, bool storeWantsSnapshot)
+    {
+        // On a full disk, a new snapshot makes room, because the log and the older snapshots that it replaces are
+        // removed. A snapshot that did not fit may fit as soon as much data was deleted.
+        var isDue =
+            (
+                node.IsSnapshotDue
+                || (_isSnapshotUnreadable && node.CanSnapshotAgain)
+                || ((parts.Writer.IsDiskShort || fullDisks.IsSnapshotWanted || storeWantsSnapshot) && node.CanSnapshot)
+            )
+            && (node.IsLeading || node.Role == RaftRole.Follower)
+            && (time.GetTimestamp() >= _snapshotNotBefore || node.SizeBytes < _snapshotFailedBytes / 2);
+
+        // Watchers that have not got a change yet may want the version before it.
+        var isMore =
+            shared.Watches.Position >= node.View.CompactedRevision
+            && node.Trim(isDue || isIdle ? TrimWhenIdle : TrimPerTurn);
+
+        // Nothing is dropped during a snapshot, and on a slow disk the next one is due when it ends. So it waits.
+        if (isDue && (!isMore || ++_turnsBeforeSnapshot > TurnsBeforeSnapshotMax))
+        {
+            _turnsBeforeSnapshot = 0;
+            BeginSnapshot();
+        }
+
+        return isMore;
+    }
+
+    private void BeginSnapshot()
+    {
+        events.SnapshotBegun(node.AppliedIndex.Value, node.Snapshots.Entries, node.Snapshots.Bytes);
+        var (metadata, view) = node.BeginSnapshot();
+        var bytes = view.SizeBytes;
+        _isSnapshotCancelled = false;
+        fullDisks.SnapshotBegins();
+        parts.Snapshots.Write(metadata, view, succeeded =>
+            shared.Inbox.Call(() => EndSnapshot(metadata, bytes, succeeded))
+        );
+    }
+
+    private void EndSnapshot(SnapshotMetadata metadata, long bytes, bool succeeded)
+    {
+        node.EndSnapshot(metadata, succeeded);
+        if (_isSnapshotCancelled && !succeeded)
+        {
+            // The disk has not failed, so the next snapshot need not wait.
+            return;
+        }
+
+        _snapshotFailedBytes = succeeded ? 0 : bytes;
+        if (succeeded)
+        {
+            fullDisks.SnapshotMade(bytes);
+            _isSnapshotUnreadable = false;
+        }
+
+        if (!succeeded || parts.Writer.IsDiskShort)
+        {
+            _snapshotNotBefore = time.GetTimestamp() + (long)(SnapshotRetry.TotalSeconds * time.TimestampFrequency);
+        }
+    }
+}
