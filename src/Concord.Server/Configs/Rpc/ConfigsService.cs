@@ -312,9 +312,9 @@ internal sealed class ConfigsService(
         var http = context.GetHttpContext();
         var connection = new GrpcWatchConnection(hub, access.Store(http), time, http.Response.BodyWriter);
         hub.Add(connection);
+        var reading = ReadAsync(requestStream, connection, ending.Token);
         try
         {
-            var reading = ReadAsync(requestStream, connection, ending.Token);
             if (await Task.WhenAny(reading, connection.Completion) == reading)
             {
                 await reading;
@@ -339,7 +339,10 @@ internal sealed class ConfigsService(
         }
         finally
         {
-            await hub.RemoveAsync(connection).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The reading must not outlive the call. Nothing would count it, and its context serves other calls then.
+            var removing = hub.RemoveAsync(connection);
+            await ending.CancelAsync();
+            await Task.WhenAll(removing, reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         if (!context.CancellationToken.IsCancellationRequested)
