@@ -16,7 +16,7 @@ public sealed class OldStateTests
     [Fact]
     public async Task The_thread_for_snapshots_does_not_keep_its_last_state()
     {
-        await using var group = await StartAsync(1, snapshotEntries: 50);
+        await using var group = await StartAsync(1, snapshotEntries: 50, snapshotLogBytes: 10_000_000);
         var version = await PutWeakAsync(group[0]);
         await PutAsync(group[0], "other", count: 50);
         await UntilAsync(() =>
