@@ -490,8 +490,8 @@ public sealed class WatchHub : IDisposable
     }
 
     /// <summary>
-    /// This method has no variable for the view. It would keep the last view and its compacted versions while the thread
-    /// waits, because .NET does not optimise a method that is called only once.
+    /// This method has no variable for the view. It would keep the last view and its compacted versions while the
+    /// thread waits, because .NET does not optimise a method that is called only once.
     /// </summary>
     private void Run()
     {

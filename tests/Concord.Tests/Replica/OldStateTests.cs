@@ -8,7 +8,7 @@ using static Concord.Tests.Replica.ReplicaGroup;
 
 namespace Concord.Tests.Replica;
 
-/// <summary>An old state of the store may be as large as the quota, so nothing may keep it longer than needed.</summary>
+/// <summary>An old state may be as large as the quota, so nothing may keep it longer than needed.</summary>
 public sealed class OldStateTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
