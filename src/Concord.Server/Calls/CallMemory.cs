@@ -37,6 +37,10 @@ internal sealed class CallMemory(long most)
     /// <summary>False if there was no room and nothing was counted.</summary>
     public bool TryTake(string address, long bytes) => TryTake(address, bytes, Most);
 
+    /// <summary>Takes the rest of something. It has room if the whole would have had room in one step.</summary>
+    /// <param name="begunBytes">The part that the address has taken already.</param>
+    public bool TryTakeRest(string address, long bytes, long begunBytes) => TryTake(address, bytes, Most + begunBytes);
+
     /// <summary>
     /// For something that exists already and grows without a request. It may go beyond the limit by half, because a
     /// refusal would end the calls that use it.

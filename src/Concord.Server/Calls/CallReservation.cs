@@ -114,11 +114,12 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     public bool TryHoldParsed(long requestBytes) => TryHold(requestBytes + (_pipe?.LeftBytes ?? 0));
 
     /// <summary>Sets how many bytes of an answer wait for the client. False if there is no room for them.</summary>
-    public bool TryHoldAnswer(long bytes) =>
-        TrySet(
-            ref _answer,
-            Math.Max(_reserved, bytes > LeanCall.SmallBytes ? (isWithin ? CopiesWithin * bytes : bytes) : 0)
-        );
+    /// <param name="begunBytes">The part of them that <see cref="TryGrowAnswer"/> has counted.</param>
+    public bool TryHoldAnswer(long bytes, long begunBytes = 0) =>
+        TrySet(ref _answer, Math.Max(_reserved, AnswerBytes(bytes)), AnswerBytes(begunBytes));
+
+    /// <summary>The same for the beginning of an answer. It keeps what was counted for the whole answer.</summary>
+    public bool TryGrowAnswer(long bytes) => AnswerBytes(bytes) <= Volatile.Read(ref _answer) || TryHoldAnswer(bytes);
 
     /// <summary>
     /// Counts a message that other calls may write too, until <see cref="DropShared"/>. False if there is no room for
@@ -207,7 +208,9 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
         }
     }
 
-    private bool TrySet(ref long part, long wanted)
+    private long AnswerBytes(long bytes) => bytes > LeanCall.SmallBytes ? (isWithin ? CopiesWithin * bytes : bytes) : 0;
+
+    private bool TrySet(ref long part, long wanted, long begunBytes = 0)
     {
         if (wanted == Volatile.Read(ref part) && Volatile.Read(ref _taken) > 0)
         {
@@ -224,7 +227,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
             var parts = _headers + _unread + _request + _answer + _list + _watches;
             var bytes = CallMemory.BytesPerCall + parts - part + wanted;
 
-            if (bytes > _taken && !memory.TryTake(address, bytes - _taken))
+            if (bytes > _taken && !memory.TryTakeRest(address, bytes - _taken, begunBytes))
             {
                 return false;
             }

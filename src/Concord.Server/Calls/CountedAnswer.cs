@@ -24,6 +24,9 @@ internal sealed class CountedAnswer(
     private long _unflushed;
     private long _flushed;
 
+    /// <summary>The bytes that were counted for the next flush.</summary>
+    private long _held;
+
     /// <summary>Counts everything that is written to a call from now on.</summary>
     public static CountedAnswer Begin(HttpContext http, CallReservation share, Action refused)
     {
@@ -71,10 +74,10 @@ internal sealed class CountedAnswer(
 
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
-        var bytes = _unflushed;
-        (_unflushed, _flushed) = (0, bytes > 0 ? bytes : _flushed);
-        return bytes > LeanCall.SmallBytes || _rest is not null
-            ? FlushAsync(bytes, cancellationToken)
+        var (bytes, held) = (_unflushed, _held);
+        (_unflushed, _held, _flushed) = (0, 0, bytes > 0 ? bytes : _flushed);
+        return bytes > LeanCall.SmallBytes || held > 0 || _rest is not null
+            ? FlushAsync(bytes, held, cancellationToken)
             : _output.FlushAsync(cancellationToken);
     }
 
@@ -108,20 +111,43 @@ internal sealed class CountedAnswer(
     /// <summary>If an answer is counted twice, only the inner writer cuts it. That one must see it whole.</summary>
     private IBufferWriter<byte> WriterFor(int sizeHint)
     {
-        if (_unflushed + sizeHint > LongAnswer.DirectBytes && inner is not CountedAnswer)
+        if (_rest is null && inner is not CountedAnswer && !MayCopy(sizeHint))
         {
-            _rest ??= new();
+            _rest = new();
         }
 
         return (IBufferWriter<byte>?)_rest ?? _output;
     }
 
+    /// <summary>
+    /// Counts bytes before the web server gets them. It keeps those of a refused call until that call has ended, and
+    /// one change can make thousands of calls write before the first one ends. A refused flush drops the rest at once.
+    /// </summary>
+    private bool MayCopy(int sizeHint)
+    {
+        var bytes = _unflushed + sizeHint;
+        if (Math.Max(_unflushed, sizeHint) <= LeanCall.SmallBytes || bytes <= _held)
+        {
+            return true;
+        }
+
+        // Most writers ask for a few bytes at a time, and each count takes a lock.
+        var wanted = Math.Max(bytes, _held + LeanCall.SmallBytes);
+        if (bytes > LongAnswer.DirectBytes || !share.TryGrowAnswer(wanted))
+        {
+            return false;
+        }
+
+        _held = wanted;
+        return true;
+    }
+
     private void WriteRest() => Interlocked.Exchange(ref _rest, null)?.WriteTo(_output);
 
-    private async ValueTask<FlushResult> FlushAsync(long bytes, CancellationToken cancellation)
+    private async ValueTask<FlushResult> FlushAsync(long bytes, long held, CancellationToken cancellation)
     {
         var rest = Interlocked.Exchange(ref _rest, null);
-        if (!share.TryHoldAnswer(bytes))
+        if (!share.TryHoldAnswer(bytes, held))
         {
             refused();
             http.Abort();

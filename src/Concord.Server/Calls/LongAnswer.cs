@@ -14,6 +14,9 @@ internal sealed class LongAnswer : IBufferWriter<byte>
 
     private const int PartBytes = 64 << 10;
 
+    /// <summary>The buffers grow from this size, because the rest is often short when the calls have no room.</summary>
+    private const int FirstBytes = 4 << 10;
+
     private readonly Queue<ReadOnlyMemory<byte>> _full = [];
     private byte[] _last = [];
     private int _written;
@@ -24,7 +27,7 @@ internal sealed class LongAnswer : IBufferWriter<byte>
     {
         if (_last.Length - _written < Math.Max(1, sizeHint))
         {
-            BeginBuffer(new byte[Math.Max(PartBytes, sizeHint)]);
+            BeginBuffer(new byte[Math.Max(Math.Clamp(2L * _last.Length, FirstBytes, PartBytes), sizeHint)]);
         }
 
         return _last.AsMemory(_written);

@@ -1,0 +1,120 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using Concord.Server.Calls;
+using Concord.Server.Http;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Concord.Tests.Hosting;
+
+/// <summary>One put can make thousands of calls write at once, so a copy must not come before its count.</summary>
+public sealed class CountedAnswerTests : IDisposable
+{
+    private const int Room = 1 << 20;
+
+    private readonly CallMemory _memory = new(Room);
+    private readonly Pipe _pipe = new(new(pauseWriterThreshold: 0));
+    private readonly CallReservation _call;
+    private readonly CountedAnswer _answer;
+    private bool _isRefused;
+
+    public CountedAnswerTests()
+    {
+        _call = new(_memory, "a");
+        Assert.True(_call.TryBegin(0));
+        _answer = new(new DefaultHttpContext(), new Body(_pipe.Writer), _call, () => _isRefused = true);
+    }
+
+    public void Dispose() => _call.Dispose();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_web_server_gets_no_copy_of_an_answer_without_room(bool isOnePiece)
+    {
+        Assert.True(_memory.TryTake("b", Room - _memory.Taken));
+
+        Write(new byte[250_000], isOnePiece);
+
+        Assert.True((await _answer.FlushAsync(TestContext.Current.CancellationToken)).IsCompleted);
+        Assert.True(_isRefused);
+        Assert.InRange(_pipe.Writer.UnflushedBytes, 0, 25_000);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_answer_counts_from_its_copy_until_it_is_taken(bool isOnePiece)
+    {
+        Write(new byte[250_000], isOnePiece);
+        Assert.InRange(_memory.Taken, 250_000, 300_000);
+
+        await _answer.FlushAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(CallMemory.BytesPerCall, _memory.Taken);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_answer_is_whole_if_there_is_room_again_at_its_flush(bool isOnePiece)
+    {
+        var others = Room - _memory.Taken;
+        Assert.True(_memory.TryTake("b", others));
+        var bytes = Enumerable.Range(0, 250_000).Select(static i => (byte)(i % 251)).ToArray();
+
+        Write(bytes, isOnePiece);
+        _memory.Give("b", others);
+        await _answer.FlushAsync(TestContext.Current.CancellationToken);
+
+        Assert.True(_pipe.Reader.TryRead(out var read));
+        Assert.Equal(bytes, read.Buffer.ToArray());
+    }
+
+    [Fact]
+    public async Task An_answer_in_many_writes_has_as_much_room_as_one_in_a_single_write()
+    {
+        Write(new byte[900_000], isOnePiece: false);
+
+        await _answer.FlushAsync(TestContext.Current.CancellationToken);
+
+        Assert.False(_isRefused);
+    }
+
+    [Fact]
+    public async Task A_large_buffer_for_a_short_answer_counts_only_until_the_flush()
+    {
+        _answer.GetSpan(100_000);
+        _answer.Advance(10);
+
+        await _answer.FlushAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(CallMemory.BytesPerCall, _memory.Taken);
+    }
+
+    [Fact]
+    public void The_beginning_of_an_answer_does_not_lower_the_count_of_the_whole()
+    {
+        Assert.True(_call.TryHoldAnswer(400_000));
+
+        Write(new byte[50_000], isOnePiece: false);
+
+        Assert.Equal(CallMemory.BytesPerCall + 400_000, _memory.Taken);
+    }
+
+    private void Write(byte[] bytes, bool isOnePiece)
+    {
+        if (isOnePiece)
+        {
+            _answer.WriteInOnePiece(bytes);
+        }
+        else
+        {
+            _answer.Write(bytes);
+        }
+    }
+
+    private sealed class Body(PipeWriter writer) : StreamResponseBodyFeature(Stream.Null), IHttpResponseBodyFeature
+    {
+        PipeWriter IHttpResponseBodyFeature.Writer => writer;
+    }
+}
