@@ -30,6 +30,8 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
 
     public LongReads LongReads { get; } = new();
 
+    public ListingWrites ListingWrites { get; } = new();
+
     /// <summary>The ranges that were read from views, including those of read-only transactions.</summary>
     public long RangesRead => _reads[Ranges];
 

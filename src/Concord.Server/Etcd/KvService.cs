@@ -70,6 +70,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     {
         var caller = store.Enter(http);
         var transaction = EtcdRequests.Read(request, store.Limits.Operations);
+        var isSmall = TransactionCost.IsSmall(transaction, store.Limits);
         CommandResult result;
         if (OnlyReads(request))
         {
@@ -82,23 +83,41 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         {
             StoredSecrets.RequireNoComparison(store.View, caller, transaction);
             var write = new WriteCommand(transaction) { Caller = caller };
-            var isSmall = TransactionCost.IsSmall(transaction, store.Limits);
             var proposal = isSmall
                 ? store.ProposeAsync(write, isBrief: http is null, cancellation)
                 : ProposeMeasuredAsync(write, transaction, http, cancellation);
             result = await proposal.ConfigureAwait(false);
             if (!isSmall)
             {
-                UnseenWrites.RequireRoom(transaction, (TransactionResult)result.Result!, store.Limits);
+                var bytes = UnseenWrites.RequireRoom(transaction, (TransactionResult)result.Result!, store.Limits);
+                if (bytes > LongAnswer.DirectBytes && http is not null && gate?.TryHoldAnswer(http, bytes) == false)
+                {
+                    throw EtcdErrors.AppliedWithoutAnswer(LongAnswer.DirectBytes);
+                }
             }
         }
 
-        return TransactionAnswer.From(
+        var answer = TransactionAnswer.From(
             transaction,
             StoredSecrets.Hide(store.View.Auth, caller, (TransactionResult)result.Result!),
             result.Revision,
             store.Header(result.Revision)
         );
+
+        // A few single keys are not measured, but their values may have megabytes. They count before they are copied.
+        if (
+            isSmall
+            && http is not null
+            && answer.CalculateSize() is > LongAnswer.DirectBytes and var size
+            && gate?.TryHoldAnswer(http, size) == false
+        )
+        {
+            throw OnlyReads(request)
+                ? EtcdErrors.TooManyRequests()
+                : EtcdErrors.AppliedWithoutAnswer(LongAnswer.DirectBytes);
+        }
+
+        return answer;
     }
 
     public override async Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
@@ -284,11 +303,20 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             .RequireAsync(view => view.CheckAccess(write.Caller, transaction), cancellation)
             .ConfigureAwait(false);
 
-        // A long write keeps its place also if its caller leaves, because the replica applies it anyway.
-        var proposal = LongReads.IsLong(store.View, transaction)
-            ? store.LongReads.WriteAsync(http, () => ProposeAsync(CancellationToken.None), cancellation)
+        var proposal =
+            LongReads.IsLong(store.View, transaction) ? ProposeAsLongAsync()
+            : UnseenWrites.KeptLists(transaction) is > 0 and var lists
+                ? store.ListingWrites.WriteAsync(lists, http, ProposeListingAsync, cancellation)
             : ProposeAsync(cancellation);
         return await proposal.ConfigureAwait(false);
+
+        // A write keeps its place also if its caller leaves, because the replica applies it anyway.
+        ValueTask<CommandResult> ProposeAsLongAsync() =>
+            store.LongReads.WriteAsync(http, () => ProposeAsync(CancellationToken.None), cancellation);
+
+        // The ranges may have become long during the wait.
+        ValueTask<CommandResult> ProposeListingAsync() =>
+            LongReads.IsLong(store.View, transaction) ? ProposeAsLongAsync() : ProposeAsync(CancellationToken.None);
 
         ValueTask<CommandResult> ProposeAsync(CancellationToken ending)
         {

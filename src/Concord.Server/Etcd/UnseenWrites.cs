@@ -57,15 +57,24 @@ internal static class UnseenWrites
         }
     }
 
+    /// <summary>The most lists of the result that may have the same key. Short pages do not count.</summary>
+    public static int KeptLists(TransactionOperation transaction)
+    {
+        List<KeyRange> kept = [];
+        CollectKept(transaction, kept);
+        return kept.Count <= 1 ? kept.Count : MostAtOneKey(kept);
+    }
+
     /// <summary>The answer has objects for each pair, so it is measured again before it is made.</summary>
+    /// <returns>The memory that the answer will take.</returns>
     /// <exception cref="Grpc.Core.RpcException">The answer has grown far beyond the limit.</exception>
-    public static void RequireRoom(TransactionOperation transaction, TransactionResult result, EtcdLimits limits)
+    public static long RequireRoom(TransactionOperation transaction, TransactionResult result, EtcdLimits limits)
     {
         // An answer just below the limit may grow a little, because its caller should learn the result.
-        if (BytesOf(transaction, result) > 2 * limits.AnswerBytesMax)
-        {
-            throw EtcdErrors.AppliedWithoutAnswer(limits.AnswerBytesMax);
-        }
+        var bytes = BytesOf(transaction, result);
+        return bytes <= 2 * limits.AnswerBytesMax
+            ? bytes
+            : throw EtcdErrors.AppliedWithoutAnswer(limits.AnswerBytesMax);
     }
 
     private static void RequireAtMost(int overlaps, long most)
@@ -77,13 +86,10 @@ internal static class UnseenWrites
     }
 
     /// <summary>The most ranges that have the same key. 0 if there are only a few ranges.</summary>
-    private static int Overlaps(List<KeyRange> ranges)
-    {
-        if (ranges.Count <= FewOverlaps)
-        {
-            return 0;
-        }
+    private static int Overlaps(List<KeyRange> ranges) => ranges.Count <= FewOverlaps ? 0 : MostAtOneKey(ranges);
 
+    private static int MostAtOneKey(List<KeyRange> ranges)
+    {
         List<(ReadOnlyMemory<byte> Key, int Step)> edges = [];
         foreach (var range in ranges.Where(static range => range is { IsSingle: false, IsEmpty: false }))
         {
@@ -126,6 +132,28 @@ internal static class UnseenWrites
                 return 0;
             default:
                 return operation is PutOperation ? 1 : 0;
+        }
+    }
+
+    private static void CollectKept(TransactionOperation transaction, List<KeyRange> kept)
+    {
+        foreach (var operation in transaction.Success.Concat(transaction.Failure))
+        {
+            if (operation is TransactionOperation nested)
+            {
+                CollectKept(nested, kept);
+            }
+            else if (
+                operation is RangeOperation
+                {
+                    Range.IsSingle: false,
+                    CountOnly: false,
+                    Limit: <= 0 or > ShortPage
+                } range
+            )
+            {
+                kept.Add(range.Range);
+            }
         }
     }
 

@@ -1,4 +1,3 @@
-using Concord.Mvcc;
 using Concord.Protocol.Etcd;
 using Concord.Server.Etcd;
 using Concord.Tests.Store;
@@ -56,23 +55,5 @@ public sealed class KeptValueTests
         Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(() => late)).StatusCode);
         store.Answers.SetResult();
         await Task.WhenAll(calls);
-    }
-
-    /// <summary>Applies each command at once, but answers only when the test says so.</summary>
-    private sealed class SlowStore(TimeProvider time) : BareStore(time)
-    {
-        private int _proposed;
-
-        public int Proposed => Volatile.Read(ref _proposed);
-
-        public TaskCompletionSource Answers { get; } = new();
-
-        public override async ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation)
-        {
-            Interlocked.Increment(ref _proposed);
-            var result = Apply(command);
-            await Answers.Task.WaitAsync(cancellation);
-            return result;
-        }
     }
 }

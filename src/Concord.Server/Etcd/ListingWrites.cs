@@ -1,0 +1,44 @@
+using Concord.Checks;
+using Concord.Mvcc;
+using Concord.Server.Http.InProcess;
+
+namespace Concord.Server.Etcd;
+
+/// <summary>
+/// Proposes the transactions that list a range, a few at a time. A command that is still in progress may fill that
+/// range with keys. Hundreds of transactions behind it would each keep a list of them, which no measurement has seen.
+/// </summary>
+internal sealed class ListingWrites
+{
+    public const int AtOnceMax = 32;
+
+    /// <summary>The same for transactions that may list a key more often than once in each branch.</summary>
+    public const int OverlappingAtOnceMax = 2;
+
+    private readonly FairPlaces _plain = new(AtOnceMax);
+    private readonly FairPlaces _overlapping = new(OverlappingAtOnceMax);
+
+    /// <summary>Keeps a place until the write is applied. The write must measure in its place.</summary>
+    /// <param name="lists">How many lists of the result may have the same key.</param>
+    public async ValueTask<CommandResult> WriteAsync(
+        int lists,
+        HttpContext? http,
+        Func<ValueTask<CommandResult>> write,
+        CancellationToken cancellation
+    )
+    {
+        var places = lists <= 2 ? _plain : _overlapping;
+
+        // The frequent calls have no token of their own, so their wait ends with their request.
+        var waiting = cancellation.CanBeCanceled || http is null ? cancellation : http.RequestAborted;
+        await places.EnterAsync(http is null ? "" : ForwardedClient.AddressOf(http), waiting).ConfigureAwait(false);
+        try
+        {
+            return await write().ConfigureAwait(false);
+        }
+        finally
+        {
+            places.Leave();
+        }
+    }
+}

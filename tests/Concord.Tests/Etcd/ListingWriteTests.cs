@@ -1,0 +1,85 @@
+using Concord.Mvcc;
+using Concord.Protocol.Etcd;
+using Concord.Server.Calls;
+using Concord.Server.Etcd;
+using Concord.Tests.Store;
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Concord.Tests.Etcd;
+
+/// <summary>Each transaction behind a large write lists its keys, so only a few may be in progress.</summary>
+public sealed class ListingWriteTests
+{
+    private const int Calls = 100;
+
+    [Theory]
+    [InlineData(1, 0, ListingWrites.AtOnceMax)]
+    [InlineData(2, 1000, ListingWrites.AtOnceMax)]
+    [InlineData(16, 0, ListingWrites.OverlappingAtOnceMax)]
+    [InlineData(1, 1, Calls)]
+    public async Task Writes_that_list_more_than_a_short_page_wait_for_a_place(int ranges, int limit, int proposed)
+    {
+        using var store = new SlowStore(TimeProvider.System);
+        var kv = new KvService(new(store, new(new())));
+        var range = new RangeRequest
+        {
+            Key = EtcdServer.Bytes("a/"),
+            RangeEnd = EtcdServer.Bytes("a0"),
+            Limit = limit,
+            SortTarget = RangeRequest.Types.SortTarget.Create,
+            SortOrder = RangeRequest.Types.SortOrder.Ascend,
+        };
+        var transaction = new TxnRequest
+        {
+            Success =
+            {
+                new RequestOp { RequestPut = new() { Key = EtcdServer.Bytes("z") } },
+                Enumerable.Repeat(new RequestOp { RequestRange = range }, ranges),
+            },
+        };
+
+        Task[] calls = [.. Enumerable.Range(0, Calls).Select(_ => kv.TxnAsync(transaction, null, default).AsTask())];
+
+        Assert.Equal(proposed, store.Proposed);
+        store.Answers.SetResult();
+        await Task.WhenAll(calls);
+        Assert.Equal(Calls, store.Proposed);
+    }
+
+    [Theory]
+    [InlineData(false, "", "too many requests")]
+    [InlineData(true, "", "was applied")]
+    [InlineData(true, "b", "was applied")]
+    public async Task An_answer_that_was_not_measured_counts_before_it_is_copied(bool writes, string end, string error)
+    {
+        using var store = new BareStore(TimeProvider.System);
+        var kv = new KvService(new(store, new(new())), new(new(1 << 20), NullLogger<CallGate>.Instance));
+        var put = new PutRequest { Key = EtcdServer.Bytes("a"), Value = ByteString.CopyFrom(new byte[600_000]) };
+        var read = new RequestOp
+        {
+            RequestRange = new() { Key = put.Key, RangeEnd = EtcdServer.Bytes(end) },
+        };
+        var transaction = new TxnRequest { Success = { read, read } };
+        if (end.Length == 0)
+        {
+            await kv.PutAsync(put, null, default);
+        }
+        else
+        {
+            store.BeforeApply = () => store.Apply(new WriteCommand(new PutOperation(put.Key.Memory, put.Value.Memory)));
+        }
+
+        if (writes)
+        {
+            transaction.Success.Add(new RequestOp { RequestPut = new() { Key = EtcdServer.Bytes("z") } });
+        }
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(() =>
+            kv.TxnAsync(transaction, new DefaultHttpContext(), default).AsTask()
+        );
+        Assert.Contains(error, refusal.Status.Detail, StringComparison.Ordinal);
+    }
+}
