@@ -159,7 +159,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     /// </summary>
     public bool TryAnnounceAnswer(long bytes)
     {
-        _reserved = isWithin ? CopiesWithin * bytes : 0;
+        _reserved = bytes == 0 ? 0 : Math.Max(_reserved, isWithin ? CopiesWithin * bytes : 0);
         return TryHoldAnswer(0);
     }
 

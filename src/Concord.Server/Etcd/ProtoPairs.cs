@@ -52,6 +52,28 @@ internal static class ProtoPairs
         return WriteNumber(span, at, ModRevisionTag, version.ModRevision);
     }
 
+    /// <summary>
+    /// The bytes of <see cref="WritePair"/> or <see cref="WriteTombstone"/> in pieces. Key and value are not copied.
+    /// </summary>
+    public static ReadOnlyMemory<byte>[] PairPieces(byte tag, KeyVersion version)
+    {
+        var rest = new byte[7 * FieldBytesMax];
+        var key = WriteLength(rest, 0, tag, version.IsTombstone ? TombstoneSize(version) : PairSize(version));
+        key = version.Key.IsEmpty ? key : WriteLength(rest, key, KeyTag, version.Key.Length);
+        if (version.IsTombstone)
+        {
+            var last = WriteNumber(rest, key, ModRevisionTag, version.ModRevision);
+            return [rest.AsMemory(..key), version.Key, rest.AsMemory(key..last)];
+        }
+
+        var value = WriteNumber(rest, key, CreateRevisionTag, version.CreateRevision);
+        value = WriteNumber(rest, value, ModRevisionTag, version.ModRevision);
+        value = WriteNumber(rest, value, VersionTag, version.Version);
+        value = version.Value.IsEmpty ? value : WriteLength(rest, value, ValueTag, version.Value.Length);
+        var end = WriteNumber(rest, value, LeaseTag, version.Lease.Value);
+        return [rest.AsMemory(..key), version.Key, rest.AsMemory(key..value), version.Value, rest.AsMemory(value..end)];
+    }
+
     /// <summary>The size of a field with content of this size, including tag and length.</summary>
     public static int FieldSize(int size) => 1 + VarintSize((ulong)size) + size;
 

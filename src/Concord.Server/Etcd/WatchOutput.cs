@@ -20,7 +20,9 @@ namespace Concord.Server.Etcd;
 /// The framework still begins and ends the call, but does not see the messages. Tests compare the bytes with those of
 /// the generated <see cref="WatchResponse"/>.
 /// </remarks>
-internal sealed class WatchOutput(PipeWriter body)
+/// <param name="tryReserve">Counts the bytes that wait for the next flush. False if there is no room for them. The
+/// output then writes in short parts, which need no room. So one change for many streams ends none of them.</param>
+internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve = null)
 {
     private const byte HeaderTag = 1 << 3 | 2;
     private const byte WatchIdTag = 2 << 3;
@@ -40,7 +42,11 @@ internal sealed class WatchOutput(PipeWriter body)
     /// <summary>Room for an event or two. The buffer of a busy stream doubles from there.</summary>
     private const int BufferBytesMin = 1 << 10;
 
+    /// <summary>So many bytes need no room. The rest of a short part is for the beginning of the next answer.</summary>
+    private const int FreeBytes = LeanCall.SmallBytes - 1024;
+
     private byte[] _buffer = [];
+    private int _room = FreeBytes;
     private int _length;
     private (ResponseHeader? Header, int At, int Length) _header;
     private (IReadOnlyList<KeyVersion>? Changes, bool PreviousPairs, int At, int Length) _events;
@@ -52,7 +58,7 @@ internal sealed class WatchOutput(PipeWriter body)
     private (IReadOnlyList<KeyVersion>? Changes, KeyVersion?[]? Previous, int Length) _long;
 
     /// <summary>The caller must flush before it adds more.</summary>
-    public bool IsFull => _length >= GatheredBytesMax || LongBytes > 0;
+    public bool IsFull => _length >= GatheredBytesMax || LongBytes > 0 || _length > _room;
 
     /// <summary>The size of the events that the next flush writes in parts, or 0.</summary>
     public int LongBytes => _long.Length;
@@ -114,8 +120,16 @@ internal sealed class WatchOutput(PipeWriter body)
         var isSame = ReferenceEquals(_events.Changes, events.Changes) && _events.PreviousPairs == previousPairs;
         var previous = isSame || !previousPairs ? null : PreviousOf(events);
         var eventsSize = isSame ? _events.Length : EventsSize(events.Changes, previous);
-        var isLong = eventsSize > LeanCall.PartBytes;
         var size = checked(headerSize + NumberSize(events.WatchId) + NumberSize(fragment) + eventsSize);
+        var isLong = eventsSize > LeanCall.PartBytes || !HasRoom(_length + LeanCall.PrefixBytes + size);
+        if (isLong && isSame)
+        {
+            // The parts are not copied from the buffer, so they need the previous pairs again.
+            _events = default;
+            Add(header, events, previousPairs, hasMore);
+            return;
+        }
+
         var span = Message(size, isLong ? size - eventsSize : size);
         if (isSameHeader)
         {
@@ -161,21 +175,14 @@ internal sealed class WatchOutput(PipeWriter body)
 
         // The buffer is returned before the wait, so ten thousand slow clients keep none.
         body.WriteInOnePiece(_buffer.AsSpan(0, _length));
-        var (changes, previous, _) = _long;
+        var (unflushed, (changes, previous, _)) = (_length, _long);
         Release();
-        for (var (i, unflushed) = (0, 0); changes is not null && i < changes.Count; i++)
+        if (
+            changes is not null
+            && !await WritePartsAsync(changes, previous, unflushed, cancellation).ConfigureAwait(false)
+        )
         {
-            var size = FieldSize(EventSize(changes[i], previous?[i]));
-            body.Advance(WriteEvent(body.GetSpan(size), 0, changes[i], previous?[i]));
-            unflushed += size;
-            if (unflushed >= GatheredBytesMax)
-            {
-                unflushed = 0;
-                if ((await body.FlushAsync(cancellation).ConfigureAwait(false)).IsCompleted)
-                {
-                    return false;
-                }
-            }
+            return false;
         }
 
         var result = await body.FlushAsync(cancellation).ConfigureAwait(false);
@@ -186,7 +193,80 @@ internal sealed class WatchOutput(PipeWriter body)
     public void Release()
     {
         Return(_buffer);
-        (_buffer, _length, _header, _events, _long) = ([], 0, default, default, default);
+        (_buffer, _length, _room, _header, _events, _long) = ([], 0, FreeBytes, default, default, default);
+    }
+
+    private bool HasRoom(int bytes)
+    {
+        // Each count takes a lock, so it is for more than one answer.
+        var wanted = bytes + LeanCall.SmallBytes;
+        if (bytes > _room && tryReserve?.Invoke(wanted) != false)
+        {
+            _room = wanted - (LeanCall.SmallBytes - FreeBytes);
+        }
+
+        return bytes <= _room;
+    }
+
+    /// <returns>False if the client has disconnected.</returns>
+    private async ValueTask<bool> WritePartsAsync(
+        IReadOnlyList<KeyVersion> changes,
+        KeyVersion?[]? previous,
+        int unflushed,
+        CancellationToken cancellation
+    )
+    {
+        for (var i = 0; i < changes.Count; i++)
+        {
+            var size = FieldSize(EventSize(changes[i], previous?[i]));
+            if (size <= LeanCall.SmallBytes)
+            {
+                if (!await MakeRoomAsync(size).ConfigureAwait(false))
+                {
+                    return false;
+                }
+
+                body.Advance(WriteEvent(body.GetSpan(size), 0, changes[i], previous?[i]));
+                continue;
+            }
+
+            foreach (var piece in PiecesOf(changes[i], previous?[i]))
+            {
+                for (var at = 0; at < piece.Length; at += LeanCall.SmallBytes)
+                {
+                    var part = piece.Slice(at, Math.Min(LeanCall.SmallBytes, piece.Length - at));
+                    if (!await MakeRoomAsync(part.Length).ConfigureAwait(false))
+                    {
+                        return false;
+                    }
+
+                    body.WriteInOnePiece(part.Span);
+                }
+            }
+        }
+
+        return true;
+
+        async ValueTask<bool> MakeRoomAsync(int bytes)
+        {
+            var fits = unflushed + bytes <= LeanCall.SmallBytes;
+            unflushed = fits ? unflushed + bytes : bytes;
+            return fits || !(await body.FlushAsync(cancellation).ConfigureAwait(false)).IsCompleted;
+        }
+    }
+
+    /// <summary>The bytes of <see cref="WriteEvent"/>, without a copy of keys and values.</summary>
+    private static ReadOnlyMemory<byte>[] PiecesOf(KeyVersion change, KeyVersion? previous)
+    {
+        var head = new byte[2 * FieldBytesMax];
+        var at = WriteLength(head, 0, EventTag, EventSize(change, previous));
+        at = WriteNumber(head, at, TypeTag, change.IsTombstone ? 1 : 0);
+        return
+        [
+            head.AsMemory(0, at),
+            .. PairPieces(PairTag, change),
+            .. previous is null ? [] : PairPieces(PreviousTag, previous),
+        ];
     }
 
     private static void Return(byte[] buffer)

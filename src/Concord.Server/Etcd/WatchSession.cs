@@ -44,7 +44,7 @@ internal sealed class WatchSession(
     private static readonly byte[] FirstKey = [0];
 
     private readonly WatchGrants _grants = new(stream, share);
-    private readonly WatchOutput _output = new(body);
+    private readonly WatchOutput _output = new(body, share is null ? null : share.TryReserveAnswer);
     private Caller? _caller;
 
     /// <summary>Runs until the client disconnects or <paramref name="ending"/> is cancelled.</summary>
@@ -237,6 +237,8 @@ internal sealed class WatchSession(
                 {
                     return;
                 }
+
+                share?.TryAnnounceAnswer(0);
             }
         }
         finally
@@ -377,7 +379,10 @@ internal sealed class WatchSession(
     /// <returns>False if the client has disconnected.</returns>
     private async ValueTask<bool> FlushFullAsync(long historyBytes, CancellationToken cancellation)
     {
-        if (share?.TryAnnounceAnswer(_output.LongBytes + (ParsedPairBytes * _output.LongPairs)) == false)
+        if (
+            _output.LongBytes > 0
+            && share?.TryAnnounceAnswer(_output.LongBytes + (ParsedPairBytes * _output.LongPairs)) == false
+        )
         {
             throw EtcdErrors.TooManyRequests();
         }

@@ -185,6 +185,43 @@ public sealed class WatchOutputTests
         );
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(70_000)]
+    public async Task Without_room_the_same_bytes_are_written_in_short_parts(int room)
+    {
+        var (small, _) = Changes();
+        var longKey = new string('k', 40_000);
+        Put(longKey, new string('v', 100_000), lease: 77);
+        Put(longKey, "");
+        _space.Apply(new WriteCommand(new DeleteOperation(KeyRange.All)));
+        var view = _space.Publish();
+        var all = new List<KeyVersion>();
+        view.ReadChanges(KeyRange.All, 1, 100, all);
+        var header = new ResponseHeader { Revision = view.Revision };
+        var pipe = new Pipe(new(pauseWriterThreshold: 0));
+        var reserved = 0L;
+        var body = new Flushes(pipe.Writer, bytes => Assert.InRange(bytes, 0, Math.Max(16 << 10, reserved)));
+        var output = new WatchOutput(body, bytes => bytes <= room && (reserved = bytes) > 0);
+        var expected = new List<byte[]>();
+
+        IReadOnlyList<KeyVersion> changed = [small[1]];
+        foreach (var changes in Enumerable.Repeat(changed, 3000).Concat([small, small, small, small, all, all]))
+        {
+            var events = new WatchNotice.Events(1, view.Revision, changes, view.CompactedRevision);
+            output.Add(header, events, previousPairs: true);
+            expected.Add(ToAnswer(header, events, previousPairs: true).ToByteArray());
+            if (output.IsFull)
+            {
+                Assert.True(await output.FlushAsync(TestContext.Current.CancellationToken));
+                reserved = 0;
+            }
+        }
+
+        await pipe.Writer.CompleteAsync();
+        Assert.Equal(expected, await MessagesAsync(pipe.Reader));
+    }
+
     [Fact]
     public async Task A_client_that_is_gone_ends_the_writing()
     {
@@ -272,5 +309,25 @@ public sealed class WatchOutputTests
         public IEnumerator<KeyVersion> GetEnumerator() => changes.GetEnumerator();
 
         IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
+
+    /// <summary>Reports the size of each flush.</summary>
+    private sealed class Flushes(PipeWriter inner, Action<long> flushed) : PipeWriter
+    {
+        public override void Advance(int bytes) => inner.Advance(bytes);
+
+        public override Memory<byte> GetMemory(int sizeHint = 0) => inner.GetMemory(sizeHint);
+
+        public override Span<byte> GetSpan(int sizeHint = 0) => inner.GetSpan(sizeHint);
+
+        public override void CancelPendingFlush() => inner.CancelPendingFlush();
+
+        public override void Complete(Exception? exception = null) => inner.Complete(exception);
+
+        public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+        {
+            flushed(inner.UnflushedBytes);
+            return inner.FlushAsync(cancellationToken);
+        }
     }
 }
