@@ -275,6 +275,7 @@ internal sealed class ReplicaEngine : IDisposable
                 message => Shared.Inbox.Receive([message], 0),
                 _peerEvents
             ),
+            _incoming,
             _events,
             _options.NewSeed(),
             _options.Steps?.RunOnThread

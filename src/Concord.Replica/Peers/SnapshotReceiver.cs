@@ -58,6 +58,11 @@ internal sealed class SnapshotReceiver(
         }
     }
 
+    /// <summary>
+    /// Deletes what an interrupted transfer has left, because another snapshot needs the memory. It may block.
+    /// </summary>
+    public void DropInterrupted() => DropNow(onlyOvertaken: false);
+
     public void Dispose()
     {
         _isStopped = true;
@@ -68,7 +73,9 @@ internal sealed class SnapshotReceiver(
         }
     }
 
-    private void DropNow()
+    private void DropNow() => DropNow(onlyOvertaken: true);
+
+    private void DropNow(bool onlyOvertaken)
     {
         if (!_receiving.TryEnter())
         {
@@ -78,7 +85,7 @@ internal sealed class SnapshotReceiver(
 
         try
         {
-            if (Volatile.Read(ref _current) is null && _intake.IsOvertaken)
+            if (Volatile.Read(ref _current) is null && (!onlyOvertaken || _intake.IsOvertaken))
             {
                 _intake.Drop();
             }

@@ -28,16 +28,19 @@ internal sealed class StoreSnapshotCopies
 
     private readonly SnapshotStore _snapshots;
     private readonly SnapshotIntake _intake;
+    private readonly SnapshotReceiver? _fromMembers;
     private readonly ReplicaLog _events;
     private readonly ulong _run;
     private readonly DedicatedThread _thread;
     private int _copies;
 
     /// <param name="intake">Takes loaded snapshots. Nothing else may use it.</param>
+    /// <param name="fromMembers">Receives the snapshots of other servers. Null if there are none.</param>
     /// <param name="run">Identifies this run, so that names are never used twice.</param>
     public StoreSnapshotCopies(
         SnapshotStore snapshots,
         SnapshotIntake intake,
+        SnapshotReceiver? fromMembers,
         ReplicaLog events,
         ulong run,
         Action<Action>? runOnThread
@@ -45,6 +48,7 @@ internal sealed class StoreSnapshotCopies
     {
         _snapshots = snapshots;
         _intake = intake;
+        _fromMembers = fromMembers;
         _events = events;
         _run = run;
         _thread = new("concord store snapshots", ThreadPriority.BelowNormal, runOnThread);
@@ -67,6 +71,9 @@ internal sealed class StoreSnapshotCopies
                 case SnapshotWork.Load load:
                     var isMissing = false;
                     var isLoaded = Try(() => Load(store, load, out isMissing));
+
+                    // No load is continued. What is left of this one may be nearly a whole state.
+                    Try(_intake.Drop);
                     done(voter => voter.Loaded(isLoaded, isMissing));
                     break;
                 case SnapshotWork.Remove remove:
@@ -165,7 +172,11 @@ internal sealed class StoreSnapshotCopies
             return;
         }
 
-        for (var number = 0; ; number++)
+        // The store leads only if no server does, so the sender of that snapshot is probably gone.
+        _fromMembers?.DropInterrupted();
+
+        // Another server may become the leader and bring this one up to date meanwhile.
+        for (var number = 0; !_intake.IsOvertaken; number++)
         {
             var piece = store.LoadPiece(load.Name, number);
             if (piece is null)
