@@ -1,13 +1,15 @@
 using System.Buffers;
 using System.Collections;
+using System.Numerics;
 using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Components.RenderTree;
 
 namespace Concord.Server.Calls;
 
 /// <summary>
-/// Takes the large arrays out of .NET's shared pools of bytes and characters. A pool keeps an array of each size for
-/// each thread, and more for each processor. So a few requests of some megabytes leave a hundred megabytes behind,
-/// which no call counts.
+/// Takes the large arrays out of .NET's shared pools. A pool keeps an array of each size for each thread, and more for
+/// each processor. So a few requests of some megabytes leave a hundred megabytes behind, which no call counts.
 /// </summary>
 /// <remarks>
 /// .NET empties the pools itself only if the memory of the whole machine or container is nearly used up. The heap
@@ -15,32 +17,48 @@ namespace Concord.Server.Calls;
 /// </remarks>
 internal static class PooledArrays
 {
-    /// <summary>The arrays at this place have 262,144 elements. The size doubles with each place.</summary>
-    private const int FirstLarge = 14;
+    private const int LargeBytes = 256 * 1024;
+
+    /// <summary>The length of the arrays at the first place of a pool. It doubles with each place.</summary>
+    private const int FirstLength = 16;
 
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
 
     /// <summary>Other threads may use the pools meanwhile, as when .NET empties them.</summary>
     public static void DropLarge()
     {
-        DropLarge(ArrayPool<byte>.Shared);
-        DropLarge(ArrayPool<char>.Shared);
+        // Each type has its own pool, and .NET has no list of them.
+        DropLarge<byte>();
+        DropLarge<char>();
+
+        // Splitting and replacing list their places in a pool. LINQ collects a sequence of unknown length in one.
+        DropLarge<int>();
+        DropLarge<string>();
+        DropLarge<KeyValuePair<string, string>>();
+
+        // A page of the console takes 40 bytes for each element, attribute and text.
+#pragma warning disable BL0006 // Only the pools of these types are used, not their members.
+        DropLarge<RenderTreeFrame>();
+        DropLarge<RenderTreeEdit>();
+#pragma warning restore BL0006
     }
 
-    private static void DropLarge(object pool)
+    private static void DropLarge<T>()
     {
-        ClearLarge(Field(pool, "_buckets") as Array);
+        var pool = ArrayPool<T>.Shared;
+        var firstLarge = BitOperations.Log2((uint)(LargeBytes / FirstLength / Unsafe.SizeOf<T>()));
+        ClearFrom(firstLarge, Field(pool, "_buckets") as Array);
         foreach (var thread in Field(pool, "_allTlsBuckets") as IEnumerable ?? Array.Empty<object>())
         {
-            ClearLarge(Field(thread, "key") as Array);
+            ClearFrom(firstLarge, Field(thread, "key") as Array);
         }
     }
 
-    private static void ClearLarge(Array? bySize)
+    private static void ClearFrom(int first, Array? bySize)
     {
-        if (bySize is { Length: > FirstLarge })
+        if (bySize is not null && bySize.Length > first)
         {
-            Array.Clear(bySize, FirstLarge, bySize.Length - FirstLarge);
+            Array.Clear(bySize, first, bySize.Length - first);
         }
     }
 

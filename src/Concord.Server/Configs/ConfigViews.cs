@@ -294,7 +294,10 @@ internal sealed class ConfigViews(ConfigStore store)
         var state = await store.ReadWithViewAsync(key, cancellation);
         var view = ResolvedView.Of(state, key);
         state.Rights.RequireView(view);
-        var found = view.Settings.Where(setting => IsBelow(setting.Key, prefix) && page.Includes(setting)).ToList();
+
+        // ToList would collect the settings in pooled arrays, and each thread would keep megabytes of them.
+        var found = new List<ResolvedSetting>();
+        found.AddRange(view.Settings.Where(setting => IsBelow(setting.Key, prefix) && page.Includes(setting)));
         var asked = page.Of(found);
         if (found.Count == 0 && prefix.Length > 0 && page == SettingsPage.All)
         {

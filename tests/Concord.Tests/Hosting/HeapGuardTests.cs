@@ -51,7 +51,18 @@ public sealed class HeapGuardTests : IDisposable
     public void The_large_arrays_of_the_shared_pools_become_garbage()
     {
         // The thread keeps the last array of a size, and the pool of the processor keeps the one before it.
-        WeakReference[] arrays = [.. TwoReturned<byte>(), .. TwoReturned<char>()];
+        WeakReference[] arrays =
+        [
+            .. TwoReturned<byte>(),
+            .. TwoReturned<char>(),
+            .. TwoReturned<int>(),
+            .. TwoReturned<string>(),
+            .. TwoReturned<KeyValuePair<string, string>>(),
+#pragma warning disable BL0006 // Only the pools of these types are used, not their members.
+            .. TwoReturned<Microsoft.AspNetCore.Components.RenderTree.RenderTreeFrame>(),
+            .. TwoReturned<Microsoft.AspNetCore.Components.RenderTree.RenderTreeEdit>(),
+#pragma warning restore BL0006
+        ];
 
         PooledArrays.DropLarge();
 
@@ -89,7 +100,8 @@ public sealed class HeapGuardTests : IDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference[] TwoReturned<T>()
     {
-        T[][] arrays = [ArrayPool<T>.Shared.Rent(64 << 20), ArrayPool<T>.Shared.Rent(64 << 20)];
+        var length = (64 << 20) / Unsafe.SizeOf<T>();
+        T[][] arrays = [ArrayPool<T>.Shared.Rent(length), ArrayPool<T>.Shared.Rent(length)];
         Array.ForEach(arrays, static array => ArrayPool<T>.Shared.Return(array));
         return [.. arrays.Select(static array => new WeakReference(array))];
     }

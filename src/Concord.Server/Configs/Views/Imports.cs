@@ -94,11 +94,21 @@ internal static class Imports
         }
     }
 
-    private static List<(string, int)> ReadLines(string text) =>
-        text.Split('\n')
-            .Select(static (line, index) => (Text: line.Split('#')[0].Trim(), Line: index + 1))
-            .Where(static line => line.Text.Length > 0)
-            .ToList();
+    /// <summary>LINQ would collect the lines in pooled arrays, and each thread would keep megabytes of them.</summary>
+    private static List<(string, int)> ReadLines(string text)
+    {
+        var (entries, number) = (new List<(string, int)>(), 0);
+        foreach (var line in text.AsSpan().Split('\n'))
+        {
+            number++;
+            if (text[line].Split('#', 2)[0].Trim() is { Length: > 0 } entry)
+            {
+                entries.Add((entry, number));
+            }
+        }
+
+        return entries;
+    }
 
     /// <summary>
     /// The parser for YAML expects an object at the top, so the list is put into one. Its lines move by one.
