@@ -109,7 +109,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             isSmall
             && http is not null
             && answer.CalculateSize() is > LongAnswer.DirectBytes and var size
-            && gate?.TryHoldAnswer(http, size) == false
+            && gate?.TryHoldAnswer(http, LeanCall.PrefixBytes + size) == false
         )
         {
             throw OnlyReads(request)
@@ -153,7 +153,8 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
                 caller,
                 operation,
                 context.GetHttpContext(),
-                context.CancellationToken
+                context.CancellationToken,
+                isStreamed: true
             )
             .ConfigureAwait(false);
         if (isOwn)
@@ -221,7 +222,8 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         Caller? caller,
         RangeOperation operation,
         HttpContext? http,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        bool isStreamed = false
     )
     {
         await store.ReadAsync(request.Serializable, cancellation).ConfigureAwait(false);
@@ -232,7 +234,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         (RangeResult, ResponseHeader) FindNow()
         {
             var view = store.View;
-            return (Find(view, caller, operation, http), store.Header(view.Revision));
+            return (Find(view, caller, operation, http, isStreamed), store.Header(view.Revision));
         }
     }
 
@@ -261,7 +263,13 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     /// Reads a range with the rights of the caller. It counts the memory of the list, which is kept while the client
     /// reads, and of the pairs in it that the store drops meanwhile.
     /// </summary>
-    private RangeResult Find(KeySpaceView view, Caller? caller, RangeOperation operation, HttpContext? http)
+    private RangeResult Find(
+        KeySpaceView view,
+        Caller? caller,
+        RangeOperation operation,
+        HttpContext? http,
+        bool isStreamed = false
+    )
     {
         EtcdStore.Require(view.CheckAccess(caller, operation));
         StoredSecrets.RequireNoComparison(view, caller, operation);
@@ -278,7 +286,10 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             throw EtcdErrors.TooManyRequests();
         }
 
-        if (OldValues.BytesOf(found.Items) is > LeanCall.PartBytes and var pairBytes)
+        // One message drops its pairs when it is written in one part. A stream keeps them until its last chunk is read,
+        // and the chunks may be too short to count.
+        var pairBytes = OldValues.BytesOf(found.Items);
+        if (pairBytes > (isStreamed ? LeanCall.SmallBytes : LeanCall.PartBytes))
         {
             var old = new OldValues(found.Items, pairBytes, view.CompactedRevision);
             gate.FollowList(http, bytes, () => old.BytesAt(store.View));

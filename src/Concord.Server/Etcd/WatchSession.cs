@@ -4,7 +4,6 @@ using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
 using Concord.Server.Calls;
 using Concord.Server.Errors;
-using Concord.Server.Http.Grpc;
 using Concord.Store;
 using Grpc.Core;
 
@@ -40,6 +39,12 @@ internal sealed class WatchSession(
     /// answer counts three times.
     /// </summary>
     private const long ParsedPairBytes = 64;
+
+    /// <summary>
+    /// A stream takes at most so many changes from the history at once, unless one revision has hundreds. They need no
+    /// room, so that all watches of a client can resume together.
+    /// </summary>
+    private const int UsualHistoryChanges = 2500;
 
     private static readonly byte[] FirstKey = [0];
 
@@ -367,13 +372,16 @@ internal sealed class WatchSession(
     /// </summary>
     private static long HistoryBytes(List<WatchNotice> notices)
     {
-        var bytes = 0L;
+        var (bytes, changes) = (0L, 0L);
         foreach (var notice in notices)
         {
-            bytes += notice is WatchNotice.Events { IsFromHistory: true } events ? WatchBacklog.ListBytes(events) : 0;
+            if (notice is WatchNotice.Events { IsFromHistory: true } events)
+            {
+                (bytes, changes) = (bytes + WatchBacklog.ListBytes(events), changes + events.Changes.Count);
+            }
         }
 
-        return bytes > LeanCall.PartBytes ? bytes : 0;
+        return changes > UsualHistoryChanges ? bytes : 0;
     }
 
     /// <returns>False if the client has disconnected.</returns>

@@ -613,6 +613,9 @@ public sealed class WatchStream : IDisposable
             _examined += view.CountChanges(watch.Next, next);
             var filter = WatchFilter.Of(watch.Options);
             changes.RemoveAll(change => !filter.Admits(change));
+
+            // A slow reader keeps the list, and only its changes are counted. A filter may have left one of thousands.
+            changes.TrimExcess();
         }
 
         lock (_gate)

@@ -295,6 +295,48 @@ public sealed class CountedCallTests
             Assert.Equal(code, (await Assert.ThrowsAsync<RpcException>(() => call)).StatusCode);
     }
 
+    [Theory]
+    [InlineData(2000, true)]
+    [InlineData(8000, false)]
+    public async Task Only_a_long_list_from_the_history_needs_room(int keys, bool arrives)
+    {
+        await using var server = await StartAsync(isAccessChecked: false);
+        var kv = server.Kv(server.Anonymous);
+        var (start, end) = (ByteString.CopyFromUtf8("m"), ByteString.CopyFromUtf8("n"));
+        var puts = Enumerable
+            .Range(0, keys)
+            .Select(static i => new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8($"m{i}") } });
+        await Task.WhenAll(
+            puts.Chunk(128)
+                .Select(some =>
+                    kv.TxnAsync(new TxnRequest { Success = { some } }, cancellationToken: _cancellation).ResponseAsync
+                )
+        );
+        var deleted = await kv.DeleteRangeAsync(
+            new() { Key = start, RangeEnd = end },
+            cancellationToken: _cancellation
+        );
+        var request = new WatchCreateRequest
+        {
+            Key = start,
+            RangeEnd = end,
+            StartRevision = deleted.Header.Revision,
+        };
+        await FillAsync(server, 100_000);
+
+        using var watch = new Watch.WatchClient(server.Anonymous).Watch(cancellationToken: _cancellation);
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = request }, _cancellation);
+        var error = await Record.ExceptionAsync(async () =>
+        {
+            while (await watch.ResponseStream.MoveNext(_cancellation) && watch.ResponseStream.Current.Created) { }
+
+            Assert.Equal(keys, watch.ResponseStream.Current.Events.Count);
+        });
+
+        Assert.Equal(arrives, error is null);
+        Assert.True(error is null or RpcException { StatusCode: StatusCode.Unavailable });
+    }
+
     [Fact]
     public async Task The_keys_of_a_watch_count()
     {

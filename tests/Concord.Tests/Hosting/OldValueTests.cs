@@ -24,6 +24,31 @@ public sealed class OldValueTests
 
     private readonly CancellationToken _cancellation = TestContext.Current.CancellationToken;
 
+    [Fact]
+    public async Task A_stream_of_short_chunks_counts_the_values_that_the_store_has_dropped()
+    {
+        const int OldBytes = 200_000;
+        await using var server = await StartAsync();
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        var kv = new KV.KVClient(server.Anonymous);
+        var key = Bytes(new('a', 8000));
+        await kv.PutAsync(
+            new() { Key = key, Value = ByteString.CopyFrom(new byte[OldBytes]) },
+            cancellationToken: _cancellation
+        );
+        using var client = await StrictHttp2Client.ConnectAsync(new(server.Url), streamWindow: 100);
+        var call = client.Write(
+            StrictHttp2Client.Block([0x04, .. StrictHttp2Client.Text("/etcdserverpb.KV/RangeStream")]),
+            new RangeRequest { Key = key, KeysOnly = true }
+        );
+        await client.ReadUntilAsync(() => call.Data.Count > 0);
+
+        await kv.PutAsync(new() { Key = key }, cancellationToken: _cancellation);
+        await ReplaceAsync(server, 0);
+
+        await Wait.UntilAsync(() => memory.Taken > OldBytes, "the dropped value counts");
+    }
+
     [Theory]
     [InlineData("Range")]
     [InlineData("RangeStream")]

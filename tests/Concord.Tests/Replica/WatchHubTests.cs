@@ -100,6 +100,26 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
+    public void A_list_from_the_history_keeps_no_room_for_filtered_changes()
+    {
+        for (var i = 0; i < 500; i++)
+        {
+            _space.Apply(new WriteCommand(new PutOperation(Encoding.ASCII.GetBytes($"a{i}"), "v"u8.ToArray())));
+        }
+
+        _space.Apply(new WriteCommand(new DeleteOperation(KeyRange.Single("a0"u8.ToArray()))));
+        _hub.Notify(_space.Publish());
+        using var stream = _hub.OpenStream();
+        stream.Create(new(KeyRange.All, StartRevision: 1, NoPut: true));
+
+        List<WatchNotice> notices = [];
+        stream.TryRead(notices, max: 100);
+
+        var changes = Assert.Single(notices.OfType<WatchNotice.Events>()).Changes;
+        Assert.InRange(Assert.IsType<List<KeyVersion>>(changes).Capacity, 1, 4);
+    }
+
+    [Fact]
     public void A_reader_takes_one_long_piece_of_history_at_a_time()
     {
         for (var i = 0; i < 5; i++)
