@@ -45,7 +45,7 @@ internal sealed class GossipLoop : IAsyncDisposable
     private readonly ConcurrentQueue<Action<GossipCore, long>> _inbox = [];
     private readonly Dictionary<ulong, TaskCompletionSource<GossipMessage?>> _asked = [];
     private readonly ForgedPacketLimit _forgeries = new();
-    private readonly HashSet<GossipAddress> _members = [];
+    private readonly MemberAddresses _members = new();
     private readonly byte[] _received = new byte[PacketCodec.DatagramBytesMax + 1];
     private readonly byte[] _opened = new byte[PacketCodec.DatagramBytesMax + 1];
     private readonly byte[] _sealed = new byte[PacketCodec.DatagramBytesMax];
@@ -285,25 +285,6 @@ internal sealed class GossipLoop : IAsyncDisposable
         Perform();
     }
 
-    private void Note(GossipEvent happened)
-    {
-        switch (happened)
-        {
-            case GossipEvent.MemberJoined joined:
-                _members.Add(joined.Member.Address);
-                break;
-            case GossipEvent.MemberUpdated updated:
-                _members.Remove(updated.Before.Address);
-                _members.Add(updated.Member.Address);
-                break;
-            case GossipEvent.MemberForgotten forgotten:
-                _members.Remove(forgotten.Member.Address);
-                break;
-            default:
-                break;
-        }
-    }
-
     private void Perform()
     {
         var effects = _core.TakeEffects();
@@ -332,7 +313,7 @@ internal sealed class GossipLoop : IAsyncDisposable
 
         foreach (var happened in effects.Events)
         {
-            Note(happened);
+            _members.Note(happened);
             _happened(happened, _core);
         }
     }
