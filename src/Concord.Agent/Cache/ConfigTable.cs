@@ -25,6 +25,7 @@ internal sealed class ConfigTable
             case WatchConfigRequest.RequestOneofCase.Unsubscribe:
                 _views.Remove(request.Unsubscribe.Subscription);
                 _contents.Remove(request.Unsubscribe.Subscription);
+                _eras.Remove(request.Unsubscribe.Subscription);
                 break;
             default:
                 break;
