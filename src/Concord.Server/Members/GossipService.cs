@@ -4,6 +4,7 @@ using Concord.Members.Keys;
 using Concord.Protocol.V1;
 using Concord.Server.Administration;
 using Concord.Server.Auth;
+using Concord.Server.Calls;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -22,6 +23,16 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
     /// The number of events that wait for a slow reader. It loses older events, as the protocol says.
     /// </summary>
     private const int EventsMax = 1024;
+
+    /// <summary>The objects of a listed member without the characters of its texts, and the same for a URL.</summary>
+    private const int MemberBytes = 300,
+        UrlBytes = 40;
+
+    /// <summary>
+    /// This part of a list does not count. It is enough for ten thousand usual members, which all ask for the list when
+    /// they start.
+    /// </summary>
+    private const int UsualListBytes = 5 << 20;
 
     private readonly ServerGossip? _gossip = services.GetService<ServerGossip>();
 
@@ -46,9 +57,7 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
             ClusterId = _gossip!.ClusterId,
             Encrypted = member.IsEncrypted,
         };
-        answer.Members.AddRange(
-            member.Members.OrderBy(static one => one.Info.Name, StringComparer.Ordinal).Select(Show)
-        );
+        answer.Members.AddRange(Show(member.Members, context.GetHttpContext().Features.Get<CallReservation>()));
         return Task.FromResult(answer);
     }
 
@@ -178,6 +187,26 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
         }
     }
 
+    /// <summary>Counts the list while it is made. Metadata with many short URLs takes ten times its size.</summary>
+    /// <exception cref="RpcException">There is no room for the next member.</exception>
+    internal static IEnumerable<Protocol.V1.GossipMember> Show(IEnumerable<MemberState> members, CallReservation? call)
+    {
+        long bytes = -UsualListBytes;
+        foreach (var state in members.OrderBy(static one => one.Info.Name, StringComparer.Ordinal))
+        {
+            var shown = Show(state);
+            bytes += MemberBytes + (sizeof(char) * state.Info.Metadata.Length) + (UrlBytes * shown.ClientUrls.Count);
+            yield return bytes > 0 && call?.TryHoldList(bytes) == false
+                ? throw AdministrationErrors.Make(
+                    StatusCode.ResourceExhausted,
+                    "too_many_requests",
+                    "This server has no memory left for the list of members.",
+                    "Try again later, or ask another server."
+                )
+                : shown;
+        }
+    }
+
     private static Protocol.V1.GossipMember Show(MemberState state)
     {
         var told = MemberMetadata.Decode(state.Info.Metadata.Span);
@@ -192,7 +221,9 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
             Zone = told.Zone ?? "",
             Version = told.Version ?? "",
         };
-        shown.ClientUrls.AddRange(told.Urls ?? []);
+
+        // Another program may have written null into the list.
+        shown.ClientUrls.AddRange(told.Urls?.OfType<string>() ?? []);
         return shown;
     }
 }
