@@ -6,7 +6,8 @@ namespace Concord.Routing;
 /// <param name="isLayer">The document is one layer of several: what is missing may be in another one, and a reference
 /// <c>${…}</c> is filled in later. Names of fields and values that are there are still validated.</param>
 /// <param name="isPublished">The server has accepted the document, so later limits do not apply.</param>
-internal sealed class DocumentReader(bool isLayer, bool isPublished = false)
+/// <param name="step">Is called during long work, and may end it with an exception.</param>
+internal sealed class DocumentReader(bool isLayer, bool isPublished = false, Action? step = null)
 {
     /// <summary>Each word of a list can be an error, and a million of them would fill the memory.</summary>
     private const int FaultsMax = 1_000;
@@ -20,6 +21,8 @@ internal sealed class DocumentReader(bool isLayer, bool isPublished = false)
     public IReadOnlyList<DocumentFault> Faults => _faults;
 
     public bool IsLayer => isLayer;
+
+    public void Step() => step?.Invoke();
 
     public void Fault(DocumentNode node, string message, string remedy)
     {

@@ -26,7 +26,7 @@ public static class TrafficDocuments
     /// <summary>The part of a gateway's configuration that holds its routes.</summary>
     public const string RoutesSection = "routes";
 
-    /// <summary>Whether the configurations of an application are validated by <see cref="FaultsOf"/>.</summary>
+    /// <summary>Whether the configurations of an application are validated by <c>FaultsOf</c>.</summary>
     public static bool IsJudged(string application) => application is RoutingApplication or GatewayApplication;
 
     /// <summary>Finds the errors in a document of these applications.</summary>
@@ -37,10 +37,20 @@ public static class TrafficDocuments
         string name,
         DocumentNode root,
         bool isLayer
+    ) => FaultsOf(application, name, root, isLayer, null);
+
+    /// <summary>The same, for a caller that may have to end the search.</summary>
+    /// <param name="step">Is called during long work, and may end it with an exception.</param>
+    public static IReadOnlyList<DocumentFault> FaultsOf(
+        string application,
+        string name,
+        DocumentNode root,
+        bool isLayer,
+        Action? step
     )
     {
         ArgumentNullException.ThrowIfNull(root);
-        var reader = new DocumentReader(isLayer);
+        var reader = new DocumentReader(isLayer, step: step);
         if (application == RoutingApplication)
         {
             RouteRulesReader.Read(reader, root, isForAll: isLayer && name == AllServices);
@@ -57,10 +67,14 @@ public static class TrafficDocuments
     /// Finds routes that match some, but not all, of the same requests equally well. Another layer can change that.
     /// </summary>
     /// <param name="root">One document of <see cref="GatewayApplication"/>. It may contain references.</param>
-    public static IReadOnlyList<DocumentFault> OverlapsOf(DocumentNode root)
+    public static IReadOnlyList<DocumentFault> OverlapsOf(DocumentNode root) => OverlapsOf(root, null);
+
+    /// <summary>The same, for a caller that may have to end the search.</summary>
+    /// <param name="step">Is called during long work, and may end it with an exception.</param>
+    public static IReadOnlyList<DocumentFault> OverlapsOf(DocumentNode root, Action? step)
     {
         ArgumentNullException.ThrowIfNull(root);
-        return Gateway.GatewayRoutesReader.Overlaps(root);
+        return Gateway.GatewayRoutesReader.Overlaps(root, step);
     }
 
     /// <summary>Reads the rules of a service from its complete view.</summary>

@@ -69,9 +69,9 @@ internal static class GatewayRoutesReader
     /// Finds the overlaps in a document that is not resolved yet. A route with a reference, or with neither a path nor
     /// hosts, does not tell yet what it matches.
     /// </summary>
-    public static IReadOnlyList<DocumentFault> Overlaps(DocumentNode root)
+    public static IReadOnlyList<DocumentFault> Overlaps(DocumentNode root, Action? step)
     {
-        var (layer, whole) = (new DocumentReader(isLayer: true), new DocumentReader(isLayer: false));
+        var (layer, whole) = (new DocumentReader(isLayer: true), new DocumentReader(isLayer: false, step: step));
         if (root.TryGet(TrafficDocuments.RoutesSection, out var section) && section.Children.Count <= RoutesMax)
         {
             var routes = section
@@ -98,6 +98,7 @@ internal static class GatewayRoutesReader
                 .ToList();
             for (var i = 1; i < group.Count; i++)
             {
+                reader.Step();
                 for (var j = 0; j < i; j++)
                 {
                     left -= CostOf(group[j].Size, group[i].Size);

@@ -38,6 +38,25 @@ public sealed class OverlappingRoutesTests
     }
 
     [Fact]
+    public async Task The_search_for_them_gives_way()
+    {
+        const int Routes = 300;
+        await using var centre = new ConfigCentre();
+        var routes = Enumerable
+            .Range(0, Routes)
+            .Select(static i => $"routes.r{i}.service=shop\nroutes.r{i}.match.hosts=h{i}.example.com\n");
+        var steps = 0;
+        LongWork.Begin(() => steps++);
+
+        await centre.PutAsync("gateway/prod", string.Concat(routes));
+        Assert.InRange(steps, Routes - 1, int.MaxValue);
+
+        steps = 0;
+        await centre.PublishAsync("gateway/prod");
+        Assert.InRange(steps, Routes - 1, int.MaxValue);
+    }
+
+    [Fact]
     public async Task A_reference_may_give_them_an_order()
     {
         await using var centre = new ConfigCentre();

@@ -35,7 +35,7 @@ internal static class TrafficCheck
         if (
             path.Application != TrafficDocuments.GatewayApplication
             || path.Environment == ConfigNames.DefaultEnvironment
-            || TrafficDocuments.OverlapsOf(NodeOf(tree, null)) is not { Count: > 0 } overlaps
+            || TrafficDocuments.OverlapsOf(NodeOf(tree, null), LongWork.Step) is not { Count: > 0 } overlaps
         )
         {
             return;
@@ -55,7 +55,7 @@ internal static class TrafficCheck
             isAlone
             && (
                 state.Head(path) is not { Removed: false } published
-                || TrafficDocuments.OverlapsOf(NodeOf(state.Tree(published), null)).Count == 0
+                || TrafficDocuments.OverlapsOf(NodeOf(state.Tree(published), null), LongWork.Step).Count == 0
             )
         )
         {
@@ -164,7 +164,8 @@ internal static class TrafficCheck
             DocumentNode.FromSettings(
                 view.Settings.Where(isShown).Select(static setting => KeyValuePair.Create(setting.Key, setting.Value))
             ),
-            isLayer: false
+            isLayer: false,
+            LongWork.Step
         );
 
     private static void Refuse(ConfigPath path, string seen, IReadOnlyList<DocumentFault> faults, string field)
