@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
@@ -103,6 +104,10 @@ public sealed class PageRoutes
         catch (RpcException) when (http.RequestAborted.IsCancellationRequested)
         {
             // Nobody waits for the answer.
+        }
+        catch (ConnectionResetException)
+        {
+            // The client has left while it sent its form.
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unauthenticated)
         {

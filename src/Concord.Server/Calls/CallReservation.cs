@@ -99,7 +99,8 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
             http.Request.Body = new CountedBody(
                 http.Request.Body,
                 this,
-                http.Request.HasFormContentType ? CopiesOfForm : CopiesOfJson
+                http.Request.HasFormContentType ? CopiesOfForm : CopiesOfJson,
+                http.Abort
             );
         }
 

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
@@ -5,7 +6,8 @@ namespace Concord.Server.Calls;
 
 /// <summary>Counts a body that is read as a whole, or as a stream of JSON messages.</summary>
 /// <param name="copies">How many times the body is in memory while it is worked with.</param>
-internal sealed class CountedBody(Stream inner, CallReservation share, int copies) : Stream
+/// <param name="abort">Aborts the request.</param>
+internal sealed class CountedBody(Stream inner, CallReservation share, int copies, Action abort) : Stream
 {
     /// <summary>An object takes about this much when it is parsed, even if its text is "{}".</summary>
     private const int ObjectBytes = 128;
@@ -61,7 +63,18 @@ internal sealed class CountedBody(Stream inner, CallReservation share, int copie
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        var read = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        int read;
+        try
+        {
+            read = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ConnectionResetException)
+        {
+            // The web server marks the request as aborted only later. Until then, a lost client looks like a failure.
+            abort();
+            throw;
+        }
+
         share.Read(read);
         _length += read;
         if (_length > _lengthMax)
