@@ -131,7 +131,14 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
     {
         var state = await store.ReadToServeAsync(cancellation);
         var record = Visible(state, RollbackPlanner.Require(state, number, "number"));
-        var changes = record.Items.SelectMany(item => Changes(state, record, item)).ToList();
+
+        // An earlier version, or a member with more memory, may have allowed far more differences than this one does.
+        // A character counts as one byte, because a growing list gets only half of the room that an answer gets.
+        var all = record.Items.SelectMany(item => Changes(state, record, item));
+        var changes = store.Counted(all, static change => change.Characters).ToList();
+
+        // From here on, the answer counts instead.
+        store.Call?.TryHoldList(0);
         return (record, state.Release(number)!.Value.Revision, changes);
     }
 

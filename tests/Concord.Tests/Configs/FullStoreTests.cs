@@ -5,6 +5,7 @@ using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Views;
 using Concord.Store;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Configs;
 
@@ -76,6 +77,24 @@ public sealed class FullStoreTests
         }
 
         Assert.InRange(given.Count, Many, Many + 1);
+    }
+
+    [Fact]
+    public async Task The_differences_of_a_release_count_while_they_are_listed()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync(
+            "shop/prod",
+            string.Concat(Enumerable.Range(0, Many).Select(static i => $"k{i}=1\n"))
+        );
+        using var small = new CallReservation(new(100_000), "here");
+        using var large = new CallReservation(new(10_000_000), "here");
+
+        await Assert.ThrowsAsync<StoreException>(() => For(small).GetAsync(1, Cancellation));
+        Assert.Equal(Many, (await For(large).GetAsync(1, Cancellation)).Changes.Count);
+
+        ConfigReleases For(CallReservation call) =>
+            new(centre.Store.For(null, call), centre.Time, NullLogger<ConfigReleases>.Instance);
     }
 
     [Fact]
