@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Text;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
@@ -59,6 +60,40 @@ public sealed class PageMemoryTests
 
         Assert.Contains("apps/shop/e9999/documents/application", page, StringComparison.Ordinal);
         Assert.Contains("apps/shop/e0/documents", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_pages_of_a_service_do_not_keep_the_metadata_of_all_instances()
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(server.Url) };
+        var instance = new
+        {
+            endpoints = new[]
+            {
+                new
+                {
+                    scheme = "http",
+                    host = "127.0.0.1",
+                    port = 8082,
+                },
+            },
+            metadata = Enumerable.Range(0, 14).ToDictionary(static i => $"key{i}", static _ => new string('v', 100)),
+            ttlSeconds = 600,
+        };
+        await Parallel.ForAsync(0, 4_500, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (i, token) =>
+        {
+            using var saved = await http.PutAsJsonAsync($"/v1/services/shop/instances/shop-{i:D4}", instance, token);
+            saved.EnsureSuccessStatusCode();
+        });
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        memory.Give("others", 36_000_000 - memory.Most);
+
+        foreach (var place in (string[])["?page=45", "?q=4499", "/instance?id=shop-4499"])
+        {
+            var page = await http.GetStringAsync($"/console/services/shop{place}", Cancellation);
+            Assert.Contains("id=shop-4499", page, StringComparison.Ordinal);
+        }
     }
 
     [Fact]

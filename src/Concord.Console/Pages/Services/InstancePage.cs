@@ -34,13 +34,7 @@ internal static class InstancePage
     private static async Task<InstanceModel> ReadAsync(Visit visit, string id)
     {
         var service = visit.Route("service");
-        var answer = await Client(visit)
-            .ListServiceInstancesAsync(
-                new() { Filter = new() { Service = service } },
-                cancellationToken: visit.Aborted
-            );
-        var instance = answer.Instances.FirstOrDefault(one => one.Id == id)
-            ?? throw new RpcException(new(StatusCode.NotFound, $"The service '{service}' has no instance '{id}' now."));
+        var instance = await FindAsync(visit, service, id);
         var zones =
             instance.State == InstanceState.Maintenance
                 ? (
@@ -48,6 +42,19 @@ internal static class InstancePage
                 ).Zones
                 : [];
         return new(instance, zones.Any(zone => zone.Maintenance && zone.Name == instance.Zone));
+    }
+
+    private static async Task<ServiceInstance> FindAsync(Visit visit, string service, string id)
+    {
+        await foreach (var part in InstanceParts.ReadAsync(visit, service))
+        {
+            if (part.Instances.FirstOrDefault(one => one.Id == id) is { } instance)
+            {
+                return instance;
+            }
+        }
+
+        throw new RpcException(new(StatusCode.NotFound, $"The service '{service}' has no instance '{id}' now."));
     }
 
     private static async Task ActAsync(Visit visit)

@@ -19,6 +19,11 @@ public sealed record ServiceModel(
 /// <summary>One service with its instances, the least healthy first.</summary>
 internal static class ServicePage
 {
+    /// <summary>The objects of a row, without their characters.</summary>
+    private const int RowBytes = 600;
+
+    private const int EndpointBytes = 150;
+
     private static readonly InstanceState[] WorstFirst =
     [
         InstanceState.Critical,
@@ -34,17 +39,17 @@ internal static class ServicePage
     private static async Task ShowAsync(Visit visit)
     {
         var name = visit.Route("service");
-        var answer = await new Registry.RegistryClient(visit.Api).ListServiceInstancesAsync(
-            new() { Filter = new() { Service = name } },
-            cancellationToken: visit.Aborted
-        );
-        var service = answer.Services.FirstOrDefault() ?? new ServiceSummary { Name = name };
         var words = visit.FilterWords();
-        var found = answer
-            .Instances.Where(one =>
-                words.All(word => Texts(one).Any(text => text.Contains(word, StringComparison.OrdinalIgnoreCase)))
-            )
-            .OrderBy(static one => Array.IndexOf(WorstFirst, one.State))
+        var (service, rows) = (new ServiceSummary { Name = name }, new List<ServiceInstance>());
+        await foreach (var part in InstanceParts.ReadAsync(visit, name))
+        {
+            service = part.Services.FirstOrDefault() ?? service;
+            var added = part.Instances.Where(one => Matches(one, words)).Select(Row).ToList();
+            visit.Server.Count(visit.Http, added.Sum(BytesOf));
+            rows.AddRange(added);
+        }
+
+        var found = rows.OrderBy(static one => Array.IndexOf(WorstFirst, one.State))
             .ThenBy(static one => one.Id, StringComparer.Ordinal)
             .ToList();
         var page = Paging.Clamp(visit.Number("page"), found.Count, ServiceModel.RowsPerPage);
@@ -58,6 +63,26 @@ internal static class ServicePage
             )
         );
     }
+
+    private static bool Matches(ServiceInstance one, string[] words) =>
+        words.All(word => Texts(one).Any(text => text.Contains(word, StringComparison.OrdinalIgnoreCase)));
+
+    /// <summary>Only what the table shows.</summary>
+    private static ServiceInstance Row(ServiceInstance one) =>
+        new()
+        {
+            Service = one.Service,
+            Id = one.Id,
+            State = one.State,
+            Reason = one.Reason,
+            StateSinceUnixMs = one.StateSinceUnixMs,
+            Zone = one.Zone,
+            Version = one.Version,
+            Endpoints = { one.Endpoints },
+        };
+
+    private static long BytesOf(ServiceInstance row) =>
+        RowBytes + (EndpointBytes * row.Endpoints.Count) + (sizeof(char) * row.CalculateSize());
 
     private static IEnumerable<string> Texts(ServiceInstance one) =>
         [one.Id, one.Zone, one.Version, one.State.ToString(), one.Node, .. one.Tags, .. one.Endpoints.Select(Address)];
