@@ -36,6 +36,50 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_view_keeps_no_room_for_subscribers_that_have_left()
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        var (staying, leaving) = (Connect("here"), Connect("here"));
+        await SubscribeAsync(staying, 0, "prod");
+        for (var i = 0; i < 64; i++)
+        {
+            await SubscribeAsync(leaving, i, "prod");
+        }
+
+        await _centre.Hub.RemoveAsync(leaving);
+
+        Assert.InRange(staying.Subscriptions[0].Entry.Subscribers.Capacity, 1, 12);
+    }
+
+    [Fact]
+    public async Task A_view_keeps_no_room_for_ended_views_with_other_labels()
+    {
+        await _centre.ReleaseAsync("orders/prod", "a=1\n");
+        var (staying, leaving) = (Connect("here"), Connect("here"));
+        await SubscribeAsync(staying, 0, "prod");
+        for (var i = 0; i < 30; i++)
+        {
+            await _centre.ReleaseAsync($"orders/prod@host=h{i}", "a=2\n");
+        }
+
+        for (var i = 0; i < 30; i++)
+        {
+            _centre.Hub.Subscribe(
+                leaving,
+                _centre.Store,
+                i,
+                ConfigCentre.Key("orders", "prod", $"host=h{i}"),
+                "",
+                null
+            );
+        }
+
+        await _centre.Hub.RemoveAsync(leaving);
+
+        Assert.InRange(staying.Subscriptions[0].Entry.Family.ViewCapacity, 1, 12);
+    }
+
+    [Fact]
     public async Task Refusals_count_while_they_wait_for_their_client()
     {
         await _centre.ReleaseAsync("orders/default", "a=1\n");

@@ -35,6 +35,8 @@ internal sealed class ViewFamily
 
     public int ViewCount => _entries.Count;
 
+    internal int ViewCapacity => _entries.Capacity;
+
     /// <summary>
     /// True if there was a release since the views were resolved, and the watch on the store has not reported it yet.
     /// </summary>
@@ -78,11 +80,10 @@ internal sealed class ViewFamily
 
     public void Leave(ViewSubscription subscription)
     {
-        subscription.Entry.Subscribers.Remove(subscription);
+        subscription.Entry.Remove(subscription);
         if (subscription.Entry.Subscribers.Count == 0)
         {
-            _entries.Remove(subscription.Entry.Key.Labels);
-            subscription.Entry.Memory?.End();
+            Drop(subscription.Entry);
         }
     }
 
@@ -151,9 +152,15 @@ internal sealed class ViewFamily
 
     private void GiveUp(ViewEntry entry)
     {
-        _entries.Remove(entry.Key.Labels);
-        entry.Memory?.End();
+        Drop(entry);
         entry.Subscribers.ToList().ForEach(Dismiss);
+    }
+
+    private void Drop(ViewEntry entry)
+    {
+        _entries.Remove(entry.Key.Labels);
+        _entries.Shrink();
+        entry.Memory?.End();
     }
 
     private List<ViewSubscription> Divide(ConfigState state, RefreshTime time)
@@ -202,6 +209,7 @@ internal sealed class ViewFamily
             }
         }
 
+        _entries.Shrink();
         before.ForEach(static one => one.Value.Memory?.End());
         return [.. _entries.Values.SelectMany(static entry => entry.Subscribers)];
     }
@@ -209,7 +217,7 @@ internal sealed class ViewFamily
     /// <summary>The client keeps its settings, and connects again until there is room.</summary>
     private static void Dismiss(ViewSubscription subscription)
     {
-        subscription.Entry.Subscribers.Remove(subscription);
+        subscription.Entry.Remove(subscription);
         subscription.End();
         subscription.Connection.Remove(subscription);
         subscription.Connection.CloseForMemory();
@@ -267,6 +275,16 @@ internal sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView pu
 
     /// <summary>Guarded by the hub's lock.</summary>
     public HashSet<ViewSubscription> Subscribers { get; } = [];
+
+    /// <summary>The set shrinks too. One subscriber would otherwise keep the uncounted places of thousands.</summary>
+    public void Remove(ViewSubscription subscription)
+    {
+        Subscribers.Remove(subscription);
+        if (Subscribers.Capacity > (4L * Subscribers.Count) + 8)
+        {
+            Subscribers.TrimExcess(2 * Subscribers.Count);
+        }
+    }
 
     /// <summary>Resolves the view again. False if there is no memory or time for the new one.</summary>
     public bool TryRefresh(ConfigState state, RefreshTime time)
