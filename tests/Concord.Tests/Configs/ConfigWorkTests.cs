@@ -293,6 +293,37 @@ public sealed class ConfigWorkTests
     }
 
     [Fact]
+    public async Task The_index_of_imports_does_not_grow_with_their_releases()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/default", "a=1\n");
+        var index = new ImportIndex();
+        for (var i = 0; i < 60; i++)
+        {
+            await centre.PutAsync($"a{i % 3}/prod/imports", ConfigFormat.Text, $"shared # {i}");
+            await centre.PublishAsync($"a{i % 3}/prod");
+            Assert.Empty(index.Candidates(centre.Store.State(), "other"));
+        }
+
+        Assert.InRange(index.Count, 3, 12);
+        Assert.Equal(3, index.Candidates(centre.Store.State(), "shared").Count);
+    }
+
+    [Theory]
+    [InlineData("ini")]
+    [InlineData("env")]
+    public void An_edit_of_lines_gives_way_for_each_key(string format)
+    {
+        var document = new ConfigDocument(Enum.Parse<ConfigFormat>(format, ignoreCase: true), "a=1\n");
+        var set = Enumerable.Range(0, 100).ToDictionary(static i => $"k{i}", static _ => "1");
+        var steps = 0;
+
+        LongWork.Run(() => DocumentEditor.Edit(document, "app", set, []), () => steps++);
+
+        Assert.InRange(steps, set.Count, int.MaxValue);
+    }
+
+    [Fact]
     public async Task The_authors_of_drafts_count_for_a_release()
     {
         await using var centre = new ConfigCentre();

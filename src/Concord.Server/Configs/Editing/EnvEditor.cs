@@ -17,6 +17,7 @@ internal static partial class EnvEditor
             text,
             set.Select(pair =>
             {
+                LongWork.Step();
                 var name = KeyText.Normalise(pair.Key);
                 return
                     lines.FirstOrDefault(line =>

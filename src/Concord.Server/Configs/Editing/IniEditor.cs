@@ -16,6 +16,7 @@ internal static class IniEditor
         var made = new HashSet<string>(KeyText.Identity);
         foreach (var (key, value) in set)
         {
+            LongWork.Step();
             if (value.AsSpan().ContainsAny('\r', '\n'))
             {
                 throw DocumentEditor.CannotEdit(

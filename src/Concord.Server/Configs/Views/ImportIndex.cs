@@ -23,6 +23,18 @@ internal sealed class ImportIndex
     /// <summary>The revision that wrote this release. It shows whether the store is still the same one.</summary>
     private long _revision;
 
+    /// <summary>The entries for all applications together.</summary>
+    internal int Count
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _importing?.Values.Sum(static lists => lists.Count) ?? 0;
+            }
+        }
+    }
+
     /// <summary>Lists of imports that name an application, or did so earlier. The caller checks each.</summary>
     /// <param name="state">The state without planned changes.</param>
     public IReadOnlyCollection<ConfigPath> Candidates(ConfigState state, string application)
@@ -69,7 +81,7 @@ internal sealed class ImportIndex
     }
 
     /// <summary>
-    /// Nothing is removed: a list that no longer names an application is found and checked, which costs little.
+    /// A list that no longer names an application stays. It is found and checked, which costs little.
     /// </summary>
     private static void Add(
         Dictionary<string, List<ConfigPath>> importing,
@@ -83,9 +95,41 @@ internal sealed class ImportIndex
             {
                 foreach (var import in state.Imports(head))
                 {
-                    (CollectionsMarshal.GetValueRefOrAddDefault(importing, import.Application, out _) ??= []).Add(list);
+                    Add(CollectionsMarshal.GetValueRefOrAddDefault(importing, import.Application, out _) ??= [], list);
                 }
             }
         }
     }
+
+    /// <summary>
+    /// Drops the repetitions before the entries get more room. They would otherwise grow with each release of a list,
+    /// until the imported application has a release itself.
+    /// </summary>
+    private static void Add(List<ConfigPath> lists, ConfigPath list)
+    {
+        if (lists.Count == lists.Capacity && lists.Count > 0)
+        {
+            // A set would need more memory than the entries.
+            var paths = CollectionsMarshal.AsSpan(lists);
+            paths.Sort(ByScope);
+            var kept = 1;
+            foreach (var path in paths[1..])
+            {
+                if (!path.Equals(paths[kept - 1]))
+                {
+                    paths[kept++] = path;
+                }
+            }
+
+            lists.RemoveRange(kept, lists.Count - kept);
+            lists.EnsureCapacity(2 * kept);
+        }
+
+        lists.Add(list);
+    }
+
+    private static int ByScope(ConfigPath left, ConfigPath right) =>
+        left.Application == right.Application
+            ? string.CompareOrdinal(left.Environment, right.Environment)
+            : string.CompareOrdinal(left.Application, right.Application);
 }
