@@ -48,6 +48,9 @@ internal sealed class RedisConnection : IDisposable
     /// <summary>The client has signed in, or it has sent a command and access is not checked.</summary>
     private bool _isKnown;
 
+    /// <summary>What the session held when it was last counted.</summary>
+    private long _countedBytes;
+
     private RedisConnection(ConnectionContext connection, RedisPort redisPort)
     {
         (_connection, _redisPort, _input) = (connection, redisPort, connection.Transport.Input);
@@ -149,7 +152,9 @@ internal sealed class RedisConnection : IDisposable
                 commands.Append(piece);
                 while (!_session.IsOver && !_outbox.IsOver && commands.TryRead())
                 {
-                    if (commands.Count > FewArguments && !TryHold(commands))
+                    // One piece can hold a whole transaction. Its commands take twenty times their size while it waits.
+                    var hasGrown = _session.HeldBytes > _countedBytes + CallMemory.BytesPerCall;
+                    if ((hasGrown || commands.Count > FewArguments) && !TryHold(commands))
                     {
                         return false;
                     }
@@ -176,7 +181,8 @@ internal sealed class RedisConnection : IDisposable
     /// <summary>Counts what the client has sent. Without room, it writes the refusal and returns false.</summary>
     private bool TryHold(CommandReader commands)
     {
-        if (_share.TryHold(commands.Held + ((long)ArgumentBytes * commands.Count) + _session.HeldBytes))
+        _countedBytes = _session.HeldBytes;
+        if (_share.TryHold(commands.Held + ((long)ArgumentBytes * commands.Count) + _countedBytes))
         {
             return true;
         }

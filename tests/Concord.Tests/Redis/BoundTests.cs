@@ -232,6 +232,25 @@ public sealed class BoundTests
     }
 
     [Fact]
+    public async Task A_transaction_that_arrives_at_once_is_counted_before_it_runs()
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        memory.Give("others", 100_000 - memory.Most);
+        using var client = await server.ConnectAsync();
+
+        await client.SendAsync($"MULTI\n{string.Concat(Enumerable.Repeat("PING\n", 780))}EXEC\n");
+
+        var answer = await client.ReadAsync();
+        while (answer.StartsWith('+'))
+        {
+            answer = await client.ReadAsync();
+        }
+
+        Assert.StartsWith($"-{RedisSession.NoMemory}", answer, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Short_subscriptions_count_with_their_objects()
     {
         var subscriptions = new Subscriptions();

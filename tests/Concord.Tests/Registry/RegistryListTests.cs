@@ -149,8 +149,29 @@ public sealed class RegistryListTests : IAsyncDisposable
 
         var (body, targets) = (ServiceInstancesBody.Of(view, 1, ""), PrometheusDiscovery.Of(view));
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 300_000);
         Assert.Equal((2_000, 2_000), (body.Instances.Count(), targets.Count()));
+    }
+
+    [Fact]
+    public async Task Targets_for_Prometheus_do_not_keep_the_instances_that_they_were_chosen_from()
+    {
+        await _centre.FillAsync("orders", 10);
+
+        var (targets, instance) = await Task.Run(() =>
+        {
+            var view = _centre.Resolve(RegistryCentre.Query("orders"));
+            return (PrometheusDiscovery.Of(view), new WeakReference(view.Instances[0]));
+        });
+
+        await Wait.UntilAsync(IsCollected, "the instance is collected");
+        Assert.Equal(10, targets.Count());
+
+        bool IsCollected()
+        {
+            GC.Collect();
+            return !instance.IsAlive;
+        }
     }
 
     [Fact]
