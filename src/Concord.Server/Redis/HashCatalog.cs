@@ -120,7 +120,8 @@ internal sealed class HashCatalog(ConfigStore store, HashNames names, ServerOpti
     /// <summary>A view exists if it has settings, and not only imported ones.</summary>
     public static bool Exists(ResolvedView view) => view.Settings.Count > 0 && HasOwn(view.Key, view.Layers);
 
-    private static bool HasOwn(ViewKey key, ViewLayers layers) =>
+    /// <summary>False if the view cannot exist, so it need not be resolved.</summary>
+    public static bool HasOwn(ViewKey key, ViewLayers layers) =>
         layers.Layers.Any(layer =>
             layer.Head.Path.Application == key.Application && key.Names.Contains(layer.Head.Path.Name)
         );

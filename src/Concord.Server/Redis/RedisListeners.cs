@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Server.Configs;
+using Concord.Server.Configs.Push;
 
 namespace Concord.Server.Redis;
 
@@ -24,7 +25,8 @@ internal sealed class RedisListeners
 
     public bool IsEmpty => _sessions.IsEmpty;
 
-    public void Tell(ReleaseChanges changes, AuthState auth)
+    /// <param name="time">Clients choose their keys and patterns, and all other clients wait meanwhile.</param>
+    public void Tell(ReleaseChanges changes, AuthState auth, RefreshTime time)
     {
         foreach (var (session, _) in _sessions)
         {
@@ -33,43 +35,25 @@ internal sealed class RedisListeners
                 continue;
             }
 
-            var notices = new List<Notice>();
-            if (!session.Subscriptions.Tell(changes, MayKnow, notices))
+            // All clients share this list, so its time counts for no address.
+            if (session.Subscriptions.NeedsAllKeys || session.Tracking.Flags.HasFlag(TrackingFlags.Broadcast))
             {
-                session.Outbox.End();
-                continue;
+                _ = changes.All;
             }
 
-            if (notices.Count > 0)
+            if (!time.TryRun(new(session.Port.Memory, session.Address), () => Tell(session, changes, rights)))
             {
-                session.Outbox.Post(notices);
+                TellMissed(session);
             }
-
-            if (session.Tracking.TakeOld(changes, MayKnow) is { Count: > 0 } old)
-            {
-                session.TellOld(old);
-            }
-
-            bool MayKnow(KeyChange change) => change.Sources.All(rights.MayRead);
         }
     }
 
-    /// <summary>
-    /// Clients may have missed releases. All their copies are invalidated. Clients that have subscribed to channels are
-    /// disconnected, because they read again after every lost connection.
-    /// </summary>
+    /// <summary>Clients may have missed releases.</summary>
     public void TellAll()
     {
         foreach (var (session, _) in _sessions)
         {
-            if (session.Subscriptions.Count > 0)
-            {
-                session.Outbox.End();
-            }
-            else
-            {
-                session.ForgetCopies();
-            }
+            TellMissed(session);
         }
     }
 
@@ -85,6 +69,44 @@ internal sealed class RedisListeners
             {
                 session.ForgetCopies();
             }
+        }
+    }
+
+    private static void Tell(RedisSession session, ReleaseChanges changes, ConfigRights rights)
+    {
+        var notices = new List<Notice>();
+        if (!session.Subscriptions.Tell(changes, MayKnow, notices))
+        {
+            session.Outbox.End();
+            return;
+        }
+
+        if (notices.Count > 0)
+        {
+            session.Outbox.Post(notices);
+        }
+
+        if (session.Tracking.TakeOld(changes, MayKnow) is { Count: > 0 } old)
+        {
+            session.TellOld(old);
+        }
+
+        bool MayKnow(KeyChange change) => change.Sources.All(rights.MayRead);
+    }
+
+    /// <summary>
+    /// Invalidates all copies of the client. A client that has subscribed to channels is disconnected, because it reads
+    /// again after every lost connection.
+    /// </summary>
+    private static void TellMissed(RedisSession session)
+    {
+        if (session.Subscriptions.Count > 0)
+        {
+            session.Outbox.End();
+        }
+        else
+        {
+            session.ForgetCopies();
         }
     }
 

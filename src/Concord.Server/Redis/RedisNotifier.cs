@@ -50,7 +50,11 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
                 // may have read a value that the next release undoes.
                 foreach (var heads in events.Changes.GroupBy(static head => head.ModRevision))
                 {
-                    redisPort.Listeners.Tell(new(store.State(), [.. heads], redisPort.Names), store.View().Auth);
+                    redisPort.Listeners.Tell(
+                        new(store.State(), [.. heads], redisPort.Names),
+                        store.View().Auth,
+                        new(redisPort.Time)
+                    );
                 }
 
                 break;

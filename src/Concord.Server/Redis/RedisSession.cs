@@ -68,6 +68,8 @@ internal sealed class RedisSession(
 
     public Caller? Caller => caller.Current;
 
+    public string Address => caller.Address;
+
     /// <summary>In the version that the client speaks now.</summary>
     public ReplyWriter Reply => new(output, IsVersion3);
 

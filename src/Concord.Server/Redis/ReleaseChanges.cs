@@ -44,7 +44,9 @@ internal sealed class ReleaseChanges
     /// The changes by the layers before and after. Any number of environments may have the same defaults.
     /// </summary>
     private readonly Dictionary<string, KeyChange?> _ofLayers = new(StringComparer.Ordinal);
-    private readonly Lazy<IReadOnlyList<(byte[] Key, KeyChange Change)>> _listed;
+
+    /// <summary>A lazy value would keep the failure of a client whose time is used up.</summary>
+    private IReadOnlyList<(byte[] Key, KeyChange Change)>? _listed;
 
     /// <param name="state">A state that contains the releases, and maybe later ones.</param>
     /// <param name="heads">The heads that the releases have written.</param>
@@ -60,7 +62,6 @@ internal sealed class ReleaseChanges
         _after = state.After(_last);
         var own = _paths.Select(static path => path.Application).ToHashSet();
         _applications = [.. own, .. Importing(_after), .. Importing(_before)];
-        _listed = new(() => [.. Listed()]);
 
         IEnumerable<string> Importing(ConfigState? at) =>
             at is null ? [] : own.SelectMany(at.Importing).Select(static head => head.Path.Application);
@@ -70,7 +71,7 @@ internal sealed class ReleaseChanges
     /// Every listed key that has changed. Other names of a key, such as <c>Orders</c>, are found by <see
     /// cref="Of(ReadOnlySpan{byte})"/>.
     /// </summary>
-    public IReadOnlyList<(byte[] Key, KeyChange Change)> All => _listed.Value;
+    public IReadOnlyList<(byte[] Key, KeyChange Change)> All => _listed ??= [.. Listed()];
 
     /// <summary>Null if the key is as it was.</summary>
     public KeyChange? Of(ReadOnlySpan<byte> key) => _names.Parse(key) is { } name ? Of(name) : null;
@@ -83,6 +84,7 @@ internal sealed class ReleaseChanges
     {
         if (!_known.TryGetValue(key.Text, out var change))
         {
+            LongWork.Step();
             try
             {
                 change = Compare(key);
@@ -118,9 +120,15 @@ internal sealed class ReleaseChanges
         {
             var own = _paths.Where(path => newer.Scopes.Contains(new(path.Application, path.Environment)));
             return new(
-                HashCatalog.Exists(ResolvedView.Of(_after, At(key, _last))),
+                HashCatalog.HasOwn(key, newer) && HashCatalog.Exists(ResolvedView.Of(_after, At(key, _last))),
                 own.Concat(newer.Layers.Select(static layer => layer.Head.Path)).ToHashSet()
             );
+        }
+
+        // Clients may name any number of configurations that do not exist. Each would resolve the imports again.
+        if (!HashCatalog.HasOwn(key, newer) && (older is null || !HashCatalog.HasOwn(key, older)))
+        {
+            return null;
         }
 
         var text = $"{(older is null ? "" : HashCatalog.TextOf(key, older))}>{HashCatalog.TextOf(key, newer)}";

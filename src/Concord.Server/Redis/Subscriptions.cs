@@ -52,6 +52,18 @@ internal sealed class Subscriptions
         }
     }
 
+    /// <summary>The client has a pattern or a channel of events, so any changed key may concern it.</summary>
+    public bool NeedsAllKeys
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _patterns.Count > 0 || _channels.Any(static channel => channel.AsSpan().StartsWith(KeyEvent));
+            }
+        }
+    }
+
     /// <summary>The memory of the names. Their tables keep their size when names are removed.</summary>
     public int Bytes =>
         Volatile.Read(ref _nameBytes)

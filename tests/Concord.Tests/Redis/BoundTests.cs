@@ -442,6 +442,56 @@ public sealed class BoundTests
             session.RunAsync(new(arguments.Select(Encoding.UTF8.GetBytes).ToArray()));
     }
 
+    [Fact]
+    public async Task Channels_of_configurations_that_do_not_exist_resolve_no_imports()
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        await server.ReleaseAsync(
+            "shared/default",
+            string.Join('\n', Enumerable.Range(0, 5000).Select(static i => $"k{i}=1"))
+        );
+        await server.ReleaseAsync("orders/default/imports", "shared", ConfigFormat.Text);
+        var changes = AllChanges(server);
+        Assert.Null(changes.Of("orders/default/first"u8));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.Null(changes.Of("orders/default/second"u8));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+    }
+
+    [Fact]
+    public async Task Subscribers_of_an_address_whose_time_is_used_up_are_disconnected()
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        await server.ReleaseAsync("orders/default", "a=1");
+        var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
+        var (clock, listeners) = (new FakeTimeProvider(), new RedisListeners());
+        var (slow, other) = (Subscriber("slow"), Subscriber("other"));
+        var time = new Concord.Server.Configs.Push.RefreshTime(clock);
+        time.TryRun(new(redisPort.Memory, "slow"), () => clock.Advance(TimeSpan.FromMinutes(1)));
+
+        listeners.Tell(AllChanges(server), redisPort.View().Auth, time);
+
+        Assert.Equal((true, false, true), (slow.IsOver, other.IsOver, other.HasNotices));
+
+        Outbox Subscriber(string address)
+        {
+            var pipe = new Pipe();
+            var outbox = new Outbox(pipe.Reader, pipe.Writer, clock);
+            var session = new RedisSession(
+                redisPort,
+                new(redisPort.Callers, address, null),
+                outbox,
+                pipe.Writer,
+                default
+            );
+            session.Subscriptions.Change("__keyspace@0__:orders"u8.ToArray(), isPattern: false, begins: true);
+            listeners.Set(session, listens: true);
+            return outbox;
+        }
+    }
+
     /// <summary>A slow client must not keep the state that its transaction reads for as long as it likes.</summary>
     [Fact]
     public async Task A_transaction_whose_answers_are_taken_too_slowly_is_ended()
@@ -484,5 +534,12 @@ public sealed class BoundTests
 
         ValueTask AskAsync(params string[] arguments) =>
             session.RunAsync(new(arguments.Select(Encoding.UTF8.GetBytes).ToArray()));
+    }
+
+    private static ReleaseChanges AllChanges(RedisPortServer server)
+    {
+        var state = server.Server.Services.GetRequiredService<ConfigStore>().State();
+        Assert.Equal(StoreError.None, state.Store.Range(new(ConfigKeys.AllHeads), out var heads));
+        return new(state, heads!.Items, server.Server.Services.GetRequiredService<RedisPort>().Names);
     }
 }
