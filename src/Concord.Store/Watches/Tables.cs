@@ -15,6 +15,14 @@ public static class Tables
         }
     }
 
+    public static void Shrink<T>(this HashSet<T> set)
+    {
+        if (IsSparse(set.Count, set.Capacity))
+        {
+            set.TrimExcess(2 * set.Count);
+        }
+    }
+
     internal static void Shrink<T>(this List<T> list)
     {
         if (IsSparse(list.Count, list.Capacity))

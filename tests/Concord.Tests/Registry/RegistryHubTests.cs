@@ -188,6 +188,18 @@ public sealed class RegistryHubTests : IAsyncDisposable
     }
 
     [Fact]
+    public void A_view_keeps_no_places_for_followers_that_have_left()
+    {
+        var signals = Enumerable.Range(0, 1000).Select(static _ => new FollowerSignal()).ToList();
+        var entry = signals.ConvertAll(signal => _centre.Hub.Join(RegistryCentre.Query("orders"), signal, null))[0];
+
+        signals[1..].ForEach(signal => _centre.Hub.Leave(entry, signal));
+
+        Assert.Single(entry.Followers);
+        Assert.InRange(entry.Followers.Capacity, 1, 12);
+    }
+
+    [Fact]
     public async Task A_view_that_grows_beyond_the_memory_of_calls_ends()
     {
         var memory = new CallMemory(50_000);

@@ -280,10 +280,7 @@ internal sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView pu
     public void Remove(ViewSubscription subscription)
     {
         Subscribers.Remove(subscription);
-        if (Subscribers.Capacity > (4L * Subscribers.Count) + 8)
-        {
-            Subscribers.TrimExcess(2 * Subscribers.Count);
-        }
+        Subscribers.Shrink();
     }
 
     /// <summary>Resolves the view again. False if there is no memory or time for the new one.</summary>

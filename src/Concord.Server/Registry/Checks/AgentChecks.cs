@@ -245,6 +245,7 @@ internal sealed class AgentCheckIndex
             if (before?.Node is { } old && old != now?.Node && _hosts.TryGetValue(old, out var left))
             {
                 left.Instances.Remove((service, id));
+                left.Instances.Shrink();
                 Tell(old, left);
             }
 

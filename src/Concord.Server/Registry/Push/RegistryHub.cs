@@ -137,11 +137,9 @@ internal sealed class RegistryHub : IDisposable
     {
         lock (_lock)
         {
-            if (
-                entry.Followers.Remove(signal)
-                && entry.Followers.Count == 0
-                && _entries.GetValueOrDefault(entry.Query) == entry
-            )
+            var wasThere = entry.Followers.Remove(signal);
+            entry.Followers.Shrink();
+            if (wasThere && entry.Followers.Count == 0 && _entries.GetValueOrDefault(entry.Query) == entry)
             {
                 _entries.Remove(entry.Query);
                 entry.End();
