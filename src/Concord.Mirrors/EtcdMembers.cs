@@ -18,6 +18,12 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
     /// </summary>
     private static readonly TimeSpan ReconnectMax = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>
+    /// A member is pinged after it was silent for this many timeouts, and has as long to answer. Otherwise the
+    /// connection to a frozen member would keep each call that it could not send. etcd wants 5 seconds between pings.
+    /// </summary>
+    private const int SilentTimeLimits = 4;
+
     /// <summary>There is one channel for each member. A channel connects when it is first used.</summary>
     private readonly GrpcChannel[] _channels =
     [
@@ -30,7 +36,14 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
                     InitialReconnectBackoff = ReconnectMax,
                     MaxReconnectBackoff = ReconnectMax,
                     // Like the client, it ignores the host's web proxy, which cannot pass HTTP/2 without TLS.
-                    HttpHandler = new SocketsHttpHandler { UseProxy = false, EnableMultipleHttp2Connections = true },
+                    HttpHandler = new SocketsHttpHandler
+                    {
+                        UseProxy = false,
+                        EnableMultipleHttp2Connections = true,
+                        KeepAlivePingDelay = timeLimit * SilentTimeLimits,
+                        KeepAlivePingTimeout = timeLimit * SilentTimeLimits,
+                        KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
+                    },
                     DisposeHttpClient = true,
                 }
             )

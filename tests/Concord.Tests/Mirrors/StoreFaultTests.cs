@@ -1,6 +1,10 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Concord.Mirrors;
 using Concord.Resp;
+using Concord.Tests.Client;
+using Grpc.Core;
 using Grpc.Net.Client;
 
 namespace Concord.Tests.Mirrors;
@@ -61,6 +65,40 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
 
         var refused = await Assert.ThrowsAsync<MirrorException>(() => whole.ReadAsync(default));
         Assert.Contains("Choose another --key", refused.Remedy, StringComparison.Ordinal);
+    }
+
+    /// <summary>The connection would keep each call that it cannot send.</summary>
+    [Fact]
+    public async Task The_connection_to_a_frozen_etcd_is_closed()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        using var frozen = new TcpListener(IPAddress.Loopback, 0);
+        frozen.Start();
+        var address = new EtcdAddress([("127.0.0.1", ((IPEndPoint)frozen.LocalEndpoint).Port)], false, "", "");
+        using var members = new EtcdMembers(address, TimeSpan.FromMilliseconds(250), answerBytesMax: null);
+        var closed = ReadToEndAsync();
+
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await Assert.ThrowsAsync<RpcException>(() =>
+                    members.RunAsync(async (keys, options) => await keys.RangeAsync(new(), options), true, cancellation)
+                );
+                return closed.IsCompleted;
+            },
+            "the connection is closed"
+        );
+
+        async Task ReadToEndAsync()
+        {
+            using var connection = await frozen.AcceptTcpClientAsync(cancellation);
+            await connection
+                .GetStream()
+                .CopyToAsync(Stream.Null, cancellation)
+                .ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                );
+        }
     }
 
     [Fact]
