@@ -91,6 +91,7 @@ internal sealed class ExpirySweeper(
             _lastScan = null;
             _book.Clear(Clock);
             _reported.Clear();
+            _refused.Clear();
             _unknown.Clear();
             return;
         }
