@@ -20,6 +20,9 @@ internal sealed class GlobalValues(RegionDirectory regions, IStore store)
     /// </summary>
     private const int CountMax = 1_000;
 
+    /// <summary>The values that this server is writing.</summary>
+    private readonly HashSet<Room> _coming = [];
+
     /// <summary>What this region knows about them.</summary>
     public KnownValues Known { get; } = new(store);
 
@@ -30,21 +33,39 @@ internal sealed class GlobalValues(RegionDirectory regions, IStore store)
     /// Refuses a value that makes all of them too large. A new leader reads all values from all regions at once, and
     /// each answer is in memory several times. If that ended it, the next leader would end in the same way.
     /// </summary>
+    /// <returns>Room that counts until it is disposed, so that concurrent changes see each other.</returns>
     /// <exception cref="RegionRefusalException">There is no room.</exception>
-    public void RequireRoom(string key, int bytes)
+    public IDisposable RequireRoom(string key, int bytes)
     {
-        var view = store.View;
-        var growth = bytes - KnownValues.Get(view, key).Data.Length;
-        var most = MemoryBytes / 8 / Math.Max(3, regions.List.Regions.Count);
-        if (
-            growth > 0
-            && growth + KnownValues.Names(view).Sum(name => (long)KnownValues.Get(view, name).Data.Length) > most
-        )
+        lock (_coming)
         {
-            throw new RegionRefusalException(
-                $"The shared values together would have more than {most} bytes, which is the limit for the memory of "
-                    + "this server. Make other values smaller, or give the servers of all regions more memory."
-            );
+            var view = store.View;
+            var sizes = KnownValues
+                .Names(view)
+                .ToDictionary(name => name, name => (long)KnownValues.Get(view, name).Data.Length);
+            foreach (var other in _coming)
+            {
+                sizes[other.Key] = Math.Max(other.Bytes, sizes.GetValueOrDefault(other.Key));
+            }
+
+            if (!sizes.TryGetValue(key, out var before) && sizes.Count >= CountMax)
+            {
+                throw TooMany();
+            }
+
+            var growth = bytes - before;
+            var most = MemoryBytes / 8 / Math.Max(3, regions.List.Regions.Count);
+            if (growth > 0 && growth + sizes.Values.Sum() > most)
+            {
+                throw new RegionRefusalException(
+                    $"The shared values together would have more than {most} bytes, which is the limit for the memory "
+                        + "of this server. Make other values smaller, or give the servers of all regions more memory."
+                );
+            }
+
+            var room = new Room(this, key, bytes);
+            _coming.Add(room);
+            return room;
         }
     }
 
@@ -71,14 +92,13 @@ internal sealed class GlobalValues(RegionDirectory regions, IStore store)
 
         if (KnownValues.Get(view, key).Version == 0 && KnownValues.Count(view) >= CountMax)
         {
-            throw new RegionRefusalException(
-                $"The regions share {CountMax} values already, and that is the limit. "
-                    + $"Use one of them, or put several settings into one value."
-            );
+            throw TooMany();
         }
 
         var group = regions.Group ?? throw new RegionsChangedException();
-        var changed = await group.ChangeAsync(key, change, cancellation).ConfigureAwait(false);
+        var changed = await group
+            .ChangeAsync(key, change, cancellation, looksFirst: true, SizeOf(key))
+            .ConfigureAwait(false);
         try
         {
             await Known.LearnAsync(key, changed.Value, group.List.Number, cancellation).ConfigureAwait(false);
@@ -89,5 +109,39 @@ internal sealed class GlobalValues(RegionDirectory regions, IStore store)
         }
 
         return changed;
+    }
+
+    /// <summary>The largest size that a value has or is about to get.</summary>
+    private int SizeOf(string key)
+    {
+        lock (_coming)
+        {
+            return _coming
+                .Where(one => one.Key == key)
+                .Select(static one => one.Bytes)
+                .Append(Known.Get(key).Data.Length)
+                .Max();
+        }
+    }
+
+    private static RegionRefusalException TooMany() =>
+        new(
+            $"The regions share {CountMax} values already, and that is the limit. "
+                + $"Use one of them, or put several settings into one value."
+        );
+
+    private sealed class Room(GlobalValues values, string key, int bytes) : IDisposable
+    {
+        public string Key => key;
+
+        public int Bytes => bytes;
+
+        public void Dispose()
+        {
+            lock (values._coming)
+            {
+                values._coming.Remove(this);
+            }
+        }
     }
 }

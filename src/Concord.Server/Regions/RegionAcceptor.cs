@@ -55,13 +55,7 @@ internal static class RegionAcceptor
         while (true)
         {
             var result = await store.RunAsync(step, cancellation).ConfigureAwait(false);
-            if (!number.AsSpan().SequenceEqual(result.Values[0]))
-            {
-                throw RegionEpoch.Parse(result.Values[0]).Region == region.Id
-                    ? new RegionsChangedException()
-                    : RegionMover.WrongCluster(region);
-            }
-
+            RequireNumber(region, number, result.Values[0]);
             if (result.Values[1] is not { } lastPromised || result.Values[2] is not { } lastAccepted)
             {
                 // A condition on a missing key is never true.
@@ -100,6 +94,23 @@ internal static class RegionAcceptor
         }
     }
 
+    /// <summary>Whether the region has got any request for this name. The question stores nothing.</summary>
+    /// <inheritdoc cref="AskAsync"/>
+    public static async Task<bool> IsUsedAsync(
+        Region region,
+        IRegionStore store,
+        string key,
+        long list,
+        CancellationToken cancellation
+    )
+    {
+        var result = await store
+            .RunAsync(new([], [RegionKeys.Number, RegionKeys.Promised(list) + key], []), cancellation)
+            .ConfigureAwait(false);
+        RequireNumber(region, new RegionEpoch(list, region.Id, IsStopped: false).Encode(), result.Values[0]);
+        return result.Values[1] is not null;
+    }
+
     /// <summary>What an acceptor has accepted: the ballot, the version and the value.</summary>
     public static (Ballot Ballot, RegisterValue Value) Decode(byte[] stored) =>
         stored.Length < Ballot.Bytes + sizeof(long)
@@ -119,6 +130,16 @@ internal static class RegionAcceptor
         BinaryPrimitives.WriteInt64BigEndian(stored.AsSpan(Ballot.Bytes), value.Version);
         value.Data.CopyTo(stored.AsMemory(Ballot.Bytes + sizeof(long)));
         return stored;
+    }
+
+    private static void RequireNumber(Region region, byte[] expected, byte[]? found)
+    {
+        if (!expected.AsSpan().SequenceEqual(found))
+        {
+            throw RegionEpoch.Parse(found).Region == region.Id
+                ? new RegionsChangedException()
+                : RegionMover.WrongCluster(region);
+        }
     }
 
     private static byte[] Bytes(Ballot ballot)

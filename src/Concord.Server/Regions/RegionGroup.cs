@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Threading.Channels;
+using System.Threading.RateLimiting;
 using Concord.Paxos;
+using Concord.Server.Settings;
 
 namespace Concord.Server.Regions;
 
@@ -27,8 +29,16 @@ internal sealed class RegionGroup : IDisposable
 
     private readonly Dictionary<string, KeptProposer> _proposers = new(StringComparer.Ordinal);
 
-    public RegionGroup(RegionList list, Func<Region, IRegionStore> open)
+    /// <summary>
+    /// The kibibytes of the values in progress. Each is in memory about ten times, because all regions get a copy.
+    /// </summary>
+    private readonly ConcurrencyLimiter _travelling;
+    private readonly int _travellingMax;
+
+    public RegionGroup(RegionList list, Func<Region, IRegionStore> open, long? memoryBytes = null)
     {
+        _travellingMax = (int)Math.Clamp((memoryBytes ?? ProcessLimits.MemoryBytes) / 128 >> 10, 1, 1 << 20);
+        _travelling = new(new() { PermitLimit = _travellingMax, QueueLimit = int.MaxValue });
         List = list;
         Stores = [.. list.Regions.Select(open)];
     }
@@ -48,25 +58,35 @@ internal sealed class RegionGroup : IDisposable
     /// Changes a value. The function gets the present one, and returns the new content or null to keep it. It may be
     /// called several times, but the change happens at most once.
     /// </summary>
+    /// <param name="looksFirst">Nothing is stored for an unused name until a majority has answered and the function
+    /// has a value for it. Callers can ask for any number of names, and the regions would keep them for ever.</param>
+    /// <param name="bytes">The size of the present or the new value, whichever is larger.</param>
     /// <exception cref="NoMajorityException">No majority has answered. The message says whether the change may have
     /// happened.</exception>
     /// <exception cref="RegionsChangedException">The regions are being changed. Nothing has happened.</exception>
     public async Task<GlobalChange> ChangeAsync(
         string key,
         Func<RegisterValue, byte[]?> change,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        bool looksFirst = false,
+        int bytes = 0
     )
     {
         var kept = Take(key);
         try
         {
-            var changed = await ChangeAsync(kept, key, change, cancellation).ConfigureAwait(false);
-            if (changed.Value.Version > 0)
+            await kept.Turn.WaitAsync(cancellation).ConfigureAwait(false);
+            try
             {
-                kept.HasValue = true;
+                using var room = await RoomAsync(bytes, cancellation).ConfigureAwait(false);
+                var changed = await ChangeAsync(kept, key, change, looksFirst, cancellation).ConfigureAwait(false);
+                kept.HasValue |= changed.Value.Version > 0;
+                return changed;
             }
-
-            return changed;
+            finally
+            {
+                kept.Turn.Release();
+            }
         }
         finally
         {
@@ -76,6 +96,7 @@ internal sealed class RegionGroup : IDisposable
 
     public void Dispose()
     {
+        _travelling.Dispose();
         foreach (var store in Stores)
         {
             store.Dispose();
@@ -86,11 +107,11 @@ internal sealed class RegionGroup : IDisposable
         KeptProposer kept,
         string key,
         Func<RegisterValue, byte[]?> change,
+        bool looksFirst,
         CancellationToken cancellation
     )
     {
-        var (turn, proposer) = (kept.Turn, kept.Proposer);
-        await turn.WaitAsync(cancellation).ConfigureAwait(false);
+        var proposer = kept.Proposer;
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeLimit.CancelAfter(TimeLimit);
         var id = RandomId();
@@ -105,10 +126,26 @@ internal sealed class RegionGroup : IDisposable
             {
                 var known = Known(key);
                 proposer.Observe(known.Promised, known.Version);
-                var result = await RunAsync(proposer, key, Once, problems, timeLimit.Token).ConfigureAwait(false);
-                if (result.Outcome == ChangeOutcome.Done)
+                looksFirst &= !kept.HasValue && known == default;
+                if (
+                    looksFirst
+                    && await IsUnusedAsync(key, problems, timeLimit.Token).ConfigureAwait(false) is { } isUnused
+                )
                 {
-                    return new(happened ?? ChangeIdHistory.Content(result.Value), hasChanged);
+                    looksFirst = false;
+                    if (isUnused && change(default) is null)
+                    {
+                        return default;
+                    }
+                }
+
+                if (!looksFirst)
+                {
+                    var result = await RunAsync(proposer, key, Once, problems, timeLimit.Token).ConfigureAwait(false);
+                    if (result.Outcome == ChangeOutcome.Done)
+                    {
+                        return new(happened ?? ChangeIdHistory.Content(result.Value), hasChanged);
+                    }
                 }
 
                 var pause = PauseMilliseconds << Math.Min(attempt, 6);
@@ -150,9 +187,27 @@ internal sealed class RegionGroup : IDisposable
         {
             throw Unknown(true, problems);
         }
-        finally
+    }
+
+    /// <summary>Waits until there is memory for a value. Null for a short one, which never waits.</summary>
+    private async Task<RateLimitLease?> RoomAsync(int bytes, CancellationToken cancellation)
+    {
+        if (bytes < 1 << 10)
         {
-            turn.Release();
+            return null;
+        }
+
+        try
+        {
+            var room = await _travelling
+                .AcquireAsync(Math.Min(bytes >> 10, _travellingMax), cancellation)
+                .ConfigureAwait(false);
+            return room.IsAcquired ? room : throw new RegionsChangedException();
+        }
+        catch (ObjectDisposedException)
+        {
+            // This group has ended, because there is a new list.
+            throw new RegionsChangedException();
         }
     }
 
@@ -196,6 +251,54 @@ internal sealed class RegionGroup : IDisposable
             if (--kept.Calls == 0 && !kept.HasValue)
             {
                 _proposers.Remove(key);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Whether a majority has never heard of this name. Each value needs the promises of a majority first. So there is
+    /// no value then, and no earlier change with an unknown outcome that a read would have to decide.
+    /// </summary>
+    /// <returns>Null if too few regions have answered. False if a proposer has to ask the regions.</returns>
+    private async Task<bool?> IsUnusedAsync(string key, string?[] problems, CancellationToken cancellation)
+    {
+        using var phase = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        phase.CancelAfter(PhaseMax);
+        var (unused, outsiders) = (0, 0);
+        var asked = Enumerable.Range(0, Stores.Count).Select(region => LookAsync(region, phase.Token)).ToList();
+        await foreach (var answered in Task.WhenEach(asked).WithCancellation(cancellation).ConfigureAwait(false))
+        {
+            var (region, isUsed, error) = await answered.ConfigureAwait(false);
+            problems[region] = error is RegionException ? error.Message : null;
+            unused += error is null ? 1 : 0;
+            outsiders += error is RegionsChangedException or RegionRefusalException or ObjectDisposedException ? 1 : 0;
+
+            // The proposer reports why too many regions take no part.
+            if (isUsed || outsiders > (Stores.Count - 1) / 2)
+            {
+                return false;
+            }
+
+            if (unused > Stores.Count / 2)
+            {
+                return true;
+            }
+        }
+
+        return null;
+
+        async Task<(int Region, bool IsUsed, Exception? Error)> LookAsync(int region, CancellationToken stop)
+        {
+            try
+            {
+                var isUsed = await RegionAcceptor
+                    .IsUsedAsync(List.Regions[region], Stores[region], key, List.Number, stop)
+                    .ConfigureAwait(false);
+                return (region, isUsed, null);
+            }
+            catch (Exception error)
+            {
+                return (region, false, error);
             }
         }
     }

@@ -88,6 +88,11 @@ internal sealed class RegionKeeper(
         {
             _group = group;
             _registers.Clear();
+            foreach (var gone in _looks.Keys.Except(group.List.Regions.Select(static region => region.Name)))
+            {
+                _looks.TryRemove(gone, out _);
+            }
+
             _revisions = new long[group.Stores.Count];
             _moving = 0;
         }

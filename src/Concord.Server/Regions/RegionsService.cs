@@ -89,7 +89,7 @@ internal sealed class RegionsService(
             }
 
             await store.RequireRootAsync(context).ConfigureAwait(false);
-            values.RequireRoom(request.Key, request.Value.Length);
+            using var room = values.RequireRoom(request.Key, request.Value.Length);
             var content = request.Value.ToByteArray();
             var (value, hasChanged) = await values
                 .ChangeAsync(

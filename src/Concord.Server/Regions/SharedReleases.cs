@@ -43,7 +43,7 @@ internal sealed class SharedReleases(
             application,
             environment
         );
-        values.RequireRoom(RegionKeys.Releases + shared, content.Length);
+        using var room = values.RequireRoom(RegionKeys.Releases + shared, content.Length);
         var (value, _) = await values
             .ChangeAsync(RegionKeys.Releases + shared, _ => content, cancellation)
             .ConfigureAwait(false);

@@ -30,6 +30,46 @@ public sealed class RegionFaultTests
     }
 
     [Fact]
+    public async Task A_read_in_a_region_that_has_never_heard_of_a_value_finds_it()
+    {
+        await _world.FoundAsync("a", "b", "c");
+        using var first = _world.Group(await _world.ListOf("a"));
+        _world["c"].Loses = static step => step.Put.Count > 0;
+        await first.ChangeAsync(Key, static _ => "first"u8.ToArray(), Cancellation);
+        (_world["a"].IsAway, _world["c"].Loses) = (true, static _ => false);
+        using var group = _world.Group(await _world.ListOf("c"));
+
+        var (value, _) = await group.ChangeAsync(Key, static _ => null, Cancellation, looksFirst: true);
+
+        Assert.Equal("first", Encoding.UTF8.GetString(value.Data.Span));
+    }
+
+    [Fact]
+    public async Task A_large_value_waits_for_memory_and_a_short_one_does_not()
+    {
+        await _world.FoundAsync("a");
+        using var group = new RegionGroup(await _world.ListOf("a"), _world.Open, memoryBytes: 128 << 20);
+        _world["a"].Loses = static step => step.Read.Any(static key => key.EndsWith("first", StringComparison.Ordinal));
+        using var caller = new CancellationTokenSource();
+        var first = group.ChangeAsync("first", static _ => [1], caller.Token, bytes: 1 << 20);
+        var second = group.ChangeAsync(
+            "second",
+            _ => first.IsCompleted || caller.IsCancellationRequested ? [2] : null,
+            Cancellation,
+            bytes: 1 << 20
+        );
+
+        for (var i = 0; i < 20; i++)
+        {
+            await group.ChangeAsync(Key, static _ => [3], Cancellation);
+        }
+
+        await caller.CancelAsync();
+        await Assert.ThrowsAnyAsync<Exception>(() => first);
+        Assert.True((await second).HasChanged);
+    }
+
+    [Fact]
     public async Task A_caller_who_gives_up_in_the_middle_of_a_change_does_not_block_the_value()
     {
         await _world.FoundAsync("a");

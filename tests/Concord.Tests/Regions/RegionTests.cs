@@ -37,6 +37,29 @@ public sealed class RegionTests
     }
 
     [Fact]
+    public async Task A_name_that_gets_no_value_leaves_no_keys()
+    {
+        await using var world = await RegionWorld.StartAsync(2);
+        var values = world.Services(0).GetRequiredService<GlobalValues>();
+        var cancellation = TestContext.Current.CancellationToken;
+
+        Assert.Equal(0, (await values.GetAsync("missing", cancellation)).Version);
+        var change = await values.ChangeAsync(
+            "missing",
+            static present => present.Version == 3 ? [1] : null,
+            cancellation
+        );
+
+        Assert.False(change.HasChanged);
+        var group = world.Services(0).GetRequiredService<RegionDirectory>().Group!;
+        foreach (var region in group.Stores)
+        {
+            var (items, _) = await region.ListAsync("/concord/", 0, cancellation);
+            Assert.DoesNotContain(items, static item => item.Key.EndsWith("missing", StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
     public async Task The_values_together_must_fit_into_the_memory()
     {
         await using var world = await RegionWorld.StartAsync(2);
@@ -48,6 +71,14 @@ public sealed class RegionTests
             SetAsync(world[0], "second", new string('x', 600))
         );
         Assert.Contains("more than 1000 bytes", error.Message, StringComparison.Ordinal);
+
+        using (values.RequireRoom("coming", 300))
+        {
+            values.RequireRoom("coming", 300).Dispose();
+            Assert.Throws<RegionRefusalException>(() => values.RequireRoom("third", 300));
+        }
+
+        await SetAsync(world[0], "third", new string('x', 300));
 
         values.MemoryBytes = 0;
         await SetAsync(world[0], "first", "smaller");
