@@ -172,6 +172,28 @@ public sealed class ForeignDocumentTests
     }
 
     [Fact]
+    public async Task A_reference_is_listed_once_although_environments_write_its_group_in_other_cases()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/dev", "DB.port=1\n");
+        await centre.PutAsync("orders/test", "Db.port=2\n");
+
+        var note = Assert.Single((await centre.PutAsync("orders/default", "db.host=${host}\n")).Notes);
+
+        Assert.Contains("there is no key 'host' to refer to. Define the key", note, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_note_about_another_configuration_is_not_repeated_for_a_key_in_another_case()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("orders/prod/db", "db.host=h1\n");
+        await centre.ReleaseAsync("orders/prod", "url=${db.host}\n");
+
+        Assert.Empty((await centre.PutAsync("orders/prod", "Url=${db.host}\n")).Notes);
+    }
+
+    [Fact]
     public async Task A_config_map_is_taken_with_a_word()
     {
         await using var centre = new ConfigCentre();

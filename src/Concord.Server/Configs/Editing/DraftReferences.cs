@@ -115,12 +115,15 @@ internal static partial class DraftReferences
             state.Rights.MayRead(path) && state.Head(path) is { } head && state.Document(head) is { } published
                 ? Unresolved(path, Views(state, path, published, isAlone: true))
                 : [];
-        var keys = known.Select(static problem => problem.Key).ToHashSet();
+        var keys = known.Select(static problem => problem.Key).ToHashSet(KeyText.Identity);
         return Unresolved(path, Views(state, path, document, isAlone: true))
             .Find(problem => !keys.Contains(problem.Key));
     }
 
-    /// <summary>The references of a document that cannot be resolved in at least one view.</summary>
+    /// <summary>
+    /// The references of a document that cannot be resolved in at least one view. Each environment may write the groups
+    /// of a key in another case. A key is listed once, because all those spellings could fill the memory.
+    /// </summary>
     private static List<ViewProblem> Unresolved(ConfigPath path, IEnumerable<ResolvedView> views) =>
         views
             .SelectMany(view =>
@@ -130,7 +133,7 @@ internal static partial class DraftReferences
                     && view.Layers.Layers[problem.Layer].Head.Path.Equals(path)
                 )
             )
-            .DistinctBy(static problem => problem.Key)
+            .DistinctBy(static problem => problem.Key, KeyText.Identity)
             .ToList();
 
     private static bool HasReferences(ConfigDocument document) =>
