@@ -66,7 +66,7 @@ internal static class LiveStream
         {
             while (true)
             {
-                while (await Task.WhenAny(next, Task.Delay(Beat, cancellation)) != next)
+                while (!await EndsBeforeBeatAsync(next, cancellation))
                 {
                     await SendAsync(answer, Alive, cancellation);
                 }
@@ -86,6 +86,13 @@ internal static class LiveStream
             // An enumerator must not be disposed while MoveNextAsync is running.
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    /// <summary>The timer ends with the wait. Otherwise a page would keep one for each recent change.</summary>
+    private static async Task<bool> EndsBeforeBeatAsync(Task next, CancellationToken cancellation)
+    {
+        await next.WaitAsync(Beat, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return next.IsCompleted;
     }
 
     /// <summary>The user may have been deleted since the stream began, or access control was switched on.</summary>

@@ -129,6 +129,28 @@ public sealed class FullStoreTests
     }
 
     [Fact]
+    public async Task The_history_of_keys_does_not_list_its_answers_for_each_new_one()
+    {
+        await using var centre = new ConfigCentre();
+        var content = new ReleaseContent.Written(new(ConfigFormat.Properties, "a=1")).Encode();
+        var paths = Enumerable.Range(0, Many).Select(static i => ConfigCentre.Path($"shop/e{i}")).ToList();
+        foreach (var path in paths)
+        {
+            await centre.WriteAsync(ConfigKeys.Content(path, 1), content);
+        }
+
+        var state = centre.Store.State();
+        var allocated = paths.ConvertAll(path =>
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            state.LastChanges(new(path, 1, ConfigFormat.Properties, false, 1));
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        });
+
+        Assert.InRange(allocated[^10..].Min(), 0, allocated[..10].Min() + Many);
+    }
+
+    [Fact]
     public void The_cache_of_documents_counts_their_names()
     {
         var cache = new DocumentCache();

@@ -31,6 +31,10 @@ internal sealed class KeyHistory
     private const int AnswerBytes = 400;
 
     private readonly ConcurrentDictionary<ConfigPath, Answer> _known = new();
+    private readonly Lock _keeping = new();
+
+    /// <summary>The memory of the answers that are kept.</summary>
+    private long _bytes;
 
     /// <param name="Release">The release of the configuration that the answer is for.</param>
     /// <param name="Revision">The revision that wrote this release. After everything was deleted, another release gets
@@ -66,15 +70,25 @@ internal sealed class KeyHistory
         );
         if ((known?.Revision ?? 0) < head.Revision)
         {
-            if (_known.Values.Sum(static one => one.Bytes) > BytesMax)
-            {
-                _known.Clear();
-            }
-
-            _known[head.Path] = new(head.Path, head.Release, head.Revision, changes);
+            Keep(new(head.Path, head.Release, head.Revision, changes));
         }
 
         return changes;
+    }
+
+    private void Keep(Answer answer)
+    {
+        lock (_keeping)
+        {
+            if (_bytes > BytesMax)
+            {
+                _known.Clear();
+                _bytes = 0;
+            }
+
+            _bytes += answer.Bytes - (_known.GetValueOrDefault(answer.Path)?.Bytes ?? 0);
+            _known[answer.Path] = answer;
+        }
     }
 
     private static Dictionary<string, long> Find(ConfigState state, PublishedHead head, Answer? earlier)
