@@ -73,4 +73,12 @@ internal sealed partial class ConnectionsLog(ILogger logger)
             + "of memory are in use. Give the server more memory, or check what this client does"
     )]
     public partial void HeapNearlyFull(int connections, string address, long used, long most);
+
+    [LoggerMessage(
+        1119,
+        LogLevel.Warning,
+        "Refused a connection from {Address} whose certificates take {Bytes} bytes of memory: the open calls use "
+            + "{Taken} of {Most} bytes. Let the client send only its own certificate and the intermediate ones"
+    )]
+    public partial void CertificatesRefused(string address, long bytes, long taken, long most);
 }

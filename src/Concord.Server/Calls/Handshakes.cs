@@ -14,7 +14,8 @@ namespace Concord.Server.Calls;
 /// client announces, and it keeps parts of a long handshake as long as the connection exists.
 /// </summary>
 /// <param name="memory">Counts the handshakes in progress. One address cannot keep the others out.</param>
-internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<Handshakes> logger)
+/// <param name="calls">Counts the certificates of a connection if they are unusually large.</param>
+internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvider time, ILogger<Handshakes> logger)
 {
     /// <summary>The memory of a handshake whose client announces the longest message, as measured.</summary>
     public const int BytesEach = 256 << 10;
@@ -34,16 +35,31 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
     /// <summary>The same with room for a long chain of certificates.</summary>
     private const int SentWithCertificatesMax = 64 << 10;
 
+    /// <summary>The memory of the longest chain with the shortest names, as measured.</summary>
+    private const int LongBytesEach = 5 << 19;
+
+    /// <summary>The limit of connections provides for a chain of three or four usual certificates.</summary>
+    private const int UsualCertificateBytes = 64 << 10;
+
     private readonly ConnectionsLog _log = new(logger);
 
     public CallMemory Memory => memory;
+
+    /// <summary>
+    /// Counts the handshakes beyond <see cref="SentMax"/>. They keep their first room while they wait, so they would
+    /// wait for each other in one limit.
+    /// </summary>
+    public CallMemory OfLong { get; } = new(memory.Most);
 
     /// <summary>The connection middleware before TLS.</summary>
     public async Task LimitAsync(ConnectionDelegate next, ConnectionContext connection, bool demandsCertificate)
     {
         var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
         var most = demandsCertificate ? SentWithCertificatesMax : SentMax;
-        var handshake = new Handshake(connection.Transport, address, most, _log);
+        var handshake = new Handshake(connection.Transport, address, most, this)
+        {
+            Closed = connection.ConnectionClosed,
+        };
         connection.Transport = handshake;
         connection.Features.Set(handshake);
         try
@@ -53,7 +69,27 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
         finally
         {
             End(connection);
+            handshake.Certificates?.End();
         }
+    }
+
+    /// <summary>Counts the certificates of a client until its connection ends. False if there is no room.</summary>
+    public bool TryKeepCertificates(ConnectionContext connection, long bytes)
+    {
+        if (bytes <= UsualCertificateBytes)
+        {
+            return true;
+        }
+
+        var handshake = connection.Features.Get<Handshake>()!;
+        handshake.Certificates ??= new(calls, handshake.Address);
+        if (handshake.Certificates.TryResize(bytes - UsualCertificateBytes))
+        {
+            return true;
+        }
+
+        _log.CertificatesRefused(handshake.Address, bytes, calls.Taken, calls.Most);
+        return false;
     }
 
     /// <summary>Waits for room, after the first message has begun and before the TLS library gets it.</summary>
@@ -66,12 +102,7 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
             return;
         }
 
-        while (!memory.TryTake(handshake.Address, BytesEach))
-        {
-            connection.ConnectionClosed.ThrowIfCancellationRequested();
-            await Task.Delay(Pause, time, cancellation).ConfigureAwait(false);
-        }
-
+        await TakeAsync(memory, BytesEach, handshake, cancellation).ConfigureAwait(false);
         handshake.TimeLimit = time.CreateTimer(
             static connection => ((ConnectionContext)connection!).Abort(new("The handshake takes too long.")),
             connection,
@@ -98,6 +129,15 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
         return handshake.Records is { HasSecondHandshake: true } ? Task.CompletedTask : next(connection);
     }
 
+    private async ValueTask TakeAsync(CallMemory room, long bytes, Handshake handshake, CancellationToken cancellation)
+    {
+        while (!room.TryTake(handshake.Address, bytes))
+        {
+            handshake.Closed.ThrowIfCancellationRequested();
+            await Task.Delay(Pause, time, cancellation).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>The handshake has succeeded or failed.</summary>
     private void End(ConnectionContext connection)
     {
@@ -108,14 +148,19 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
             memory.Give(handshake.Address, BytesEach);
         }
 
-        (handshake.TimeLimit, handshake.IsOver) = (null, true);
+        if (handshake.IsLong)
+        {
+            OfLong.Give(handshake.Address, LongBytesEach);
+        }
+
+        (handshake.TimeLimit, handshake.IsLong, handshake.IsOver) = (null, false, true);
     }
 
     /// <summary>
     /// Shows only the first bytes until the handshake is over. A request that follows the handshake at once does not
     /// count, because the handshake never asks for it.
     /// </summary>
-    private sealed class Handshake(IDuplexPipe inner, string address, int most, ConnectionsLog log)
+    private sealed class Handshake(IDuplexPipe inner, string address, int most, Handshakes owner)
         : PipeReader,
             IDuplexPipe
     {
@@ -128,7 +173,15 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
         /// <summary>Null while the handshake is not counted.</summary>
         public ITimer? TimeLimit { get; set; }
 
+        public CancellationToken Closed { get; init; }
+
+        /// <summary>It counts in <see cref="OfLong"/>.</summary>
+        public bool IsLong { get; set; }
+
         public bool IsOver { get; set; }
+
+        /// <summary>Null for usual certificates.</summary>
+        public SharedReservation? Certificates { get; set; }
 
         /// <summary>Null if the client cannot begin a second handshake.</summary>
         public Tls12Records? Records { get; set; } = new();
@@ -193,12 +246,18 @@ internal sealed class Handshakes(CallMemory memory, TimeProvider time, ILogger<H
         {
             if (_read >= most)
             {
-                log.HandshakeTooLong(address, most);
+                owner._log.HandshakeTooLong(address, most);
                 throw new IOException("The handshake is too long.");
             }
 
+            if (_read >= SentMax && !IsLong)
+            {
+                await owner.TakeAsync(owner.OfLong, LongBytesEach, this, cancellation).ConfigureAwait(false);
+                IsLong = true;
+            }
+
             var result = await _input.ReadAsync(cancellation).ConfigureAwait(false);
-            _shown = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, most - _read));
+            _shown = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, (IsLong ? most : SentMax) - _read));
             return new(_shown, result.IsCanceled, result.IsCompleted && _shown.Length == result.Buffer.Length);
         }
     }

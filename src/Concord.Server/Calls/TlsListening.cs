@@ -18,7 +18,9 @@ internal static class TlsListening
                 OnConnection = async context =>
                 {
                     await handshakes.BeginAsync(context.Connection, context.CancellationToken).ConfigureAwait(false);
-                    return port.ForAccept(context.Connection.RemoteEndPoint?.ToString() ?? "?");
+                    return port.ForAccept(context.Connection.RemoteEndPoint?.ToString() ?? "?", bytes =>
+                        handshakes.TryKeepCertificates(context.Connection, bytes)
+                    );
                 },
             }
         );

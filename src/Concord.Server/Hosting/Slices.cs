@@ -43,6 +43,7 @@ internal static class Slices
         services.AddHostedService(HeapGuard.Of);
         services.AddSingleton(static all => new Handshakes(
             new(MemoryShare.HandshakeBytes(ProcessLimits.MemoryBytes)),
+            all.GetRequiredService<CallMemory>(),
             TimeProvider.System,
             all.GetRequiredService<ILogger<Handshakes>>()
         ));

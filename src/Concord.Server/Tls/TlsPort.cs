@@ -56,7 +56,12 @@ internal sealed class TlsPort
 
     /// <summary>The settings for the side that accepts the connection.</summary>
     /// <param name="address">The address of the client, for the log.</param>
-    public SslServerAuthenticationOptions ForAccept(string address)
+    public SslServerAuthenticationOptions ForAccept(string address) => ForAccept(address, static _ => true);
+
+    /// <inheritdoc cref="ForAccept(string)"/>
+    /// <param name="address">The address of the client, for the log.</param>
+    /// <param name="keep">Gets the memory of the client's certificates. It returns false if there is no room.</param>
+    public SslServerAuthenticationOptions ForAccept(string address, Func<long, bool> keep)
     {
         var material = _files.Current;
         return new()
@@ -69,9 +74,14 @@ internal sealed class TlsPort
             // A resumed session does not show the intermediate certificates again.
             AllowTlsResume = !_options.DemandsCertificate,
             CertificateChainPolicy = Policy(material),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                !_options.DemandsCertificate
-                || IsWelcome(material, address, certificate as X509Certificate2, chain, errors),
+            RemoteCertificateValidationCallback = Releasing(
+                (certificate, chain, errors) =>
+                    !_options.DemandsCertificate
+                    || (
+                        IsWelcome(material, address, certificate, chain, errors)
+                        && keep(ShownCertificates.Bytes(certificate, chain))
+                    )
+            ),
         };
     }
 
@@ -86,10 +96,27 @@ internal sealed class TlsPort
             EnabledSslProtocols = _protocols,
             CipherSuitesPolicy = _suites,
             CertificateChainPolicy = Policy(material),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                _options.AutoTls || IsWelcome(material, host, certificate as X509Certificate2, chain, errors),
+            RemoteCertificateValidationCallback = Releasing(
+                (certificate, chain, errors) =>
+                    _options.AutoTls || IsWelcome(material, host, certificate, chain, errors)
+            ),
         };
     }
+
+    private static RemoteCertificateValidationCallback Releasing(
+        Func<X509Certificate2?, X509Chain?, SslPolicyErrors, bool> accepts
+    ) =>
+        (_, certificate, chain, errors) =>
+        {
+            try
+            {
+                return accepts(certificate as X509Certificate2, chain, errors);
+            }
+            finally
+            {
+                ShownCertificates.Release(chain);
+            }
+        };
 
     private static X509ChainPolicy Policy(TlsMaterial material)
     {

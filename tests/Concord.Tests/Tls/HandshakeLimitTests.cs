@@ -2,7 +2,10 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Concord.Server.Calls;
+using Concord.Server.Settings;
+using Concord.Server.Tls;
 using Concord.Tests.Replica;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
@@ -47,6 +50,70 @@ public sealed class HandshakeLimitTests
         }
 
         await ReplicaGroup.UntilAsync(() => memory.Taken == 0);
+    }
+
+    [Fact]
+    public async Task Large_certificates_count_until_their_connection_ends()
+    {
+        using var authority = new TestAuthority();
+        await using var server = await TlsServer.StartAsync(Demanding(authority));
+        var calls = server.Server.Services.GetRequiredService<CallMemory>();
+        using var usual = server.Client(authority, authority.Issue("usual"));
+        await usual.GetStringAsync("/version", TlsServer.Patience);
+        await ReplicaGroup.UntilAsync(() => calls.Taken == 0);
+
+        using (var large = server.Client(authority, IssueLarge(authority)))
+        {
+            await large.GetStringAsync("/version", TlsServer.Patience);
+            Assert.InRange(calls.Taken, 512 << 10, 2 << 20);
+        }
+
+        await ReplicaGroup.UntilAsync(() => calls.Taken == 0);
+    }
+
+    [Fact]
+    public async Task A_handshake_with_large_certificates_waits_for_more_room()
+    {
+        using var authority = new TestAuthority();
+        await using var server = await TlsServer.StartAsync(Demanding(authority));
+        var room = server.Server.Services.GetRequiredService<Handshakes>().OfLong;
+        Assert.True(room.TryTake("127.0.0.1", room.Most / 2));
+
+        using var large = server.Client(authority, IssueLarge(authority));
+        var waiting = large.GetStringAsync("/version", TlsServer.Patience);
+        using var usual = server.Client(authority, authority.Issue("usual"));
+        await usual.GetStringAsync("/version", TlsServer.Patience);
+        Assert.False(waiting.IsCompleted);
+
+        room.Give("127.0.0.1", room.Most / 2);
+        await waiting;
+        Assert.Equal(0, room.Taken);
+    }
+
+    [Fact]
+    public void The_certificates_of_a_refused_client_do_not_wait_for_the_garbage_collector()
+    {
+        using var authority = new TestAuthority();
+        using var stranger = new TestAuthority("stranger");
+        var port = new TlsPort(Demanding(authority), TlsFlagNames.Clients, new(), NullLogger.Instance);
+        var options = port.ForAccept("client");
+        using var shown = X509CertificateLoader.LoadCertificateFromFile(stranger.Issue("client").File);
+        using var extra = X509CertificateLoader.LoadCertificateFromFile(stranger.File);
+        using var chain = new X509Chain { ChainPolicy = options.CertificateChainPolicy! };
+        chain.ChainPolicy.ExtraStore.Add(extra);
+        chain.Build(shown);
+
+        Assert.False(
+            options.RemoteCertificateValidationCallback!(
+                this,
+                shown,
+                chain,
+                SslPolicyErrors.RemoteCertificateChainErrors
+            )
+        );
+
+        Assert.Equal([0, 0], chain.ChainElements.Select(element => element.Certificate.Handle));
+        Assert.Equal(0, extra.Handle);
     }
 
     [Fact]
@@ -104,6 +171,7 @@ public sealed class HandshakeLimitTests
         var time = new FakeTimeProvider();
         var handshakes = new Handshakes(
             new CallMemory(2 * Handshakes.BytesEach),
+            new CallMemory(0),
             time,
             NullLogger<Handshakes>.Instance
         );
@@ -139,6 +207,20 @@ public sealed class HandshakeLimitTests
             );
         }
     }
+
+    private static TlsOptions Demanding(TestAuthority authority)
+    {
+        var own = authority.Issue("server");
+        return new()
+        {
+            CertFile = own.File,
+            KeyFile = own.KeyFile,
+            TrustedCaFile = authority.File,
+        };
+    }
+
+    private static IssuedCertificate IssueLarge(TestAuthority authority) =>
+        authority.Issue(string.Join(',', Enumerable.Repeat("O=a", 1500)));
 
     private sealed record Silent(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }
