@@ -5,6 +5,9 @@ internal static class Environments
     /// <summary>A name of a production environment.</summary>
     public const string Live = "production";
 
+    /// <summary>No valid name has so many parts. The name in a refused form may have a million.</summary>
+    private const int PartsMax = 65;
+
     private static readonly string[] Production = ["prod", Live, "prd", "live"];
 
     private static readonly string[] Denials = ["pre", "non", "not"];
@@ -12,7 +15,7 @@ internal static class Environments
     /// <summary>The usual names, also as a part: <c>prod-eu</c> and <c>eu-prod</c>, not <c>pre-prod</c>.</summary>
     public static bool IsProduction(string environment) =>
         environment
-            .Split('-', '_', '.')
+            .Split(['-', '_', '.'], PartsMax)
             .TakeWhile(static part => !Denials.Contains(part, StringComparer.OrdinalIgnoreCase))
             .Any(static part => Production.Contains(part, StringComparer.OrdinalIgnoreCase));
 }

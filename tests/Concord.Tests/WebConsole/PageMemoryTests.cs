@@ -11,6 +11,9 @@ using Concord.Store;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
+using Concord.WebConsole.Pages.Documents;
+using Concord.WebConsole.Shared;
+using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.WebConsole;
@@ -102,6 +105,27 @@ public sealed class PageMemoryTests
         var answer = new ServiceSummary { Tags = { Enumerable.Repeat("t", 1000) } };
 
         Assert.InRange(PageMemory.BytesOf(answer), 32_000, 64_000);
+    }
+
+    [Fact]
+    public void Thousands_of_labels_in_a_form_are_refused_before_they_are_listed()
+    {
+        var longest = string.Join(", ", Enumerable.Range(0, 16).Select(static i => $"{i:D63}={i:D63}"));
+        var many = string.Join(',', Enumerable.Range(0, 10_000).Select(static i => $"{i}=1"));
+
+        Assert.Equal(16, DocumentIds.Of("shop", "prod", "application", longest).Selector.Count);
+        Assert.Throws<RpcException>(() => DocumentIds.Of("shop", "prod", "application", many));
+    }
+
+    [Fact]
+    public void A_long_environment_in_a_form_is_not_split_into_all_its_parts()
+    {
+        var name = string.Join('-', Enumerable.Repeat('a', 100_000));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.False(Environments.IsProduction(name));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10 * name.Length);
     }
 
     [Theory]

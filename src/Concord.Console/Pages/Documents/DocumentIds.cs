@@ -6,6 +6,12 @@ namespace Concord.WebConsole.Pages.Documents;
 
 internal static class DocumentIds
 {
+    /// <summary>
+    /// The longest valid labels have a quarter of this. A form may have hundreds of thousands of short ones, and they
+    /// would take more memory than the form counts.
+    /// </summary>
+    private const int SelectorCharactersMax = 8 * 1024;
+
     /// <summary>The document that an address names: <c>apps/{app}/{env}/documents/{name}?for=zone=eu</c>.</summary>
     public static ConfigurationId Of(Visit visit) => Of(visit, visit.Route("name"), visit.Query("for"));
 
@@ -17,6 +23,13 @@ internal static class DocumentIds
     /// <inheritdoc cref="Of(Visit, string, string)"/>
     public static ConfigurationId Of(string application, string environment, string name, string selector)
     {
+        if (selector.Length > SelectorCharactersMax)
+        {
+            throw new RpcException(
+                new(StatusCode.InvalidArgument, "The labels are too long. Keep only those that select the instances.")
+            );
+        }
+
         var id = new ConfigurationId
         {
             Application = application,
