@@ -85,6 +85,7 @@ internal static partial class FatalErrorHandler
         {
             if (++_depth > 2)
             {
+                WriteWithoutMemory("concord-server ends with exit code 8: its memory is used up.\n"u8);
                 Exit(ExitCode.OutOfMemory);
             }
 
@@ -142,6 +143,15 @@ internal static partial class FatalErrorHandler
         Exit(code);
     }
 
+    /// <summary>Writes to standard error. A stream would have to be allocated first.</summary>
+    private static void WriteWithoutMemory(ReadOnlySpan<byte> text)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            _ = Write(descriptor: 2, text, text.Length);
+        }
+    }
+
     private static void Exit(int code)
     {
         if (OperatingSystem.IsWindows())
@@ -155,4 +165,7 @@ internal static partial class FatalErrorHandler
 
     [LibraryImport("libc", EntryPoint = "_exit")]
     private static partial void ExitNow(int code);
+
+    [LibraryImport("libc", EntryPoint = "write")]
+    private static partial nint Write(int descriptor, ReadOnlySpan<byte> bytes, nint count);
 }

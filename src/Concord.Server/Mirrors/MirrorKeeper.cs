@@ -187,7 +187,7 @@ internal sealed class MirrorKeeper(
                 failures == 0
                     ? LookInterval
                     : TimeSpan.FromTicks(Math.Min(RetryMax.Ticks, RetryMin.Ticks << Math.Min(failures - 1, 16)));
-            await Task.WhenAny(changed, Task.Delay(pause, time, cancellation)).ConfigureAwait(false);
+            await changed.WaitAsync(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
