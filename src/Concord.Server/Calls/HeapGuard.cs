@@ -43,6 +43,14 @@ internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServ
     /// <summary>What was alive when clients were last closed, or the smallest size since.</summary>
     private long _closedAt;
 
+    private int _shortages;
+
+    /// <summary>
+    /// How often room was needed. Closing a connection does not stop the work of its calls, so long work ends itself
+    /// when this number changes.
+    /// </summary>
+    public int Shortages => Volatile.Read(ref _shortages);
+
     public static HeapGuard Of(IServiceProvider services)
     {
         var connections = services.GetRequiredService<ConnectionLimit>();
@@ -76,6 +84,7 @@ internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServ
             if (_alive >= Math.Max(_full, _closedAt + (_step / 2)))
             {
                 _closedAt = _alive;
+                Interlocked.Increment(ref _shortages);
                 makeRoom(_alive);
             }
         }

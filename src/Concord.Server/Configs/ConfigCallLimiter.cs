@@ -1,5 +1,6 @@
 using Concord.Checks;
 using Concord.Server.Auth;
+using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
 using Concord.Server.Http.InProcess;
 using Concord.Server.Settings;
@@ -29,6 +30,7 @@ internal sealed class ConfigCallLimiter : Interceptor
     internal static readonly TimeSpan WorkMax = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _time;
+    private readonly HeapGuard? _heap;
 
     public int Places { get; } = MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes);
 
@@ -36,7 +38,8 @@ internal sealed class ConfigCallLimiter : Interceptor
 
     public FairPlaces Editing { get; }
 
-    public ConfigCallLimiter(TimeProvider time) => (Reading, Editing, _time) = (new(Places), new(Places), time);
+    public ConfigCallLimiter(TimeProvider time, HeapGuard? heap = null) =>
+        (Reading, Editing, _time, _heap) = (new(Places), new(Places), time, heap);
 
     public static StoreException TookTooLong() =>
         new(
@@ -67,6 +70,7 @@ internal sealed class ConfigCallLimiter : Interceptor
     {
         private FairPlaces? _held;
         private long _began;
+        private int? _shortages;
 
         public async ValueTask TakeAsync(bool isToServe, CancellationToken cancellation)
         {
@@ -95,7 +99,7 @@ internal sealed class ConfigCallLimiter : Interceptor
                 );
             }
 
-            (_began, _held) = (turns._time.GetTimestamp(), places);
+            (_began, _shortages, _held) = (turns._time.GetTimestamp(), turns._heap?.Shortages, places);
         }
 
         public void GiveWay()
@@ -103,6 +107,15 @@ internal sealed class ConfigCallLimiter : Interceptor
             if (_held is { } places && turns._time.GetElapsedTime(_began) > WorkMax && places.HasWaitingBesides(user))
             {
                 throw TookTooLong();
+            }
+
+            // No limit knows all that a call collects over its steps.
+            if (_held is not null && _shortages != turns._heap?.Shortages)
+            {
+                throw new StoreException(
+                    StoreFailure.TooManyRequests,
+                    "The memory of this server was nearly used up, so this call was ended and changed nothing."
+                );
             }
         }
 

@@ -40,7 +40,8 @@ internal static class Slices
         services.AddGrpcReflection();
         services.AddSingleton(new CallMemory(MemoryShare.CallBytes(ProcessLimits.MemoryBytes)));
         services.AddSingleton<CallGate>();
-        services.AddHostedService(HeapGuard.Of);
+        services.AddSingleton(HeapGuard.Of);
+        services.AddHostedService(static all => all.GetRequiredService<HeapGuard>());
         services.AddSingleton(static all => new Handshakes(
             new(MemoryShare.HandshakeBytes(ProcessLimits.MemoryBytes)),
             all.GetRequiredService<CallMemory>(),
