@@ -75,8 +75,7 @@ internal sealed class PeerConnection : IDisposable
         try
         {
             Tune(socket, options.HandshakeTimeout);
-            Stream stream = new NetworkStream(socket, ownsSocket: true);
-            return new(socket, options.Tls?.Accept(stream, address) ?? stream);
+            return new(socket, options.Tls?.Accept(socket, address) ?? new NetworkStream(socket, ownsSocket: true));
         }
         catch (AuthenticationException error)
         {

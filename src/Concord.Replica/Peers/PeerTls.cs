@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 
 namespace Concord.Replica.Peers;
@@ -16,6 +17,8 @@ internal sealed class PeerTls(
     Func<string, SslServerAuthenticationOptions> forAccept
 )
 {
+    private readonly LongHandshakes _accepting = new();
+
     /// <summary>The handshake of the connecting side.</summary>
     /// <exception cref="AuthenticationException">The other member's certificate is not trusted.</exception>
     public Stream Connect(Stream stream, string host)
@@ -35,8 +38,9 @@ internal sealed class PeerTls(
 
     /// <summary>The handshake of the accepting side.</summary>
     /// <exception cref="AuthenticationException">The other member's certificate is missing or not trusted.</exception>
-    public Stream Accept(Stream stream, string address)
+    public Stream Accept(Socket socket, string address)
     {
+        var stream = _accepting.Begin(socket);
         var secure = new SslStream(stream, leaveInnerStreamOpen: false);
         try
         {
@@ -47,6 +51,10 @@ internal sealed class PeerTls(
         {
             secure.Dispose();
             throw;
+        }
+        finally
+        {
+            stream.EndHandshake();
         }
     }
 }
