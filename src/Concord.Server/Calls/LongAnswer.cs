@@ -64,6 +64,33 @@ internal sealed class LongAnswer : IBufferWriter<byte>
         }
     }
 
+    /// <summary>Takes everything, in parts of at most this size. An answer that fits is one part.</summary>
+    public Queue<ReadOnlyMemory<byte>> TakeParts(int bytesMax)
+    {
+        BeginBuffer([]);
+        var parts = new Queue<ReadOnlyMemory<byte>>();
+        if (_full.Sum(static bytes => (long)bytes.Length) is var length && length <= bytesMax)
+        {
+            var whole = new byte[length];
+            for (var at = 0; _full.TryDequeue(out var bytes); at += bytes.Length)
+            {
+                bytes.CopyTo(whole.AsMemory(at));
+            }
+
+            parts.Enqueue(whole);
+        }
+
+        while (_full.TryDequeue(out var bytes))
+        {
+            for (var at = 0; at < bytes.Length; at += bytesMax)
+            {
+                parts.Enqueue(bytes.Slice(at, Math.Min(bytesMax, bytes.Length - at)));
+            }
+        }
+
+        return parts;
+    }
+
     /// <summary>After an abort, Kestrel returns an empty buffer if it is asked for no particular size.</summary>
     private static void Copy(ReadOnlySpan<byte> bytes, PipeWriter output)
     {

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using Concord.Protocol.Etcd;
 using Google.Protobuf;
 
 namespace Concord.Server.Etcd.Json;
@@ -13,6 +12,7 @@ internal static class JsonAnswers
         JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true)
     );
 
+    /// <summary>Writes a message and empties it.</summary>
     /// <param name="isOfStream">The messages of a stream are wrapped, to distinguish them from errors.</param>
     public static void Write(IMessage answer, bool isOfStream, IBufferWriter<byte> output)
     {
@@ -24,7 +24,10 @@ internal static class JsonAnswers
 
         // The call keeps the message while its client reads, and only the text counts. Small events take three times
         // as much memory as their text.
-        (answer as WatchResponse)?.Events.Clear();
+        foreach (var field in answer.Descriptor.Fields.InDeclarationOrder())
+        {
+            field.Accessor.Clear(answer);
+        }
     }
 
     /// <summary>Collects some characters, because the formatter writes names one character at a time.</summary>

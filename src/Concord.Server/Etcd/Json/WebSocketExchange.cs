@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -23,6 +22,12 @@ internal sealed class WebSocketExchange(WebSocket socket, CallReservation? share
 
     /// <summary>The buffer of each socket.</summary>
     private const int BufferBytes = 4096;
+
+    /// <summary>
+    /// A longer message is sent in several frames. The socket and the web server each copy a frame, and keep their copy
+    /// until the client has read it. A frame of this size fits into a buffer of 64 KiB with its header.
+    /// </summary>
+    private const int FrameBytesMax = 63 << 10;
 
     public async IAsyncEnumerable<JsonElement> RequestsAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -82,9 +87,9 @@ internal sealed class WebSocketExchange(WebSocket socket, CallReservation? share
 
     public Task SendAsync(IMessage answer, bool isOfStream, CancellationToken cancellation)
     {
-        var bytes = new ArrayBufferWriter<byte>();
-        JsonAnswers.Write(answer, isOfStream, bytes);
-        return SendBytesAsync(bytes.WrittenMemory, isLast: true, cancellation);
+        var text = new LongAnswer();
+        JsonAnswers.Write(answer, isOfStream, text);
+        return SendBytesAsync(text.TakeParts(FrameBytesMax), isLast: true, cancellation);
     }
 
     public async Task FailAsync(Status status)
@@ -110,20 +115,28 @@ internal sealed class WebSocketExchange(WebSocket socket, CallReservation? share
         return await receiving.WaitAsync(cancellation);
     }
 
-    private Task SendTextAsync(string json, CancellationToken cancellation, bool isLast = true) =>
-        SendBytesAsync(Encoding.UTF8.GetBytes(json), isLast, cancellation);
+    private Task SendTextAsync(string json, CancellationToken cancellation, bool isLast = true)
+    {
+        var text = new LongAnswer();
+        Encoding.UTF8.GetBytes(json, text);
+        return SendBytesAsync(text.TakeParts(FrameBytesMax), isLast, cancellation);
+    }
 
-    private async Task SendBytesAsync(ReadOnlyMemory<byte> bytes, bool isLast, CancellationToken cancellation)
+    private async Task SendBytesAsync(Queue<ReadOnlyMemory<byte>> frames, bool isLast, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        if (share?.TryHoldAnswer(bytes.Length) == false)
+        if (share?.TryHoldAnswer(frames.Sum(static frame => (long)frame.Length)) == false)
         {
             throw EtcdErrors.TooManyRequests();
         }
 
         try
         {
-            await socket.SendAsync(bytes, WebSocketMessageType.Text, isLast, CancellationToken.None);
+            while (frames.TryDequeue(out var frame))
+            {
+                var isEnd = isLast && frames.Count == 0;
+                await socket.SendAsync(frame, WebSocketMessageType.Text, isEnd, CancellationToken.None);
+            }
         }
         finally
         {
