@@ -119,6 +119,7 @@ internal sealed class ConcordServer : IAsyncDisposable
     )
     {
         ExposureCheck.RequireProtectedAddresses(options);
+        CostlyCertificates.Refuse();
         var temporary = options.DataDir.Length == 0 ? Directory.CreateTempSubdirectory("concord-").FullName : null;
         var ownsLogging = logging is null;
         logging ??= ServerLogging.Create(options);

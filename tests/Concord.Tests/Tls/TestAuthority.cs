@@ -40,7 +40,7 @@ internal sealed class TestAuthority : IDisposable
     /// <summary>Issues a certificate for 127.0.0.1 and localhost.</summary>
     /// <param name="name">The common name, or a whole subject with '='.</param>
     /// <param name="days">The days of validity from now. With a negative number, the certificate has expired.</param>
-    public IssuedCertificate Issue(string name, string? host = null, int days = 90)
+    public IssuedCertificate Issue(string name, string? host = null, int days = 90, X509Extension? extension = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var subject = name.Contains('=', StringComparison.Ordinal) ? name : $"CN={name}";
@@ -49,6 +49,11 @@ internal sealed class TestAuthority : IDisposable
         names.AddIpAddress(IPAddress.Loopback);
         names.AddDnsName(host ?? "localhost");
         request.CertificateExtensions.Add(names.Build());
+        if (extension is not null)
+        {
+            request.CertificateExtensions.Add(extension);
+        }
+
         using var certificate = Sign(request, DateTimeOffset.UtcNow.AddDays(-20), DateTimeOffset.UtcNow.AddDays(days));
         var path = Path.Combine(Folder, Path.GetRandomFileName());
         var issued = new IssuedCertificate(path + ".crt", path + ".key", certificate.SerialNumberBytes.ToArray());
