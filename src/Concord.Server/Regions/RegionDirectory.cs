@@ -18,6 +18,12 @@ internal sealed class RegionDirectory : IDisposable
     private readonly RegionMover _mover;
     private readonly KnownValues _known;
     private readonly Lock _lock = new();
+
+    /// <summary>A move reads all values from all regions. The memory is only enough for one at a time.</summary>
+    private readonly SemaphoreSlim _moving = new(1);
+
+    /// <summary>Leaving reads all values too. It must not wait for a move, because it ends one that hangs.</summary>
+    private readonly SemaphoreSlim _leaving = new(1);
     private RegionGroup? _group;
 
     public RegionDirectory(IStore store)
@@ -63,7 +69,12 @@ internal sealed class RegionDirectory : IDisposable
         }
     }
 
-    public void Dispose() => _group?.Dispose();
+    public void Dispose()
+    {
+        _group?.Dispose();
+        _moving.Dispose();
+        _leaving.Dispose();
+    }
 
     /// <summary>Replaces the list of the regions. If this is interrupted, the regions continue it.</summary>
     /// <param name="change">Returns the new regions, or throws if the change makes no sense.</param>
@@ -72,6 +83,24 @@ internal sealed class RegionDirectory : IDisposable
     /// <returns>False if the regions were already as wanted.</returns>
     /// <exception cref="RegionException">Too few regions answer.</exception>
     public async Task<bool> ChangeAsync(
+        Func<IReadOnlyList<Region>, IReadOnlyList<Region>> change,
+        Func<IReadOnlyList<Region>, bool> isDone,
+        Region here,
+        CancellationToken cancellation
+    )
+    {
+        await _moving.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return await ChangeAloneAsync(change, isDone, here, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _moving.Release();
+        }
+    }
+
+    private async Task<bool> ChangeAloneAsync(
         Func<IReadOnlyList<Region>, IReadOnlyList<Region>> change,
         Func<IReadOnlyList<Region>, bool> isDone,
         Region here,
@@ -145,9 +174,23 @@ internal sealed class RegionDirectory : IDisposable
             ? _mover.RequireSameAsync(region, cancellation)
             : Task.CompletedTask;
 
-    /// <summary>Continues a change of the list that was interrupted.</summary>
-    public Task ContinueAsync(RegionList list, RegionList next, CancellationToken cancellation) =>
-        _mover.MoveAsync(list, next, cancellation);
+    /// <summary>Continues a change of the list that was interrupted, unless a call on this server does so.</summary>
+    public async Task ContinueAsync(RegionList list, RegionList next, CancellationToken cancellation)
+    {
+        if (!await _moving.WaitAsync(0, cancellation).ConfigureAwait(false))
+        {
+            return;
+        }
+
+        try
+        {
+            await _mover.MoveAsync(list, next, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _moving.Release();
+        }
+    }
 
     /// <summary>
     /// Lets this cluster continue alone, without asking the others. It keeps everything that it has accepted. That may
@@ -155,6 +198,19 @@ internal sealed class RegionDirectory : IDisposable
     /// </summary>
     /// <returns>False if the cluster was not in a group of regions.</returns>
     public async Task<bool> LeaveAsync(CancellationToken cancellation)
+    {
+        await _leaving.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return await LeaveAloneAsync(cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _leaving.Release();
+        }
+    }
+
+    private async Task<bool> LeaveAloneAsync(CancellationToken cancellation)
     {
         var view = await _store.ReadAsync(cancellation).ConfigureAwait(false);
         if (HereIn(view) is not { } here)

@@ -34,11 +34,15 @@ internal sealed class RegionGroup : IDisposable
     /// </summary>
     private readonly ConcurrencyLimiter _travelling;
     private readonly int _travellingMax;
+    private readonly RegionRequests[] _requests;
 
     public RegionGroup(RegionList list, Func<Region, IRegionStore> open, long? memoryBytes = null)
     {
         _travellingMax = (int)Math.Clamp((memoryBytes ?? ProcessLimits.MemoryBytes) / 128 >> 10, 1, 1 << 20);
         _travelling = new(new() { PermitLimit = _travellingMax, QueueLimit = int.MaxValue });
+
+        // Both phases of all values in progress fit, with room for short ones.
+        _requests = [.. list.Regions.Select(_ => new RegionRequests(3 * _travellingMax))];
         List = list;
         Stores = [.. list.Regions.Select(open)];
     }
@@ -79,7 +83,8 @@ internal sealed class RegionGroup : IDisposable
             try
             {
                 using var room = await RoomAsync(bytes, cancellation).ConfigureAwait(false);
-                var changed = await ChangeAsync(kept, key, change, looksFirst, cancellation).ConfigureAwait(false);
+                var changed = await ChangeAsync(kept, key, change, looksFirst, bytes, cancellation)
+                    .ConfigureAwait(false);
                 kept.HasValue |= changed.Value.Version > 0;
                 return changed;
             }
@@ -97,6 +102,7 @@ internal sealed class RegionGroup : IDisposable
     public void Dispose()
     {
         _travelling.Dispose();
+        Array.ForEach(_requests, static requests => requests.Dispose());
         foreach (var store in Stores)
         {
             store.Dispose();
@@ -108,6 +114,7 @@ internal sealed class RegionGroup : IDisposable
         string key,
         Func<RegisterValue, byte[]?> change,
         bool looksFirst,
+        int bytes,
         CancellationToken cancellation
     )
     {
@@ -141,7 +148,8 @@ internal sealed class RegionGroup : IDisposable
 
                 if (!looksFirst)
                 {
-                    var result = await RunAsync(proposer, key, Once, problems, timeLimit.Token).ConfigureAwait(false);
+                    var result = await RunAsync(proposer, key, Once, bytes, problems, timeLimit.Token)
+                        .ConfigureAwait(false);
                     if (result.Outcome == ChangeOutcome.Done)
                     {
                         return new(happened ?? ChangeIdHistory.Content(result.Value), hasChanged);
@@ -262,10 +270,9 @@ internal sealed class RegionGroup : IDisposable
     /// <returns>Null if too few regions have answered. False if a proposer has to ask the regions.</returns>
     private async Task<bool?> IsUnusedAsync(string key, string?[] problems, CancellationToken cancellation)
     {
-        using var phase = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        phase.CancelAfter(PhaseMax);
+        using var phase = new Phase(cancellation);
         var (unused, outsiders) = (0, 0);
-        var asked = Enumerable.Range(0, Stores.Count).Select(region => LookAsync(region, phase.Token)).ToList();
+        var asked = Enumerable.Range(0, Stores.Count).Select(LookAsync).ToList();
         await foreach (var answered in Task.WhenEach(asked).WithCancellation(cancellation).ConfigureAwait(false))
         {
             var (region, isUsed, error) = await answered.ConfigureAwait(false);
@@ -287,12 +294,13 @@ internal sealed class RegionGroup : IDisposable
 
         return null;
 
-        async Task<(int Region, bool IsUsed, Exception? Error)> LookAsync(int region, CancellationToken stop)
+        async Task<(int Region, bool IsUsed, Exception? Error)> LookAsync(int region)
         {
             try
             {
+                using var place = await _requests[region].EnterAsync(0, phase.Needed).ConfigureAwait(false);
                 var isUsed = await RegionAcceptor
-                    .IsUsedAsync(List.Regions[region], Stores[region], key, List.Number, stop)
+                    .IsUsedAsync(List.Regions[region], Stores[region], key, List.Number, phase.Stop)
                     .ConfigureAwait(false);
                 return (region, isUsed, null);
             }
@@ -307,6 +315,7 @@ internal sealed class RegionGroup : IDisposable
         Proposer proposer,
         string key,
         Func<RegisterValue, byte[]?> change,
+        int bytes,
         string?[] problems,
         CancellationToken cancellation
     )
@@ -317,12 +326,12 @@ internal sealed class RegionGroup : IDisposable
         {
             while (true)
             {
-                using var phase = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                phase.CancelAfter(PhaseMax);
+                using var phase = new Phase(cancellation);
+                bytes = Math.Max(bytes, (request as ProposerRequest.Accept)?.Value.Data.Length ?? 0);
                 var answers = Channel.CreateUnbounded<(int Region, AcceptorAnswer? Answer, Exception? Error)>();
                 for (var region = 0; region < Stores.Count; region++)
                 {
-                    _ = AskAsync(region, key, request, answers.Writer, phase.Token);
+                    _ = AskAsync(region, key, request, bytes, answers.Writer, phase);
                 }
 
                 ProposerRequest? next = null;
@@ -379,19 +388,24 @@ internal sealed class RegionGroup : IDisposable
         }
     }
 
-    /// <summary>Asks one region. Slower regions still get the request, which brings them up to date.</summary>
+    /// <summary>
+    /// Asks one region. Slower regions still get the request, which brings them up to date. A region that is too far
+    /// behind misses it, and learns the value later (<see cref="RegionKeeper"/>).
+    /// </summary>
     private async Task AskAsync(
         int region,
         string key,
         ProposerRequest request,
+        int bytes,
         ChannelWriter<(int Region, AcceptorAnswer? Answer, Exception? Error)> answers,
-        CancellationToken cancellation
+        Phase phase
     )
     {
         try
         {
+            using var place = await _requests[region].EnterAsync(bytes, phase.Needed).ConfigureAwait(false);
             var answer = await RegionAcceptor
-                .AskAsync(List.Regions[region], Stores[region], key, request, List.Number, cancellation)
+                .AskAsync(List.Regions[region], Stores[region], key, request, List.Number, phase.Stop)
                 .ConfigureAwait(false);
             answers.TryWrite((region, answer, null));
         }
@@ -404,6 +418,34 @@ internal sealed class RegionGroup : IDisposable
         {
             // The proposer only has to know that this region gives no answer.
             answers.TryWrite((region, null, error));
+        }
+    }
+
+    /// <summary>One question to all regions. Requests that were sent go on after its end.</summary>
+    private sealed class Phase : IDisposable
+    {
+        private readonly CancellationTokenSource _stop;
+        private readonly CancellationTokenSource _needed;
+
+        public Phase(CancellationToken cancellation)
+        {
+            _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            _stop.CancelAfter(PhaseMax);
+            _needed = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+            (Stop, Needed) = (_stop.Token, _needed.Token);
+        }
+
+        /// <summary>The time is up, or the caller has left.</summary>
+        public CancellationToken Stop { get; }
+
+        /// <summary>Like <see cref="Stop"/>, but also cancelled when the phase ends.</summary>
+        public CancellationToken Needed { get; }
+
+        public void Dispose()
+        {
+            _needed.Cancel();
+            _needed.Dispose();
+            _stop.Dispose();
         }
     }
 

@@ -6,6 +6,7 @@ using Concord.Server.Configs;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Releases;
+using Concord.Server.Settings;
 using Concord.Store;
 
 namespace Concord.Server.Regions;
@@ -21,7 +22,7 @@ internal sealed class SharedReleases(
     IStore store,
     TimeProvider time,
     ILoggerFactory logging
-)
+) : IDisposable
 {
     private readonly RegionLog _log = new(logging.CreateLogger<SharedReleases>());
 
@@ -30,8 +31,30 @@ internal sealed class SharedReleases(
 
     private readonly Dictionary<string, (long Version, long Time)> _refused = new(StringComparer.Ordinal);
 
+    /// <summary>A short request makes a release of up to 1 MB, and keeps it while it waits for the regions.</summary>
+    private readonly SemaphoreSlim _spreading = new((int)Math.Clamp(ProcessLimits.MemoryBytes >> 25, 1, 256));
+
+    public void Dispose() => _spreading.Dispose();
+
     /// <summary>Makes what is published here the release of all regions.</summary>
     public async Task<Paxos.RegisterValue> SpreadAsync(
+        string application,
+        string environment,
+        CancellationToken cancellation
+    )
+    {
+        await _spreading.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return await SpreadNowAsync(application, environment, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _spreading.Release();
+        }
+    }
+
+    private async Task<Paxos.RegisterValue> SpreadNowAsync(
         string application,
         string environment,
         CancellationToken cancellation

@@ -19,6 +19,9 @@ internal sealed class MemoryRegion(Random random)
     /// <summary>Returns true for requests that are lost.</summary>
     public Func<RegionStep, bool> Loses { get; set; } = static _ => false;
 
+    /// <summary>Each request waits for this.</summary>
+    public Func<Task> Arrives { get; set; } = static () => Task.CompletedTask;
+
     public IRegionStore Connect() => new Connection(this);
 
     /// <summary>Writes a key without any condition.</summary>
@@ -32,6 +35,7 @@ internal sealed class MemoryRegion(Random random)
 
     private async Task<T> AnswerAsync<T>(Func<T> step, RegionStep? asked = null)
     {
+        await Arrives();
         for (var pauses = Next(4); pauses > 0; pauses--)
         {
             await Task.Yield();

@@ -70,6 +70,31 @@ public sealed class RegionFaultTests
     }
 
     [Fact]
+    public async Task A_frozen_region_gets_only_a_few_requests_and_takes_part_again_later()
+    {
+        await _world.FoundAsync("a", "b", "c");
+        using var group = new RegionGroup(await _world.ListOf("a"), _world.Open, memoryBytes: 128 << 20);
+        var thaw = new TaskCompletionSource();
+        var requests = 0;
+        _world["c"].Arrives = () =>
+        {
+            Interlocked.Increment(ref requests);
+            return thaw.Task;
+        };
+
+        for (var i = 0; i < 20; i++)
+        {
+            await group.ChangeAsync(Key, static _ => new byte[1_000_000], Cancellation, bytes: 1_000_000);
+        }
+
+        Assert.InRange(requests, 1, 3);
+        _world["b"].IsAway = true;
+        var read = group.ChangeAsync(Key, static _ => null, Cancellation, bytes: 1_000_000);
+        thaw.SetResult();
+        Assert.Equal(20, (await read).Value.Version);
+    }
+
+    [Fact]
     public async Task A_caller_who_gives_up_in_the_middle_of_a_change_does_not_block_the_value()
     {
         await _world.FoundAsync("a");

@@ -59,6 +59,34 @@ public sealed class RegionTests
         }
     }
 
+    /// <summary>Each change reads all values from all regions.</summary>
+    [Fact]
+    public async Task A_server_changes_the_regions_for_one_caller_at_a_time()
+    {
+        await using var world = await RegionWorld.StartAsync(2);
+        var regions = world.Services(0).GetRequiredService<RegionDirectory>();
+        var cancellation = TestContext.Current.CancellationToken;
+        var (inside, most) = (0, 0);
+
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 8)
+                .Select(_ =>
+                    Task.Run(() => regions.ChangeAsync(static all => all, IsDone, regions.Here!, cancellation))
+                )
+        );
+
+        Assert.Equal(1, most);
+
+        bool IsDone(IReadOnlyList<Concord.Server.Regions.Region> present)
+        {
+            most = Math.Max(Interlocked.Increment(ref inside), most);
+            cancellation.WaitHandle.WaitOne(20);
+            Interlocked.Decrement(ref inside);
+            return true;
+        }
+    }
+
     [Fact]
     public async Task The_values_together_must_fit_into_the_memory()
     {
