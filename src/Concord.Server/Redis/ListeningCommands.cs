@@ -66,7 +66,9 @@ internal static class ListeningCommands
                     $"ERR a connection listens to at most {Subscriptions.CountMax} channels and patterns, "
                         + $"with {Subscriptions.AllBytesMax} bytes together; one pattern can stand for many channels"
                 );
-                return default;
+
+                // The earlier names of this command stay subscribed.
+                break;
             }
 
             reply.Push(3);

@@ -101,6 +101,20 @@ public sealed class BoundTests
     }
 
     [Fact]
+    public async Task Channels_before_a_refused_one_get_their_messages()
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        using var client = await server.ConnectAsync();
+        var channels = Enumerable.Range(0, Subscriptions.CountMax + 1).Select(static i => $"__keyspace@0__:app{i}");
+        await client.SendAsync(RawRedisClient.Encode(["SUBSCRIBE", .. channels]));
+        while (!(await client.ReadAsync()).StartsWith('-')) { }
+
+        Assert.False(server.Server.Services.GetRequiredService<RedisPort>().Listeners.IsEmpty);
+        await server.ReleaseAsync("app0/default", "a=1");
+        Assert.EndsWith("app0\r\n$4\r\nhset\r\n", await client.ReadAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Long_patterns_of_one_connection_are_counted_by_their_bytes()
     {
         await using var server = await RedisPortServer.StartAsync();
