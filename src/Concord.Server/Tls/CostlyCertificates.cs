@@ -63,7 +63,8 @@ internal static unsafe partial class CostlyCertificates
 
         if (copied <= CopiedBytesMax)
         {
-            return X509_verify_cert(check);
+            // OpenSSL does the same without a callback. Version 3.0.1 would take -1 as a request to try again.
+            return Math.Max(0, X509_verify_cert(check));
         }
 
         // The side that connects would otherwise ignore the result and pass the certificates on to .NET.
