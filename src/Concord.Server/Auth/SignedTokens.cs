@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Buffers.Text;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Concord.Mvcc.Auth;
@@ -36,7 +37,13 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
     /// </summary>
     private const int UsesMax = 50_000;
 
-    private readonly Recent<string, Use> _uses = new(UsesMax, ttl, time);
+    /// <summary>
+    /// A token contains the name of its user, and can take 2 KB. Longer tokens than this are remembered by their hash.
+    /// The others are found faster by their text.
+    /// </summary>
+    private const int KeptCharactersMax = 100;
+
+    private readonly Recent<(string? Text, Guid Hash), Use> _uses = new(UsesMax, ttl, time);
     private volatile Derived? _derived;
 
     /// <summary>A genuine token and when it was used last.</summary>
@@ -78,7 +85,7 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
 
     private TokenVerdict Recognise(AuthState state, string token)
     {
-        if (_uses.TryGet(token, out var use))
+        if (_uses.TryGet(IdOf(token), out var use))
         {
             var now = time.GetTimestamp();
             if (Key(state, use.KeyNumber) is null || time.GetElapsedTime(use.LastUsed, now) > ttl)
@@ -91,6 +98,18 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
         }
 
         return Read(state, token);
+    }
+
+    private static (string? Text, Guid Hash) IdOf(string token)
+    {
+        if (token.Length <= KeptCharactersMax)
+        {
+            return (token, default);
+        }
+
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(MemoryMarshal.AsBytes(token.AsSpan()), hash);
+        return (null, new(hash[..16]));
     }
 
     private TokenVerdict Read(AuthState state, string token)
@@ -133,14 +152,16 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
             return TokenVerdict.Bad(AuthRefusal.InvalidToken);
         }
 
+        // All tokens of a user share one copy of the name.
+        var name = Encoding.UTF8.GetString(signed[UserOffset..]);
         var caller = new Caller(
-            Encoding.UTF8.GetString(signed[UserOffset..]),
+            state.User(name)?.Name ?? name,
             BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(9))
         );
         var verdict = Evaluate(state, caller);
         if (verdict.Caller is not null)
         {
-            _uses.Set(token, new(caller, number, time.GetTimestamp()));
+            _uses.Set(IdOf(token), new(caller, number, time.GetTimestamp()));
         }
 
         return verdict;

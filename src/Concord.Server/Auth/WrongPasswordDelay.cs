@@ -44,7 +44,11 @@ internal sealed class WrongPasswordDelay
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Address, string Name), Attempts> _attempts = [];
-    private readonly Recent<(string Address, string Name), int> _wrong = new(
+
+    /// <summary>
+    /// Strangers choose the names, so only their hashes are kept. Two names with one hash only make the delay longer.
+    /// </summary>
+    private readonly Recent<(string Address, int NameHash), int> _wrong = new(
         RememberedMax,
         Remembered,
         TimeProvider.System
@@ -113,8 +117,9 @@ internal sealed class WrongPasswordDelay
     {
         lock (_lock)
         {
-            var wrong = _wrong.TryGet(key, out var before) ? before + 1 : 1;
-            _wrong.Set(key, wrong);
+            var id = (key.Address, key.Name.GetHashCode(StringComparison.Ordinal));
+            var wrong = _wrong.TryGet(id, out var before) ? before + 1 : 1;
+            _wrong.Set(id, wrong);
             var between = ChecksBetween * Math.Min(StepsMax, 1 + (wrong / WrongPerStep)) * typical;
             var soonest = began + (ChecksUntilTold * typical);
             attempts.LastTold = soonest > attempts.LastTold + between ? soonest : attempts.LastTold + between;

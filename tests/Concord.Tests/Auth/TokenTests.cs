@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Concord.Mvcc.Auth;
 using Concord.Server.Auth;
@@ -49,6 +50,31 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
+    public async Task A_long_token_is_remembered_without_its_text_or_a_copy_of_its_name()
+    {
+        var name = new string('n', AuthLimits.NameCharactersMax);
+        _store.Ok(new AddUser(name, "h", HasNoPassword: false));
+        using var tokens = Signed();
+        var (used, unused) = (tokens.Issue(_store.Auth, name), tokens.Issue(_store.Auth, name));
+        _time.Advance(Ttl * 0.75);
+        var text = UseCopy();
+        GC.Collect();
+        Assert.False(text.IsAlive);
+
+        _time.Advance(Ttl * 0.75);
+        Assert.Same(_store.Auth.User(name)!.Name, (await tokens.RecogniseAsync(_store.Auth, used)).Caller?.User);
+        await RefusedAsync(tokens, unused, AuthRefusal.InvalidToken);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference UseCopy()
+        {
+            var copy = new string(used.AsSpan());
+            Assert.True(tokens.RecogniseAsync(_store.Auth, copy).AsTask().IsCompletedSuccessfully);
+            return new(copy);
+        }
+    }
+
+    [Fact]
     public async Task Any_change_makes_a_token_invalid()
     {
         using var tokens = Signed();
@@ -70,7 +96,7 @@ public sealed class TokenTests : IDisposable
     }
 
     /// <summary>
-    /// The server remembers accepted tokens by their text. So nobody may have thousands of long ones.
+    /// The server remembers each form of a token on its own. So nobody may make thousands of them from one token.
     /// </summary>
     [Theory]
     [InlineData(" ")]
