@@ -84,7 +84,10 @@ internal static class DocumentPage
         await visit.GoTo(await ChangesOrAllAsync(visit, id));
     }
 
-    /// <summary>An application that was never published disappears when its only draft is discarded.</summary>
+    /// <summary>
+    /// An application that was never published disappears when its only draft is discarded. The
+    /// draft is gone already, so a refusal of this read must not say that nothing was saved.
+    /// </summary>
     private static async Task<string> ChangesOrAllAsync(Visit visit, ConfigurationId id)
     {
         try
@@ -92,7 +95,7 @@ internal static class DocumentPage
             await EnvironmentHead.ReadAsync(visit);
             return $"{Link.Environment(id.Application, id.Environment)}/changes";
         }
-        catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
+        catch (RpcException)
         {
             return Areas.Applications.Place;
         }

@@ -98,7 +98,7 @@ internal static class EditorPage
             await visit.ShowAsync<Editor>(
                 model with
                 {
-                    Head = await EnvironmentHead.ReadAsync(visit),
+                    Head = await HeadAfterSavingAsync(visit, model.Head),
                     // After a merge, the draft may have the other person's format, or remove the document.
                     Format = draft.Document?.Format ?? model.Format,
                     Text = draft.Document?.Content ?? text,
@@ -113,6 +113,19 @@ internal static class EditorPage
         {
             var problem = PageProblem.Of(e);
             await visit.ShowAsync<Editor>(await ExplainAsync(visit, model with { Problem = problem }), problem.Status);
+        }
+    }
+
+    /// <summary>The draft is saved already, so a refusal of this read must not say that nothing was saved.</summary>
+    private static async Task<EnvironmentHead> HeadAfterSavingAsync(Visit visit, EnvironmentHead before)
+    {
+        try
+        {
+            return await EnvironmentHead.ReadAsync(visit);
+        }
+        catch (RpcException)
+        {
+            return before;
         }
     }
 
