@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Concord.Protocol.V1;
 using Concord.Server.Calls;
+using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Rpc;
 using Concord.Server.Settings;
@@ -176,7 +177,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Only_a_view_that_nobody_follows_waits_for_a_place()
+    public async Task A_followed_view_does_not_wait_for_new_ones()
     {
         await _centre.ReleaseAsync("orders/default", "a=1\n");
         await SubscribeAsync(Connect("here"), 0, "prod");
@@ -192,6 +193,58 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         _centre.Hub.Resolving.Leave();
         await first;
         Assert.Equal(2, _centre.Hub.ViewCount);
+    }
+
+    [Fact]
+    public async Task Subscriptions_to_a_followed_view_take_turns()
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        await SubscribeAsync(Connect("here"), 0, "prod");
+        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        {
+            await _centre.Hub.Joining.EnterAsync("others", TestContext.Current.CancellationToken);
+        }
+
+        var second = SubscribeAsync(Connect("here"), 0, "prod").AsTask();
+
+        Assert.False(second.IsCompleted);
+        _centre.Hub.Joining.Leave();
+        await second;
+        Assert.Equal(2, _centre.Hub.SubscriptionCount);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_view_that_becomes_too_large_does_not_hold_up_those_with_other_labels(bool isOverlayNew)
+    {
+        await _centre.ReleaseAsync("orders/prod", "a=1\n");
+        foreach (var label in "abcd")
+        {
+            await _centre.ReleaseAsync($"orders/prod@{label}=1", Keys(label));
+        }
+
+        if (!isOverlayNew)
+        {
+            await _centre.ReleaseAsync("orders/prod@e=1", "e=1\n");
+        }
+
+        var (large, small) = (Connect("here"), Connect("there"));
+        Subscribe(large, "a=1,b=1,c=1,d=1,e=1");
+        Subscribe(small, "e=1");
+
+        await _centre.ReleaseAsync("orders/prod@e=1", Keys('e'));
+        _centre.Hub.Refresh(null, _centre.Revision);
+
+        Assert.True(large.LacksMemory);
+        Assert.Equal(9_901, Assert.Single(small.Subscriptions).Entry.Published.View.Settings.Count);
+        Subscribe(Connect("there"), "");
+        ConfigErrors.Of(() => Subscribe(Connect("here"), "a=1,b=1,c=1,d=1,e=1"), ConfigErrorCode.TooLarge, "view");
+
+        static string Keys(char first) => string.Concat(Enumerable.Range(0, 9_900).Select(i => $"{first}{i}=1\n"));
+
+        void Subscribe(WatchConnection connection, string labels) =>
+            _centre.Hub.Subscribe(connection, _centre.Store, 0, ConfigCentre.Key("orders", "prod", labels), "", null);
     }
 
     [Fact]

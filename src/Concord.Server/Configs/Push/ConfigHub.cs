@@ -91,6 +91,12 @@ internal sealed class ConfigHub : IDisposable
     /// </summary>
     public FairPlaces Resolving { get; } = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
 
+    /// <summary>
+    /// The places for subscriptions to views that are followed already. Their check reads a whole environment, so many
+    /// at once would keep all threads busy. They do not wait for new views, which may take seconds.
+    /// </summary>
+    public FairPlaces Joining { get; } = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
+
     /// <summary>Counts what clients did with the pushed changes.</summary>
     public PushCounts Pushes { get; } = new();
 
@@ -155,7 +161,7 @@ internal sealed class ConfigHub : IDisposable
         if (
             !isNewest
             && known.Revision > store.View().Revision
-            && !await InPlaceAsync(store, () => HasVersion(store.State(), key, known.Version), cancellation)
+            && !await InPlaceAsync(Resolving, store, () => HasVersion(store.State(), key, known.Version), cancellation)
         )
         {
             throw StoreFailures.BehindClient();
@@ -170,23 +176,30 @@ internal sealed class ConfigHub : IDisposable
             throw Known.Uncertain(key, e.Error);
         }
 
-        async ValueTask<ViewSubscription> BeginAsync() =>
-            IsFollowed(key) ? Begin() : await InPlaceAsync(store, Begin, cancellation);
+        Task<ViewSubscription> BeginAsync() =>
+            InPlaceAsync(IsFollowed(key) ? Joining : Resolving, store, Begin, cancellation);
 
         ViewSubscription Begin() => Subscribe(connection, store, number, key, known.Version, instance);
     }
 
-    /// <summary>Waits for a place in <see cref="Resolving"/>. Long work gives way, as other calls do.</summary>
-    private async Task<T> InPlaceAsync<T>(ConfigStore store, Func<T> resolve, CancellationToken cancellation)
+    /// <summary>Waits for one of the places. Long work gives way, as other calls do.</summary>
+    private async Task<T> InPlaceAsync<T>(
+        FairPlaces places,
+        ConfigStore store,
+        Func<T> resolve,
+        CancellationToken cancellation
+    )
     {
         var address = store.Call?.Address ?? "";
-        await Resolving.EnterAsync(address, cancellation);
-        return UsePlace(address, resolve);
+        await places.EnterAsync(address, cancellation);
+        return UsePlace(places, address, resolve);
     }
 
     /// <summary>Works in a place of <see cref="Resolving"/> that the caller has taken, and gives it back.</summary>
     /// <exception cref="StoreException">The work took too long while another address was waiting.</exception>
-    public T UsePlace<T>(string address, Func<T> resolve)
+    public T UsePlace<T>(string address, Func<T> resolve) => UsePlace(Resolving, address, resolve);
+
+    private T UsePlace<T>(FairPlaces places, string address, Func<T> resolve)
     {
         try
         {
@@ -196,7 +209,7 @@ internal sealed class ConfigHub : IDisposable
                 () => result = resolve(),
                 () =>
                 {
-                    if (_time.GetElapsedTime(began) > ConfigCallLimiter.WorkMax && Resolving.HasWaitingBesides(address))
+                    if (_time.GetElapsedTime(began) > ConfigCallLimiter.WorkMax && places.HasWaitingBesides(address))
                     {
                         throw ConfigCallLimiter.TookTooLong();
                     }
@@ -206,7 +219,7 @@ internal sealed class ConfigHub : IDisposable
         }
         finally
         {
-            Resolving.Leave();
+            places.Leave();
         }
     }
 
@@ -232,7 +245,9 @@ internal sealed class ConfigHub : IDisposable
         List<ViewSubscription> behind = [];
         try
         {
-            var ready = Resolve(store, key, isHeld: knownVersion.Length > 0);
+            var (state, isHeld) = (store.State(), knownVersion.Length > 0);
+            Known.RequireView(state, key, "subscribe.view", isHeld);
+            var ready = Resolve(state, key);
             lock (_lock)
             {
                 if (!_connections.Contains(connection))
@@ -241,7 +256,14 @@ internal sealed class ConfigHub : IDisposable
                     throw new OperationCanceledException("The connection has ended.");
                 }
 
-                return Join(connection, store, number, key, knownVersion, instance, ready, behind);
+                // The check may be slow and everybody waits for the lock, so it is repeated only after a release.
+                var now = store.State();
+                if (now.LastRelease() != state.LastRelease())
+                {
+                    Known.RequireView(now, key, "subscribe.view", isHeld);
+                }
+
+                return Join(connection, store, now, number, key, knownVersion, instance, ready, behind);
             }
         }
         catch (Exception reason) when (reason is not (ConfigException or StoreException or OperationCanceledException))
@@ -268,15 +290,13 @@ internal sealed class ConfigHub : IDisposable
     /// Resolves a view that nobody follows yet. This is done before the lock is taken, because clients may ask for any
     /// number of views and everybody else waits for the lock.
     /// </summary>
-    private ResolvedView? Resolve(ConfigStore store, ViewKey key, bool isHeld)
+    private ResolvedView? Resolve(ConfigState state, ViewKey key)
     {
         if (IsFollowed(key))
         {
             return null;
         }
 
-        var state = store.State();
-        Known.RequireView(state, key, "subscribe.view", isHeld);
         var asked = ViewLayers.Of(state, key).AskedLabels;
         return ResolvedView.Of(state, key.With(key.Labels.Only(asked)));
     }
@@ -287,6 +307,7 @@ internal sealed class ConfigHub : IDisposable
     private ViewSubscription Join(
         WatchConnection connection,
         ConfigStore store,
+        ConfigState state,
         int number,
         ViewKey key,
         string knownVersion,
@@ -295,8 +316,6 @@ internal sealed class ConfigHub : IDisposable
         List<ViewSubscription> behind
     )
     {
-        var state = store.State();
-        Known.RequireView(state, key, "subscribe.view", isHeld: knownVersion.Length > 0);
         if (!_families.TryGetValue(key.With(Labels.Empty).Text, out var family))
         {
             family = new(key, state);

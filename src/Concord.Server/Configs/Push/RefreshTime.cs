@@ -20,6 +20,22 @@ internal sealed class RefreshTime(TimeProvider time)
         return TryRun(memory, () => view = ResolvedView.Of(state, key)) ? view : null;
     }
 
+    /// <summary>
+    /// As <see cref="Resolve"/>, but also null if a release has made the view too large. Such a view is given up. If it
+    /// stayed, each release and each new subscriber would resolve it again.
+    /// </summary>
+    public ResolvedView? ResolveAgain(SharedReservation? memory, ConfigState state, ViewKey key)
+    {
+        try
+        {
+            return Resolve(memory, state, key);
+        }
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.TooLarge)
+        {
+            return null;
+        }
+    }
+
     /// <summary>False if the time of the address is used up. The work is then not complete.</summary>
     /// <param name="memory">Tells the address that the view counts for.</param>
     public bool TryRun(SharedReservation? memory, Action work)

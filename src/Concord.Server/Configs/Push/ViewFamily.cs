@@ -90,7 +90,7 @@ internal sealed class ViewFamily
     /// <summary>
     /// Resolves every view again, and returns the subscribers that need an update. If overlays ask for other labels
     /// than before, the subscribers are divided again. A view that cannot be resolved stays as it was. If there is no
-    /// memory or time for a view any more, the connections of its subscribers are closed.
+    /// memory or time for a view any more, or if it is too large, the connections of its subscribers are closed.
     /// </summary>
     public List<ViewSubscription> Refresh(ConfigState state, RefreshTime time)
     {
@@ -231,7 +231,7 @@ internal sealed class ViewFamily
     {
         var memory = subscription.Entry.Memory?.Another();
         if (
-            time.Resolve(memory, state, Key.With(reduced)) is not { } view
+            time.ResolveAgain(memory, state, Key.With(reduced)) is not { } view
             || memory?.TryFollow(view.HeldBytes) == false
         )
         {
@@ -292,7 +292,7 @@ internal sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView pu
             return true;
         }
 
-        if (time.Resolve(memory, state, key) is not { } view || memory?.TryFollow(view.HeldBytes) == false)
+        if (time.ResolveAgain(memory, state, key) is not { } view || memory?.TryFollow(view.HeldBytes) == false)
         {
             return false;
         }
