@@ -176,12 +176,13 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         new(new Status(StatusCode.Unavailable, "The agent has to sign in again."));
 
     /// <summary>
-    /// A server is overloaded, or cannot read what is stored. That says nothing about its earlier answer.
+    /// A server is overloaded, cannot read what is stored, or finds that a release has made the view too large. That
+    /// says nothing about its earlier answer.
     /// </summary>
     private static bool IsTrouble(ConcordServerException refusal) =>
         refusal.IsTransient
         || refusal.Status is StatusCode.Internal or StatusCode.Unknown or StatusCode.DataLoss
-        || refusal.Code == "unreadable";
+        || refusal.Code is "unreadable" or "too_large";
 
     public static bool IsAboutRights(ConcordServerException refusal) =>
         refusal.Status is StatusCode.PermissionDenied or StatusCode.Unauthenticated

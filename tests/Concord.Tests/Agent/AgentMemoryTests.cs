@@ -300,6 +300,7 @@ public sealed class AgentMemoryTests : IDisposable
     [InlineData(StatusCode.ResourceExhausted, "too_many_requests", true)]
     [InlineData(StatusCode.Internal, "unreadable", true)]
     [InlineData(StatusCode.FailedPrecondition, "unreadable", true)]
+    [InlineData(StatusCode.FailedPrecondition, "too_large", true)]
     [InlineData(StatusCode.NotFound, "unknown_application", false)]
     [InlineData(StatusCode.PermissionDenied, "permission_denied", false)]
     public async Task A_saved_answer_survives_a_temporary_server_error(StatusCode status, string code, bool isKept)
