@@ -213,6 +213,31 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         Assert.Equal(2, _centre.Hub.SubscriptionCount);
     }
 
+    [Fact]
+    public async Task A_view_that_is_left_during_the_wait_is_resolved_as_a_new_one()
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        var (hub, cancellation) = (_centre.Hub, TestContext.Current.CancellationToken);
+        var first = Connect("here");
+        await SubscribeAsync(first, 0, "prod");
+        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        {
+            await hub.Joining.EnterAsync("others", cancellation);
+            await hub.Resolving.EnterAsync("others", cancellation);
+        }
+
+        var second = SubscribeAsync(Connect("here"), 0, "prod").AsTask();
+        var next = hub.Joining.EnterAsync("others", cancellation);
+        hub.Unsubscribe(first.Subscriptions[0]);
+        hub.Joining.Leave();
+        await next;
+
+        Assert.Equal(0, hub.ViewCount);
+        hub.Resolving.Leave();
+        await second;
+        Assert.Equal(1, hub.ViewCount);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -176,8 +176,12 @@ internal sealed class ConfigHub : IDisposable
             throw Known.Uncertain(key, e.Error);
         }
 
-        Task<ViewSubscription> BeginAsync() =>
-            InPlaceAsync(IsFollowed(key) ? Joining : Resolving, store, Begin, cancellation);
+        async Task<ViewSubscription> BeginAsync() =>
+            (IsFollowed(key) ? await InPlaceAsync(Joining, store, BeginIfFollowed, cancellation) : null)
+            ?? await InPlaceAsync(Resolving, store, Begin, cancellation);
+
+        // The view may have been left or given up during the wait. To resolve it here would hold up all who join.
+        ViewSubscription? BeginIfFollowed() => IsFollowed(key) ? Begin() : null;
 
         ViewSubscription Begin() => Subscribe(connection, store, number, key, known.Version, instance);
     }
