@@ -37,16 +37,15 @@ public sealed record PageProblem(ProblemKind Kind, string Message, string Remedy
     /// Says whether a form with this problem was carried out. Without an answer in time, the store may still carry it
     /// out.
     /// </summary>
-    public string Outcome =>
-        Kind is ProblemKind.NotKnown or ProblemKind.Failed
-            ? "It is not known whether anything was saved."
-            : "Nothing was saved.";
+    public string Outcome => IsUncertain ? "It is not known whether anything was saved." : "Nothing was saved.";
 
     /// <summary>The same for a release.</summary>
     public string ReleaseOutcome =>
-        Kind is ProblemKind.NotKnown or ProblemKind.Failed
+        IsUncertain
             ? "It is not known whether a release was made. Check the latest releases before you try again."
             : "Nothing was published.";
+
+    internal bool IsUncertain => Kind is ProblemKind.NotKnown or ProblemKind.Failed;
 
     public int Status =>
         Kind switch

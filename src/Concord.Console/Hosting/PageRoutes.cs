@@ -141,7 +141,7 @@ public sealed class PageRoutes
     /// </summary>
     private static Task RefuseAsync(Visit visit, PageProblem problem) =>
         HttpMethods.IsPost(visit.Http.Request.Method)
-            ? Sessions.GiveBackAsync(visit, problem)
+            ? Sessions.GiveBackAsync(visit, visit.UncertainWrite ?? problem)
             : ShowAsync(visit, problem);
 
     private static Task ShowAsync(Visit visit, PageProblem problem) =>

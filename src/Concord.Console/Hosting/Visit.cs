@@ -67,6 +67,20 @@ public sealed class Visit
 
     public Theme Theme => Themes.Of(Http.Request);
 
+    /// <summary>The problem of a write that may have been carried out; null if there was no such write.</summary>
+    internal PageProblem? UncertainWrite { get; private set; }
+
+    /// <summary>
+    /// Use this if the page reads again after a write has failed. If the write may have been carried out, a refusal of
+    /// that read must not say that nothing was saved.
+    /// </summary>
+    internal PageProblem ProblemOfWrite(RpcException error)
+    {
+        var problem = PageProblem.Of(error);
+        UncertainWrite = problem.IsUncertain ? problem : UncertainWrite;
+        return problem;
+    }
+
     /// <summary>A part of the address, decoded.</summary>
     public string Route(string name) => Http.Request.RouteValues[name] as string ?? "";
 

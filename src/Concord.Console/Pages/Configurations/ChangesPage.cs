@@ -95,7 +95,7 @@ internal static class ChangesPage
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
-            var problem = PageProblem.Of(e);
+            var problem = visit.ProblemOfWrite(e);
             var present = await ReadAsync(visit, request.Message, mayBeMissing: true) with { WasSent = true };
             if (present.Head.Drafts == 0 && problem.Kind is ProblemKind.Refused or ProblemKind.NotThere)
             {

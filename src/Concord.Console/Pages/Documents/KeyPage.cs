@@ -85,7 +85,7 @@ internal static class KeyPage
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
-            problem = PageProblem.Of(e);
+            problem = visit.ProblemOfWrite(e);
         }
 
         // After a conflict the page shows what is there now, so a writer who saves again knows what is replaced. After

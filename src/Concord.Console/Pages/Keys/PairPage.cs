@@ -264,7 +264,7 @@ internal static class PairPage
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
-            var problem = PageProblem.Of(e);
+            var problem = visit.ProblemOfWrite(e);
             await visit.ShowAsync<Pair>(
                 await ReadAsync(visit, key) with
                 {

@@ -154,7 +154,7 @@ internal static class RollbackPage
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
-            await ExplainAsync(visit, request, PageProblem.Of(e));
+            await ExplainAsync(visit, request, visit.ProblemOfWrite(e));
             return;
         }
 

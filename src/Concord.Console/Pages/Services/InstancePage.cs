@@ -127,7 +127,7 @@ internal static class InstancePage
         }
         catch (RpcException e) when (e.StatusCode is not (StatusCode.Unauthenticated or StatusCode.NotFound))
         {
-            var problem = PageProblem.Of(e);
+            var problem = visit.ProblemOfWrite(e);
             await visit.ShowAsync<Instance>(
                 await ReadAsync(visit, id) with
                 {

@@ -67,7 +67,7 @@ internal static class ZonesPage
         }
         catch (RpcException e) when (e.StatusCode is not (StatusCode.Unauthenticated or StatusCode.NotFound))
         {
-            var problem = PageProblem.Of(e);
+            var problem = visit.ProblemOfWrite(e);
             await visit.ShowAsync<Zone>(new ZoneModel(await ReadOneAsync(visit), reason, problem), problem.Status);
         }
     }
