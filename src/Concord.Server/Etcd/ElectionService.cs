@@ -95,10 +95,14 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
         var caller = store.Enter(context);
         var queue = new LeaseQueue(store, request.Name.Memory, context.GetHttpContext());
         await store.ReadAsync(serializable: false, context.CancellationToken).ConfigureAwait(false);
-        return await queue
-            .SortAsync(() => Answer(caller, store.View, queue), context.CancellationToken)
-            .ConfigureAwait(false)
+        return await queue.SortAsync(Find, context.CancellationToken).ConfigureAwait(false)
             ?? throw EtcdErrors.ElectionNoLeader();
+
+        LeaderResponse? Find()
+        {
+            var view = store.View;
+            return Answer(caller, view, Head(caller, view, queue));
+        }
     }
 
     public override async Task Observe(
@@ -148,7 +152,8 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
         using var stream = store.Raw.Watches.OpenStream();
         await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
         var reached = 0L;
-        var answer = await queue.SortAsync(Begin, cancellation).ConfigureAwait(false);
+        KeyVersion? head = null;
+        var answer = await queue.SortForObserverAsync(Begin, store.View, cancellation).ConfigureAwait(false);
         while (true)
         {
             if (answer is not null && answer.Kv.ModRevision != sent)
@@ -189,6 +194,13 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
         async Task<LeaderResponse?> NextAsync()
         {
             var notice = stream.ReadAsync(cancellation).AsTask();
+            if (notice.IsCompleted)
+            {
+                // Many observers that are behind would keep all threads until each has caught up.
+                await Task.Yield();
+                cancellation.ThrowIfCancellationRequested();
+            }
+
             while (true)
             {
                 var change = store.Raw.AuthChange;
@@ -206,7 +218,9 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
                 WatchNotice.Events events => await AnswerAsync(events.View!).ConfigureAwait(false),
 
                 // A compaction has removed history that was not read yet, so this continues with the present state.
-                WatchNotice.Canceled => await queue.SortAsync(Begin, cancellation).ConfigureAwait(false),
+                WatchNotice.Canceled => await queue
+                    .SortForObserverAsync(Begin, store.View, cancellation)
+                    .ConfigureAwait(false),
                 _ => null,
             };
         }
@@ -216,24 +230,41 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
             var view = store.View;
             reached = view.Revision;
             stream.Create(new WatchOptions(queue.Range, view.Revision + 1) { WithViews = true });
-            return Answer(caller, view, queue);
+            return Answer(caller, view, head = Head(caller, view, queue));
         }
 
+        // No key can get before the head, so the queue is searched only when the head has left.
         ValueTask<LeaderResponse?> AnswerAsync(KeySpaceView view) =>
-            queue.SortAsync(() => Answer(caller, view, queue), cancellation, view);
+            head is not null && view.Get(head.KeySpan) is { } same && same.CreateRevision == head.CreateRevision
+                ? new(Answer(caller, view, head = Head(caller, view, queue, same)))
+                : queue.SortForObserverAsync(
+                    () => Answer(caller, view, head = Head(caller, view, queue)),
+                    view,
+                    cancellation
+                );
     }
 
-    private LeaderResponse? Answer(Caller? caller, KeySpaceView view, LeaseQueue queue) =>
-        Head(caller, view, queue) is { } head
-            ? new LeaderResponse { Header = store.Header(view.Revision), Kv = EtcdAnswers.ToPair(head) }
-            : null;
+    private LeaderResponse? Answer(Caller? caller, KeySpaceView view, KeyVersion? head) =>
+        head is null
+            ? null
+            : new LeaderResponse
+            {
+                Header = store.Header(view.Revision),
+                Kv = EtcdAnswers.ToPair(StoredSecrets.Hide(view.Auth, caller, head)),
+            };
 
-    private static KeyVersion? Head(Caller? caller, KeySpaceView view, LeaseQueue queue)
+    /// <param name="known">The version of the head in this state, if no search is necessary.</param>
+    private static KeyVersion? Head(Caller? caller, KeySpaceView view, LeaseQueue queue, KeyVersion? known = null)
     {
         EtcdStore.Require(view.CheckAccess(caller, new RangeOperation(queue.Range)));
+        if (known is not null)
+        {
+            return known;
+        }
+
         var error = view.Range(LeaseQueue.Head(queue.Range), out var result);
         return error != StoreError.None ? throw EtcdErrors.From(error)
-            : result!.Items.Count > 0 ? StoredSecrets.Hide(view.Auth, caller, result.Items[0])
+            : result!.Items.Count > 0 ? result.Items[0]
             : null;
     }
 

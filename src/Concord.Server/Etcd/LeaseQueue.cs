@@ -17,6 +17,9 @@ namespace Concord.Server.Etcd;
 /// <param name="http">The call for which the memory of a wait counts.</param>
 internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, HttpContext? http = null)
 {
+    /// <summary>An observer searches a queue of this length without a place.</summary>
+    public const int FewObservedKeys = 1_000;
+
     /// <summary>How often a waiting call has the name in memory: in its key, its ranges and its watches.</summary>
     private const long NameCopies = 8;
 
@@ -48,9 +51,13 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, Htt
     }
 
     /// <summary>Runs work that searches the queue. It waits for a place if the queue is long.</summary>
-    /// <param name="view">The state that the work reads, if it is not the present one.</param>
-    public ValueTask<T> SortAsync<T>(Func<T> work, CancellationToken cancellation, KeySpaceView? view = null) =>
-        store.LongReads.RunAsync(LongReads.IsLong(view ?? store.View, Head(Range)), http, work, cancellation);
+    public ValueTask<T> SortAsync<T>(Func<T> work, CancellationToken cancellation) =>
+        store.LongReads.RunAsync(LongReads.IsLong(store.View, Head(Range)), http, work, cancellation);
+
+    /// <summary>The same with a lower limit, because one change makes all observers search at once.</summary>
+    /// <param name="view">The state whose queue is measured.</param>
+    public ValueTask<T> SortForObserverAsync<T>(Func<T> work, KeySpaceView view, CancellationToken cancellation) =>
+        store.LongReads.RunAsync(LongReads.IsLong(view, Head(Range), FewObservedKeys), http, work, cancellation);
 
     /// <summary>Reads the head of the queue.</summary>
     public static RangeOperation Head(KeyRange range) =>

@@ -23,8 +23,9 @@ internal sealed class LongReads
     public FairPlaces Places { get; } = new(Count);
 
     /// <summary>A read of the newest revision by its number is as short as one without a number.</summary>
-    public static bool IsLong(KeySpaceView view, RangeOperation range) =>
-        Examined(view, range.Revision >= view.Revision ? range with { Revision = 0 } : range) > FewKeys;
+    /// <param name="few">A limit of at most <see cref="FewKeys"/>.</param>
+    public static bool IsLong(KeySpaceView view, RangeOperation range, int few = FewKeys) =>
+        Examined(view, range.Revision >= view.Revision ? range with { Revision = 0 } : range) > few;
 
     /// <summary>Existing keys do not count, because they can be deleted only once.</summary>
     public static bool IsLong(KeySpaceView view, DeleteOperation delete) =>

@@ -96,6 +96,56 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
     }
 
     [Fact]
+    public async Task An_observer_searches_only_for_a_new_leader_and_takes_a_place_for_that()
+    {
+        foreach (var part in Enumerable.Range(0, LeaseQueue.FewObservedKeys + 2).Chunk(128))
+        {
+            var puts = part.Select(static i => new RequestOp
+            {
+                RequestPut = new() { Key = EtcdServer.Bytes($"vote/{i:d4}") },
+            });
+            await server.Kv.TxnAsync(new() { Success = { puts } });
+        }
+
+        var leader = EtcdServer.Bytes("vote/0000");
+        using var call = server.Election.Observe(new() { Name = EtcdServer.Bytes("vote") });
+        Assert.Equal(leader, (await NextAsync()).Kv.Key);
+        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Places;
+        for (var i = 0; i < LongReads.Count; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        Task<LeaderResponse> next;
+        try
+        {
+            await server.Kv.PutAsync(new() { Key = EtcdServer.Bytes("vote/0500") });
+            await server.Kv.PutAsync(new() { Key = leader, Value = EtcdServer.Bytes("new") });
+            Assert.Equal("new", (await NextAsync()).Kv.Value.ToStringUtf8());
+
+            await server.Kv.DeleteRangeAsync(new() { Key = leader });
+            next = NextAsync();
+            await Wait.UntilAsync(() => places.HasWaitingBesides("other") || next.IsCompleted, "the observer wakes");
+            Assert.False(next.IsCompleted);
+        }
+        finally
+        {
+            for (var i = 0; i < LongReads.Count; i++)
+            {
+                places.Leave();
+            }
+        }
+
+        Assert.Equal("vote/0001", (await next).Kv.Key.ToStringUtf8());
+
+        async Task<LeaderResponse> NextAsync()
+        {
+            Assert.True(await call.ResponseStream.MoveNext(default).WaitAsync(Wait.Bound));
+            return call.ResponseStream.Current;
+        }
+    }
+
+    [Fact]
     public void The_head_of_a_long_queue_is_found_without_a_list()
     {
         var store = server.Services.GetRequiredService<EtcdStore>();
