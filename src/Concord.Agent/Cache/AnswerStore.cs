@@ -128,6 +128,7 @@ internal sealed class AnswerStore
             _era++;
             _written.Clear();
             _waiting.Clear();
+            _recalled.Clear();
             if (DeleteAll() is { } problem)
             {
                 _log.NotForgotten(_folder, problem);
@@ -350,6 +351,7 @@ internal sealed class AnswerStore
     private void Delete(string path)
     {
         _written.Remove(path);
+        _recalled.Remove(path);
         if (File.Exists(path))
         {
             File.Delete(path);

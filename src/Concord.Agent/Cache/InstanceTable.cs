@@ -16,6 +16,8 @@ internal sealed class InstanceTable
 
     private readonly SortedDictionary<string, ServiceSummary> _services = new(StringComparer.Ordinal);
 
+    public int Count => _instances.Count;
+
     public long Revision { get; private set; }
 
     /// <summary>

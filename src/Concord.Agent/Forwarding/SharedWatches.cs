@@ -14,6 +14,15 @@ namespace Concord.Agent.Forwarding;
 /// </summary>
 internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimeProvider time) : IDisposable
 {
+    /// <summary>
+    /// The most watches that stay open without followers. The servers count them for this host, so a process that keeps
+    /// using new filters would take the room of all other processes.
+    /// </summary>
+    internal const int IdleMax = 64;
+
+    /// <summary>The most instances in the views of these watches. The last watch stays with any number.</summary>
+    private const int IdleInstancesMax = 10_000;
+
     private const string Kind = "Watch";
 
     /// <summary>
@@ -43,6 +52,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
 
     private readonly Lock _lock = new();
     private readonly Dictionary<InstanceFilter, Shared> _open = [];
+
+    /// <summary>The open watches without followers, the oldest first.</summary>
+    private readonly List<Shared> _idle = [];
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>Watches at the servers.</summary>
@@ -71,8 +83,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
 
             var reader = new Reader(this, shared, knownRevision, knownView);
             shared.Readers.Add(reader);
-            shared.Idle?.Dispose();
-            shared.Idle = null;
+            EndIdle(shared);
             if (shared.HasView)
             {
                 reader.Whole = true;
@@ -104,9 +115,22 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         {
             var shared = reader.Shared;
             shared.Readers.Remove(reader);
-            if (shared.Readers.Count == 0 && !_stopping.IsCancellationRequested)
+            if (
+                shared is not { Readers.Count: 0, Idle: null, Stop.IsCancellationRequested: false }
+                || _stopping.IsCancellationRequested
+            )
             {
-                shared.Idle ??= time.CreateTimer(_ => Forget(shared), null, Linger, Timeout.InfiniteTimeSpan);
+                return;
+            }
+
+            shared.Idle = time.CreateTimer(_ => Forget(shared), null, Linger, Timeout.InfiniteTimeSpan);
+            _idle.Add(shared);
+            while (
+                _idle.Count > IdleMax
+                || (_idle.Count > 1 && _idle.Sum(static one => one.Table.Count) > IdleInstancesMax)
+            )
+            {
+                Forget(_idle[0]);
             }
         }
     }
@@ -115,13 +139,23 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     {
         lock (_lock)
         {
-            if (shared.Readers.Count == 0 && _open.TryGetValue(shared.Filter, out var open) && open == shared)
+            if (shared.Idle is not null)
             {
+                EndIdle(shared);
                 _open.Remove(shared.Filter);
-                shared.Idle?.Dispose();
+
+                // The last change may not be on disk yet.
+                Keep(shared);
                 shared.Stop.Cancel();
             }
         }
+    }
+
+    private void EndIdle(Shared shared)
+    {
+        shared.Idle?.Dispose();
+        shared.Idle = null;
+        _idle.Remove(shared);
     }
 
     private async Task FollowAsync(Shared shared)
@@ -303,6 +337,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                 _open.Remove(shared.Filter);
             }
 
+            EndIdle(shared);
             shared.IsNews = false;
             shared.Stop.Cancel();
             shared.Readers.ForEach(reader => reader.Refuse(refusal));

@@ -128,6 +128,40 @@ public sealed class AgentOutageTests : IDisposable
         Assert.Equal(saved, (await reader.NextAsync(patience.Token)).Full);
     }
 
+    [Theory]
+    [InlineData(0, SharedWatches.IdleMax)]
+    [InlineData(4000, 2)]
+    public async Task Only_a_few_watches_stay_open_without_followers(int instances, int staying)
+    {
+        using var patience = new CancellationTokenSource(Wait.Bound);
+        var (options, log) = (Options(TestClients.Dead()), new AgentLog(NullLogger.Instance));
+        var saved = new ListServiceInstancesResponse
+        {
+            Revision = 50,
+            View = 1,
+            Instances = { Enumerable.Range(0, instances).Select(static i => new ServiceInstance { Id = $"i{i}" }) },
+        };
+        var store = new AnswerStore(options, log);
+        var filters = Enumerable
+            .Range(0, staying + 3)
+            .Select(static i => new InstanceFilter { Zone = $"z{i}" })
+            .ToList();
+        filters.ForEach(filter => store.Remember("Watch", filter, saved));
+        await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
+        using var watches = new SharedWatches(new(client, options, store, log), store, TimeProvider.System);
+        var readers = filters.ConvertAll(filter => watches.Open(filter));
+        await Task.WhenAll(readers.Select(reader => reader.NextAsync(patience.Token)));
+
+        readers[0].Dispose();
+        using var returned = watches.Open(filters[0]);
+        readers[1..].ForEach(static reader => reader.Dispose());
+
+        Assert.Equal(staying + 1, watches.Count);
+        Assert.False(returned.Shared.Stop.IsCancellationRequested);
+        Assert.True(readers[1].Shared.Stop.IsCancellationRequested);
+        Assert.False(readers[^1].Shared.Stop.IsCancellationRequested);
+    }
+
     [Fact]
     public async Task A_process_gets_its_view_from_another_member_if_one_without_a_leader_does_not_know_it()
     {
