@@ -46,6 +46,15 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
             );
         }
 
+        // The leader checks the exact limit last. Its other checks would take minutes for thousands of members.
+        if (add.Count > MembershipCodec.MaxMembers)
+        {
+            throw new MembershipException(
+                MembershipProblem.BadChange,
+                $"The change adds {add.Count} members; a cluster may have at most {RaftOptions.UsualMembersMax}."
+            );
+        }
+
         var members = await ListAsync(cancellation).ConfigureAwait(false);
         CheckLeaving(members, [.. remove, .. add.Where(one => one.Replaces != 0).Select(one => one.Replaces)]);
         CheckLearners(members.Where(member => !remove.Contains(member.Id)), add);

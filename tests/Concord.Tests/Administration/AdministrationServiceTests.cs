@@ -53,6 +53,22 @@ public sealed class AdministrationServiceTests(EtcdServer server) : IClassFixtur
         Assert.NotEqual(0UL, list.ClusterId);
     }
 
+    [Fact]
+    public async Task A_change_with_far_too_many_members_is_refused_before_the_leader_checks_it()
+    {
+        var request = new ReconfigureRequest();
+        request.Add.AddRange(
+            Enumerable.Range(1, 200).Select(static i => new MemberAddition { PeerUrls = { $"http://127.0.1.{i}:1" } })
+        );
+
+        var error = await Assert.ThrowsAsync<RpcException>(() =>
+            Administration.ReconfigureAsync(request).ResponseAsync
+        );
+
+        Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
+        Assert.StartsWith("The change adds 200 members", error.Status.Detail, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(StatusCode.InvalidArgument, "bad_change", 0, "")]
     [InlineData(StatusCode.NotFound, "unknown_member", 1, "")]
