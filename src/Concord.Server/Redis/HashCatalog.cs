@@ -61,8 +61,15 @@ internal sealed class HashCatalog(ConfigStore store, HashNames names, ServerOpti
     /// <summary>Finds the hash of a key in a state.</summary>
     /// <param name="mayMake">The caller has a place for this work, which can take tens of megabytes.</param>
     /// <param name="hash">Null if there is none.</param>
-    /// <returns>False if the hash has to be made, and the caller may not do that.</returns>
-    public bool TryFind(KeySpaceView view, ReadOnlySpan<byte> key, bool mayMake, out EncodedHash? hash)
+    /// <param name="search">Limits the search of a caller without a place.</param>
+    /// <returns>False if the caller needs a place, because the hash has to be made or the search is long.</returns>
+    public bool TryFind(
+        KeySpaceView view,
+        ReadOnlySpan<byte> key,
+        bool mayMake,
+        out EncodedHash? hash,
+        ShortSearch? search = null
+    )
     {
         var revision = RevisionOf(view);
         var generation = Volatile.Read(ref _current);
@@ -78,14 +85,23 @@ internal sealed class HashCatalog(ConfigStore store, HashNames names, ServerOpti
             return true;
         }
 
+        hash = null;
+        if (search?.TryStep() == false)
+        {
+            return false;
+        }
+
         if (names.Parse(key) is not { } name)
         {
-            hash = null;
             return true;
         }
 
         var state = store.State(view);
-        var layers = ViewLayers.Of(state, name);
+        if ((search is null ? ViewLayers.Of(state, name) : search.LayersOf(state, name)) is not { } layers)
+        {
+            return false;
+        }
+
         var text = TextOf(name, layers);
         hash = generation.Hashes.GetValueOrDefault(text) ?? generation.Before?.GetValueOrDefault(text);
         if (hash is null && HasOwn(name, layers))

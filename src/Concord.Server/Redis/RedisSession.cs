@@ -26,6 +26,8 @@ internal sealed class RedisSession(
     /// <summary>The time between two checks for a compaction while a transaction waits for its client.</summary>
     private static readonly TimeSpan CompactionCheck = TimeSpan.FromMilliseconds(250);
 
+    private readonly ShortSearch _search = new(outbox.Time);
+
     /// <summary>The state that a transaction reads. Null outside of a transaction.</summary>
     private KeySpaceView? _pinned;
 
@@ -138,6 +140,7 @@ internal sealed class RedisSession(
         }
 
         _wasWelcome |= (command!.Traits & CommandTraits.BeforeSignIn) == 0;
+        _search.Reset();
         var answer = command.Run(this, arguments, reply);
         if (answer.IsCompleted && _needsPlace)
         {
@@ -220,6 +223,7 @@ internal sealed class RedisSession(
                     throw new TimeoutException();
                 }
 
+                _search.Reset();
                 var answer = command.Run(this, new(arguments), Reply);
                 if (_needsPlace)
                 {
@@ -489,7 +493,7 @@ internal sealed class RedisSession(
     }
 
     private bool TryGet(KeySpaceView view, ReadOnlySpan<byte> key, out EncodedHash? hash) =>
-        redisPort.Hashes.TryFind(view, key, _hasPlace, out hash) || TryUsePlace();
+        redisPort.Hashes.TryFind(view, key, _hasPlace, out hash, _hasPlace ? null : _search) || TryUsePlace();
 
     /// <summary>Waits for a write of a transaction. A command has read the state before its write waits.</summary>
     private async ValueTask WaitPinnedAsync(ValueTask write)

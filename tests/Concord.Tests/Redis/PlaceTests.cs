@@ -45,6 +45,34 @@ public sealed class PlaceTests
         Assert.Equal(answer, await asking);
     }
 
+    [Theory]
+    [InlineData("a/b/c")]
+    [InlineData("?")]
+    public async Task A_long_search_for_missing_keys_waits_for_a_place(string key)
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        await server.ReleaseAsync("a/default", "a=1\n");
+        using var client = await server.ConnectAsync();
+        await client.AskAsync("HLEN a");
+        var places = server.Server.Services.GetRequiredService<ConfigHub>().Resolving;
+        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        {
+            await places.EnterAsync("others", TestContext.Current.CancellationToken);
+        }
+
+        for (var i = 0; i < 100; i++)
+        {
+            Assert.Equal(":0\r\n", await client.AskAsync($"EXISTS {key}").WaitAsync(Wait.Bound));
+        }
+
+        var asking = client.AskAsync($"EXISTS a {string.Join(' ', Enumerable.Repeat(key, 19_999))} a");
+        await Wait.UntilAsync(() => asking.IsCompleted || places.HasWaitingBesides("others"), "the search waits");
+
+        Assert.False(asking.IsCompleted);
+        places.Leave();
+        Assert.Equal(":2\r\n", await asking);
+    }
+
     [Fact]
     public void A_search_can_be_ended_before_each_name()
     {
