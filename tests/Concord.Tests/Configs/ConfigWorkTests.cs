@@ -529,7 +529,7 @@ public sealed class ConfigWorkTests
         var document = new ConfigDocument(ConfigFormat.Ini, $"[a]\r;{new string('x', 50_000)}]\n{Keys("key", 1000)}");
 
         var before = GC.GetAllocatedBytesForCurrentThread();
-        Assert.Throws<ConfigException>(() => DocumentEditor.Edit(document, "application", [new("b", "1")], []));
+        DocumentEditor.Edit(document, "application", [new("b", "1")], []);
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16 << 20);
     }

@@ -14,11 +14,38 @@ public sealed class EditGrowthTests
         var lines = string.Concat(Enumerable.Repeat("[]\r;=\n", 80_000));
         var document = new ConfigDocument(ConfigFormat.Ini, $"[{new string('s', 500)}]\n{lines}");
 
+        var before = GC.GetAllocatedBytesForCurrentThread();
         var refusal = Assert.Throws<ConfigException>(() =>
             DocumentEditor.Edit(document, "application", [new("a", "1")], [])
         );
 
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 64 << 20);
         Assert.Equal(ConfigErrorCode.CannotEdit, refusal.Error.Code);
+    }
+
+    [Fact]
+    public void An_INI_comment_after_a_single_carriage_return_is_not_searched_as_a_key()
+    {
+        var rest = $"[a]\r;{new string(':', 20_000)}=x\n";
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var edited = DocumentEditor.Edit(new(ConfigFormat.Ini, "k=1\n" + rest), "application", [], ["k"]);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16 << 20);
+        Assert.Equal(rest, edited.Text);
+    }
+
+    [Theory]
+    [InlineData("\r")]
+    [InlineData("\n")]
+    [InlineData("\r\n")]
+    public void An_edit_of_INI_finds_the_same_lines_as_the_reader(string end)
+    {
+        var document = new ConfigDocument(ConfigFormat.Ini, $"[s]{end}a=1{end}b=2{end}c=3{end}");
+
+        var edited = DocumentEditor.Edit(document, "application", [new("s:c", "4")], ["s:b"]);
+
+        Assert.Equal($"[s]{end}a=1{end}c=4{end}", edited.Text);
     }
 
     [Theory]

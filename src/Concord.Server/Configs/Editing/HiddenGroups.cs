@@ -159,11 +159,12 @@ internal static class HiddenGroups
     /// <summary>In YAML, <c>a.b</c> and <c>b</c> in <c>a</c> are one key for Spring, but two here.</summary>
     private static IEnumerable<(string Own, string Other)> OtherSpellings(ConfigNode upper, ConfigNode lower)
     {
-        var below = FlatSettings.Of(lower).Select(static setting => setting.Key).ToLookup(Parted, KeyText.Identity);
+        var keys = FlatSettings.Of(lower).Select(static setting => setting.Key).ToList();
+        // One key can have thousands of spellings, so they are not searched one by one.
+        var (exact, similar) = (keys.ToHashSet(KeyText.Identity), keys.ToLookup(Parted, KeyText.Identity));
         foreach (var (key, _) in FlatSettings.Of(upper))
         {
-            var similar = below[Parted(key)];
-            if (similar.FirstOrDefault() is { } other && !similar.Contains(key, KeyText.Identity))
+            if (!exact.Contains(key) && similar[Parted(key)].FirstOrDefault() is { } other)
             {
                 yield return (key, other);
             }

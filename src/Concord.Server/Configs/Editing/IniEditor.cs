@@ -103,10 +103,10 @@ internal static class IniEditor
     {
         var lines = new List<Line>();
         var sections = new Dictionary<string, int>(KeyText.Identity);
-        var (section, keys) = ("", 0);
+        var section = "";
         for (int start = 0, end; start < text.Length; start = end)
         {
-            end = TextChange.LineEnd(text, start);
+            end = LineEnd(text, start);
             var line = text.AsSpan(start, end - start).Trim();
             if (line.IsEmpty || line[0] is ';' or '#' or '/')
             {
@@ -123,17 +123,6 @@ internal static class IniEditor
             }
             else if (equals >= 0)
             {
-                // The reader also ends a line at a single carriage return, so it may have seen a shorter name.
-                // It may also have seen no key here, and each key repeats the name of its section.
-                DocumentTree.CheckLength(section, 0, 0);
-                if (++keys > ConfigLimits.KeysPerDocument)
-                {
-                    throw DocumentEditor.CannotEdit(
-                        "Some lines of the document end with only a carriage return.",
-                        "set"
-                    );
-                }
-
                 var value = text.AsSpan(equals + 1, end - equals - 1);
                 var from = equals + 1 + (value.Length - value.TrimStart().Length);
                 lines.Add(
@@ -153,6 +142,16 @@ internal static class IniEditor
 
         sections.TryAdd("", text.Length);
         return (lines, sections);
+    }
+
+    /// <summary>
+    /// A single carriage return ends a line too, as in <see cref="IniReader"/>. Otherwise a comment could be a key or a
+    /// section here, and the limits of the reader would not apply to it.
+    /// </summary>
+    private static int LineEnd(string text, int start)
+    {
+        var length = text.AsSpan(start).IndexOfAny('\r', '\n');
+        return length < 0 ? text.Length : start + length + (text.AsSpan(start + length) is ['\r', '\n', ..] ? 2 : 1);
     }
 
     /// <summary>The reader removes white space at both ends and one pair of quotes.</summary>
