@@ -238,6 +238,41 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         Assert.Equal(1, hub.ViewCount);
     }
 
+    [Fact]
+    public async Task A_view_that_is_too_large_takes_only_one_turn_to_be_refused()
+    {
+        foreach (var label in "abcde")
+        {
+            var keys = Enumerable.Range(0, 9_900).Select(i => $"{label}{i}=1\n");
+            await _centre.ReleaseAsync($"orders/prod@{label}=1", string.Concat(keys));
+        }
+
+        var (hub, cancellation) = (_centre.Hub, TestContext.Current.CancellationToken);
+        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        {
+            await hub.Resolving.EnterAsync("others", cancellation);
+        }
+
+        var key = ConfigCentre.Key("orders", "prod", "a=1,b=1,c=1,d=1,e=1");
+        var refused = hub.SubscribeAsync(
+            Connect("here"),
+            _centre.Store,
+            0,
+            key,
+            ResumePoint.Nothing,
+            null,
+            cancellation
+        );
+        var next = hub.Resolving.EnterAsync("others", cancellation);
+        hub.Resolving.Leave();
+        await next;
+
+        var refusal = await Assert.ThrowsAsync<ConfigException>(() =>
+            refused.WaitAsync(TimeSpan.FromMinutes(1), cancellation)
+        );
+        Assert.Equal(ConfigErrorCode.TooLarge, refusal.Error.Code);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

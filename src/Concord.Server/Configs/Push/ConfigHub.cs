@@ -150,6 +150,15 @@ internal sealed class ConfigHub : IDisposable
             {
                 return await BeginAsync();
             }
+            catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.TooLarge && MayCatchUp())
+            {
+                // Such a view takes long to resolve, and its clients keep asking. Only a release can make it smaller.
+                var release = store.State().LastRelease();
+                if (!await CatchUpAsync(store, cancellation) || store.State().LastRelease() == release)
+                {
+                    throw;
+                }
+            }
             catch (ConfigException e) when (MayCatchUp() || Known.IsMissing(e.Error))
             {
                 // The view may have been published, or the right granted, through another member a moment ago.
