@@ -279,7 +279,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         var kept = Enumerable
             .Range(1, 50)
             .Select(i => (First: From(first + i), Second: From(first + i)))
-            .Where(static pair => pair.First.Equals(pair.Second))
+            .Where(pair => pair.First.Equals(pair.Second) && !pair.First.Equals(From(0)))
             .Sum(static pair => pair.First.Length);
 
         Assert.InRange(kept, 1, InstancesEntry.BytesOf(published.View));

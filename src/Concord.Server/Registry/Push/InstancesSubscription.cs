@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Threading.Tasks.Sources;
 using Concord.Protocol.V1;
 using Concord.Server.Calls;
@@ -318,7 +319,7 @@ internal sealed class PublishedInstances
     /// </summary>
     private const int RecentMax = 16;
 
-    /// <summary>How many differences are kept for distinct revisions, while this version is the newest.</summary>
+    /// <summary>How many short messages are kept for distinct revisions, while this version is the newest.</summary>
     private const int DeltasMax = 64;
 
     /// <summary>An instance in a recent version. Its record is usually shared with other versions.</summary>
@@ -326,11 +327,15 @@ internal sealed class PublishedInstances
 
     private readonly Lock _lock = new();
     private readonly Dictionary<long, ReadOnlyMemory<byte>?> _deltas = [];
+
+    /// <summary>By the revision of a recent version. Its followers may have any number of revisions.</summary>
+    private readonly Dictionary<long, Difference> _sinceRecent = [];
     private readonly IReadOnlyList<ResolvedInstances> _recent;
     private readonly Lazy<ReadOnlyMemory<byte>> _full;
 
     /// <summary>
     /// The bytes that further differences may take. Each can be as long as the whole view, and followers choose them.
+    /// Without room, a follower gets the whole view. A long message for each follower would take all threads.
     /// </summary>
     private long _deltaRoom;
 
@@ -380,20 +385,27 @@ internal sealed class PublishedInstances
 
         lock (_lock)
         {
-            if (!_deltas.TryGetValue(revision, out var message))
+            if (_deltas.TryGetValue(revision, out var message))
             {
-                var delta = KnownAt(revision, history) is { } known ? InstancesDelta.Of(known, View) : null;
-                if (delta?.IsEmpty != true)
-                {
-                    message = delta is null ? _full.Value : WatchFrames.Delta(delta with { FromRevision = revision });
-                }
+                return message;
+            }
 
-                var bytes = delta is null ? 0 : (message?.Length ?? 0);
-                if (_deltas.Count < DeltasMax && bytes <= _deltaRoom)
-                {
-                    _deltaRoom -= bytes;
-                    _deltas.Add(revision, message);
-                }
+            var since = DifferenceSince(revision, history);
+            var bytes = 0;
+            if (since is null || since.Bytes > Math.Max(_deltaRoom, LeanCall.SmallBytes))
+            {
+                message = _full.Value;
+            }
+            else if (!since.Delta.IsEmpty)
+            {
+                message = WatchFrames.Delta(since.Delta with { FromRevision = revision });
+                bytes = message.Value.Length;
+            }
+
+            if (bytes > LeanCall.SmallBytes || (_deltas.Count < DeltasMax && bytes <= Math.Max(0, _deltaRoom)))
+            {
+                _deltaRoom -= bytes;
+                _deltas.Add(revision, message);
             }
 
             return message;
@@ -412,15 +424,39 @@ internal sealed class PublishedInstances
     /// <summary>True if the view at this revision is known without the history of the store.</summary>
     public bool Remembers(long revision) => revision >= (_recent.Count > 0 ? _recent[0] : View).Revision;
 
-    /// <summary>A long record counts in each version, because each of them may have another one.</summary>
+    /// <summary>
+    /// A long record counts in each version, because each of them may have another one. Each version has its own copy
+    /// of the reason for a maintenance.
+    /// </summary>
     private static long RecentBytesOf(ResolvedInstances version) =>
         RecentInstanceBytes
         + Math.Max(
             InstancesEntry.TagBytesOf(version),
             version.Instances.Sum(static one =>
                 Math.Max(RecentInstanceBytes, 2 * (one.StoredBytes - RecentInstanceBytes))
+                + (sizeof(char) * (one.Maintenance?.Length ?? 0))
             )
         );
+
+    /// <summary>Called under the lock. Null if the history is compacted.</summary>
+    private Difference? DifferenceSince(long revision, Func<long, RegistryState?> history)
+    {
+        if (KnownAt(revision, history) is not { } known)
+        {
+            return null;
+        }
+
+        if (!_sinceRecent.TryGetValue(known.Revision, out var difference))
+        {
+            difference = new(InstancesDelta.Of(known, View));
+            if (Remembers(revision))
+            {
+                _sinceRecent.Add(known.Revision, difference);
+            }
+        }
+
+        return difference;
+    }
 
     /// <summary>The view of a follower with this revision; null if the history is compacted.</summary>
     private ResolvedInstances? KnownAt(long revision, Func<long, RegistryState?> history)
@@ -439,6 +475,22 @@ internal sealed class PublishedInstances
             // The revision is compacted or too different, or the view was too large then.
             return null;
         }
+    }
+
+    private sealed record Difference(InstancesDelta Delta)
+    {
+        /// <summary>The numbers and prefixes of an entry in a message.</summary>
+        private const long EntryBytes = 32;
+
+        /// <summary>The estimated length of the message. It is needed before the message is encoded.</summary>
+        public long Bytes { get; } =
+            Delta.Set.Sum(static one =>
+                EntryBytes + one.StoredBytes + Encoding.UTF8.GetByteCount(one.Maintenance ?? "")
+            )
+            + Delta.Removed.Sum(static one => EntryBytes + one.Service.Length + one.Id.Length)
+            + Delta.Services.Sum(static one =>
+                EntryBytes + one.Name.Length + one.Tags.Sum(static tag => 2 + tag.Length)
+            );
     }
 }
 

@@ -1,0 +1,89 @@
+using Concord.Protocol.V1;
+using Concord.Server.Calls;
+using Concord.Server.Http.Grpc;
+using Concord.Server.Registry.Push;
+using Concord.Server.Registry.Views;
+
+namespace Concord.Tests.Registry;
+
+/// <summary>Followers of one version of a view can have any number of different revisions.</summary>
+public sealed class RegistryDifferenceTests : IAsyncDisposable
+{
+    private const int Revisions = 100;
+
+    private readonly RegistryCentre _centre = new();
+
+    public ValueTask DisposeAsync() => _centre.DisposeAsync();
+
+    [Fact]
+    public async Task A_long_difference_is_not_encoded_for_each_follower()
+    {
+        var (published, revisions) = await ChangeAsync(instances: 1_000, changed: 1_000);
+
+        var messages = revisions.Select(revision => From(published, revision)).ToList();
+
+        Assert.Equal(revisions[0], Parse(messages[0]).Delta.FromRevision);
+        Assert.Equal(1_000, Parse(messages[^1]).Full?.Instances.Count);
+        Assert.All(revisions.Zip(messages), one => Assert.True(one.Second.Equals(From(published, one.First))));
+        Assert.InRange(
+            messages.Distinct().Sum(static one => one.Length),
+            1,
+            2 * InstancesEntry.BytesOf(published.View)
+        );
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(400)]
+    public async Task Each_revision_gets_its_difference_if_few_instances_have_changed(int changed)
+    {
+        var (published, revisions) = await ChangeAsync(instances: 8_000, changed);
+
+        Assert.All(revisions, revision =>
+        {
+            var delta = Parse(From(published, revision)).Delta;
+            Assert.Equal((revision, changed), (delta.FromRevision, delta.Set.Count));
+        });
+    }
+
+    [Fact]
+    public async Task Earlier_versions_of_a_view_count_with_their_reasons_for_maintenance()
+    {
+        await _centre.FillAsync("web", 50);
+        for (var i = 0; i < 50; i++)
+        {
+            await _centre.Writer.MaintainAsync("web", $"i{i}", true, new('r', 512), "", default);
+        }
+
+        var memory = new CallMemory(400_000);
+        var first = PublishedInstances.First(Resolve());
+        await _centre.FillAsync("web", 1);
+
+        first.Follow(Resolve(), new(memory, "here"));
+
+        Assert.False(memory.TryChangeSpare(50_000));
+    }
+
+    private async Task<(PublishedInstances Published, List<long> Revisions)> ChangeAsync(int instances, int changed)
+    {
+        await _centre.FillAsync("web", instances);
+        var first = PublishedInstances.First(Resolve());
+        List<long> revisions = [];
+        for (var i = 0; i < Revisions; i++)
+        {
+            await _centre.FillAsync("other", 1);
+            revisions.Add(_centre.View.Revision);
+        }
+
+        await _centre.FillAsync("web", changed);
+        return (first.Follow(Resolve(), null), revisions);
+    }
+
+    private ResolvedInstances Resolve() => _centre.Resolve(RegistryCentre.Query("web"));
+
+    private ReadOnlyMemory<byte> From(PublishedInstances published, long revision) =>
+        published.From(revision, _centre.Hub.History)!.Value;
+
+    private static WatchServicesResponse Parse(ReadOnlyMemory<byte> message) =>
+        WatchServicesResponse.Parser.ParseFrom(message.Span[LeanCall.PrefixBytes..]);
+}
