@@ -53,10 +53,17 @@ public sealed class FailoverTests
             {
                 using var connection = await listener.AcceptTcpClientAsync(TestContext.Current.CancellationToken);
                 var stream = connection.GetStream();
-                await stream.WriteAsync(Encoding.ASCII.GetBytes(greeting));
-                if (await stream.ReadAsync(new byte[256]) > 0)
+                try
                 {
-                    await stream.WriteAsync(Encoding.ASCII.GetBytes(answer));
+                    await stream.WriteAsync(Encoding.ASCII.GetBytes(greeting));
+                    if (await stream.ReadAsync(new byte[256]) > 0)
+                    {
+                        await stream.WriteAsync(Encoding.ASCII.GetBytes(answer));
+                    }
+                }
+                catch (IOException)
+                {
+                    // The client may close the connection right after the greeting. Its next attempt needs an answer.
                 }
             }
         });
