@@ -6,11 +6,14 @@ namespace Concord.Checks;
 /// The connections of one check. The check ends only when none of them uses a socket or a thread any more. So the limit
 /// of concurrent checks also limits those. An HTTP handler alone would go on connecting after its request has ended.
 /// </summary>
-internal sealed class CheckConnections(CheckTargets targets) : IAsyncDisposable
+/// <param name="longHandshakes">The places for checks whose targets send long certificates.</param>
+internal sealed class CheckConnections(CheckTargets targets, FairPlaces longHandshakes) : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _ending = new();
     private readonly List<Task<Socket>> _begun = [];
+    private HandshakeStream? _newest;
+    private Task? _place;
     private bool _isOver;
 
     /// <inheritdoc cref="CheckTargets.ConnectAsync"/>
@@ -23,6 +26,12 @@ internal sealed class CheckConnections(CheckTargets targets) : IAsyncDisposable
             return _begun[^1];
         }
     }
+
+    /// <summary>Connects for an HTTP handler, which must call <see cref="EndHandshake"/> before it uses HTTP.</summary>
+    public async ValueTask<Stream> OpenAsync(string host, int port) =>
+        _newest = new(await ConnectAsync(host, port).ConfigureAwait(false), () => TakePlaceAsync(host));
+
+    public void EndHandshake() => _newest?.EndHandshake();
 
     public async ValueTask DisposeAsync()
     {
@@ -42,6 +51,30 @@ internal sealed class CheckConnections(CheckTargets targets) : IAsyncDisposable
             }
         }
 
+        if (_newest is not null)
+        {
+            await _newest.DisposeAsync().ConfigureAwait(false);
+        }
+
+        if (_place is not null)
+        {
+            await _place.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_place.IsCompletedSuccessfully)
+            {
+                longHandshakes.Leave();
+            }
+        }
+
         _ending.Dispose();
+    }
+
+    /// <summary>The check keeps the place until it ends, because its connection keeps the certificates.</summary>
+    private Task TakePlaceAsync(string host)
+    {
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(_isOver, this);
+            return _place ??= longHandshakes.EnterAsync(host, _ending.Token);
+        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Health.V1;
 using Grpc.Net.Client;
@@ -24,6 +25,9 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
 
     private volatile bool _isDisposed;
 
+    /// <summary>The places for checks whose targets send long certificates. Each can take 4 MB.</summary>
+    public FairPlaces LongHandshakes { get; init; } = new(4);
+
     /// <summary>No check can begin afterwards. Running checks close their connections themselves.</summary>
     public void Dispose() => _isDisposed = true;
 
@@ -32,7 +36,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
     {
         ArgumentNullException.ThrowIfNull(check);
         ObjectDisposedException.ThrowIf(_isDisposed, this);
-        await using var connections = new CheckConnections(targets);
+        await using var connections = new CheckConnections(targets, LongHandshakes);
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeLimit.CancelAfter(check.TimeoutMs);
         try
@@ -74,14 +78,26 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
             UseProxy = false,
             MaxResponseHeadersLength = HeadersKilobytesMax,
 
+            // A certificate can name any address for its issuer. .NET would load up to 100 MB from there, on a thread
+            // of the pool and without the rules for targets.
+            SslOptions = new()
+            {
+                CertificateChainPolicy = new()
+                {
+                    RevocationMode = X509RevocationMode.NoCheck,
+                    DisableCertificateDownloads = true,
+                },
+            },
+
             // The check must show whether a new caller can connect.
             PooledConnectionLifetime = TimeSpan.Zero,
             ResponseDrainTimeout = TimeSpan.Zero,
-            ConnectCallback = async (context, _) =>
-                new NetworkStream(
-                    await connections.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port),
-                    ownsSocket: true
-                ),
+            ConnectCallback = (context, _) => connections.OpenAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port),
+            PlaintextStreamFilter = (context, _) =>
+            {
+                connections.EndHandshake();
+                return ValueTask.FromResult(context.PlaintextStream);
+            },
         };
 
     /// <summary>Many programs log an error if their client leaves before it has read the answer.</summary>

@@ -1,4 +1,7 @@
 using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Checks;
 using Concord.Server.Registry.Model;
@@ -10,6 +13,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using HealthCheck = Concord.Server.Registry.Model.HealthCheck;
@@ -80,6 +84,40 @@ public sealed class GrpcCheckTests : IAsyncDisposable
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_check_does_not_load_the_issuer_that_a_certificate_names(bool isGrpc)
+    {
+        using var issuer = new TcpListener(IPAddress.Loopback, 0);
+        issuer.Start();
+        var place = new X509AuthorityInformationAccessExtension(null, [$"http://{issuer.LocalEndpoint}/ca.cer"]);
+        await ServeAsync(_authority.Issue("target", extension: place));
+
+        var result = await _probes.RunAsync(Check(isGrpc ? HealthCheckKind.Grpc : HealthCheckKind.Http, ""), default);
+
+        Assert.Equal(CheckState.Critical, result.State);
+        Assert.False(issuer.Pending());
+    }
+
+    [Fact]
+    public async Task A_check_needs_a_place_for_a_long_certificate_and_returns_it()
+    {
+        using var probes = new HealthProbes(new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []))
+        {
+            LongHandshakes = new(0),
+        };
+        await ServeAsync(_authority.Issue("target", extension: new(new Oid("1.2.3.4"), new byte[20_000], false)));
+        var check = Check(HealthCheckKind.Http, "");
+
+        var waiting = await probes.RunAsync(check with { TimeoutMs = 1000 }, default);
+        Assert.Equal(ProbeResult.Critical("no answer within 1000 ms"), waiting);
+
+        probes.LongHandshakes.Leave();
+        Assert.Contains("certificate", (await probes.RunAsync(check, default)).Reason, StringComparison.Ordinal);
+        Assert.True(probes.LongHandshakes.EnterAsync("", default).IsCompletedSuccessfully);
+    }
+
     private Task<ProbeResult> GrpcAsync(string service) =>
         _probes.RunAsync(Check(HealthCheckKind.Grpc, service), default);
 
@@ -96,7 +134,18 @@ public sealed class GrpcCheckTests : IAsyncDisposable
                 listen.Protocols = certificate is null ? HttpProtocols.Http2 : HttpProtocols.Http1AndHttp2;
                 if (certificate is not null)
                 {
-                    listen.UseHttps(X509Certificate2.CreateFromPemFile(certificate.File, certificate.KeyFile));
+                    // Offline, so that the target itself does not load the issuer of its certificate.
+                    var own = X509Certificate2.CreateFromPemFile(certificate.File, certificate.KeyFile);
+                    var context = SslStreamCertificateContext.Create(own, null, offline: true);
+                    listen.UseHttps(
+                        new TlsHandshakeCallbackOptions
+                        {
+                            OnConnection = _ =>
+                                ValueTask.FromResult(
+                                    new SslServerAuthenticationOptions { ServerCertificateContext = context }
+                                ),
+                        }
+                    );
                 }
             }));
         builder.Services.AddGrpc();
