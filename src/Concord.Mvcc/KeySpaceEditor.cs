@@ -71,8 +71,9 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
 
         var revision = Revision + 1;
         var lease = put.IgnoreLease ? previous!.Lease : put.Lease;
-        var (data, padding) = Share(put)
-            ?? (Join(key, put.IgnoreValue ? previous!.ValueSpan : put.Value.Span), default);
+
+        // A kept value is not copied. Its command is so short that a log can have gigabytes of such copies.
+        var (data, padding) = put.IgnoreValue ? previous!.Stored : Share(put) ?? (Join(key, put.Value.Span), default);
         Add(
             new(
                 data,
@@ -138,7 +139,6 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
     {
         if (
             !SharesBytes
-            || put.IgnoreValue
             || !MemoryMarshal.TryGetArray(put.Key, out var key)
             || !MemoryMarshal.TryGetArray(put.Value, out var value)
             || key.Array is not { } data

@@ -69,6 +69,9 @@ public sealed class KeyVersion
     /// <summary>What this version adds to <see cref="KeySpace.SizeBytes"/>.</summary>
     internal long SizeBytes => KeySpace.VersionOverheadBytes + Length;
 
+    /// <summary>The array with key and value, for a new version that has the same ones.</summary>
+    internal (byte[] Data, Padding Padding) Stored => (_data, _padding);
+
     private int ValueStart => _padding.Before + KeyLength + _padding.Between;
 
     /// <summary>A copy for an answer, with another value and previous version. It is in no key space.</summary>

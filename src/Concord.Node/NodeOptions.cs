@@ -50,6 +50,15 @@ public sealed record NodeOptions
     /// <summary>A snapshot is due with this much log, however few the entries are. This is for large values.</summary>
     public long SnapshotLogBytes { get; init; } = 64L << 20;
 
+    /// <summary>The size of the state above which the host refuses writes that add data.</summary>
+    public long QuotaBytes { get; init; } = long.MaxValue;
+
+    /// <summary>
+    /// How far the state may grow beyond the quota while it has compacted versions. It is more than the writes in
+    /// progress, so only a replica that catches up reaches it.
+    /// </summary>
+    public long UntrimmedBytesMax { get; init; } = 16 << 20;
+
     /// <summary>
     /// Decodes the commands in the log. Only tests set it, to run a member of a next release, which knows one more
     /// command, beside this one.

@@ -16,8 +16,8 @@ internal static class CommandGrowth
         };
 
     /// <summary>
-    /// The bytes that a command stores without containing them. A put that keeps the value makes a new version with a
-    /// copy of it, so a command of a few bytes can store megabytes.
+    /// The bytes that a command stores without containing them. A put that keeps the value makes a new version, and a
+    /// snapshot has a copy of the value for it. So a command of a few bytes can store megabytes.
     /// </summary>
     public static long CopiedBytes(Command command, KeySpaceView view) =>
         command is WriteCommand write ? CopiedBytes(write.Operation, view) : 0;

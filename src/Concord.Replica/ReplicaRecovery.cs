@@ -115,6 +115,8 @@ internal static class ReplicaRecovery
             AbsenceTicks = (int)(options.AbsenceMax / options.TickInterval),
             SnapshotEntries = options.SnapshotEntries,
             SnapshotLogBytes = options.SnapshotLogBytes,
+            QuotaBytes = options.QuotaBytes,
+            UntrimmedBytesMax = Math.Max(options.QuotaBytes / 4, 2 * options.PendingBytesMax),
         };
 
     private static RaftOptions RaftOptionsOf(ReplicaOptions options, MemberId id) =>

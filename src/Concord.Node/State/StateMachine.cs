@@ -9,14 +9,22 @@ namespace Concord.Node.State;
 /// </summary>
 public sealed class StateMachine
 {
+    private const int TrimAtOnce = 1 << 20;
+
     private readonly LeaseKeeper _leases;
+    private readonly NodeOptions _options;
     private KeySpace _space;
     private int _readers;
+
+    /// <summary>The size of the state when it last had no compacted versions.</summary>
+    private long _trimmedBytes;
 
     /// <param name="space">The state before the first command that will be applied.</param>
     public StateMachine(NodeOptions options, KeySpace space)
     {
+        _options = options;
         _space = space;
+        _trimmedBytes = space.SizeBytes;
         _leases = new(options);
     }
 
@@ -50,6 +58,7 @@ public sealed class StateMachine
         IsUnpublished = true;
         _leases.Follow(command, result, effects);
         Applied = Applied.With(command, result);
+        LimitCompacted(effects);
         return result;
     }
 
@@ -57,6 +66,7 @@ public sealed class StateMachine
     public void Load(KeySpace space)
     {
         _space = space;
+        _trimmedBytes = space.SizeBytes;
         IsUnpublished = true;
     }
 
@@ -98,6 +108,7 @@ public sealed class StateMachine
         }
 
         _space.Trim(versionsMax);
+        _trimmedBytes = Math.Min(_trimmedBytes, _space.SizeBytes);
 
         // Views refer to the list of changes, so dropped changes stay in memory until there is a new view.
         effects.Views.Add(_space.Publish());
@@ -140,4 +151,35 @@ public sealed class StateMachine
 
     /// <summary>The command from <see cref="TakeExpired"/> was not accepted. The next tick returns it again.</summary>
     public void PutBack(LeaseExpireCommand expired) => _leases.PutBack(expired.Leases);
+
+    /// <summary>
+    /// Drops the compacted versions at once if the state grows far beyond the quota. After a restart or an absence, a
+    /// replica applies a long log without a pause for <see cref="Trim"/>. With compactions in between, the versions of
+    /// that log can be many times the quota.
+    /// </summary>
+    private void LimitCompacted(StateEffects effects)
+    {
+        if (!_space.HasTrimming)
+        {
+            _trimmedBytes = SizeBytes;
+            return;
+        }
+
+        // A state that was above the quota before its compaction is trimmed in short steps, so that no call waits.
+        if (_readers > 0 || SizeBytes - Math.Max(_options.QuotaBytes, _trimmedBytes) <= _options.UntrimmedBytesMax)
+        {
+            return;
+        }
+
+        while (_space.HasTrimming)
+        {
+            _space.Trim(TrimAtOnce);
+        }
+
+        _trimmedBytes = SizeBytes;
+
+        // These views would keep the dropped versions. Watchers that need them learn of the compaction.
+        effects.Views.Clear();
+        _space.Publish();
+    }
 }

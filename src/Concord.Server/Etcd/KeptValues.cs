@@ -6,7 +6,7 @@ using Concord.Store;
 namespace Concord.Server.Etcd;
 
 /// <summary>
-/// Proposes the commands with a put that keeps the value, a few at a time. Such a put stores a copy of the value, and
+/// Proposes the commands with a put that keeps the value, a few at a time. Such a put stores the value again, and
 /// a command that is still in progress may make that value far larger than it is now. Thousands of short puts behind
 /// it would then store gigabytes before the quota stops the first of them.
 /// </summary>
