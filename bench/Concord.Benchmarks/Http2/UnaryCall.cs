@@ -7,7 +7,7 @@ namespace Concord.Benchmarks.Http2;
 /// A client that calls the same method again and again, one call at a time. Its code continues on the connection's
 /// reader. So its next request is sent together with those of the other clients whose answers came at the same time.
 /// </summary>
-internal sealed class UnaryCall<TResponse>(Http2Connection connection, string path, MessageParser<TResponse> parser)
+internal class UnaryCall<TResponse>(Http2Connection connection, string path, MessageParser<TResponse> parser)
     : GrpcCall,
         IValueTaskSource<TResponse>
     where TResponse : class, IMessage<TResponse>
@@ -24,7 +24,9 @@ internal sealed class UnaryCall<TResponse>(Http2Connection connection, string pa
         return result;
     }
 
-    protected override void OnMessage(ReadOnlySpan<byte> message) => _response = parser.ParseFrom(message);
+    protected virtual TResponse Parse(ReadOnlySpan<byte> message) => parser.ParseFrom(message);
+
+    protected override void OnMessage(ReadOnlySpan<byte> message) => _response = Parse(message);
 
     protected internal override void OnEnd(GrpcStatus status)
     {

@@ -4,7 +4,7 @@ using Concord.Protocol.Etcd;
 namespace Concord.Benchmarks.Load;
 
 /// <summary>
-/// Every client reads all keys with the same prefix. Their number, their order and the last value must be right.
+/// Every client reads all keys with the same prefix. Their order and every key and value must be right.
 /// </summary>
 internal sealed class PrefixWorkload(string name, string description, int keys) : Workload(name, description)
 {
@@ -28,25 +28,27 @@ internal sealed class PrefixWorkload(string name, string description, int keys) 
 
     public override ClientStep Client(Http2Connection connection, int client, int valueBytes)
     {
-        var call = new UnaryCall<RangeResponse>(connection, EtcdMethods.Range, RangeResponse.Parser);
+        var call = new RepeatedRead<RangeResponse>(connection, EtcdMethods.Range, RangeResponse.Parser);
         // '0' is the byte after '/'.
         var request = new RangeRequest { Key = Key($"bench/prefix/{keys}/"), RangeEnd = Key($"bench/prefix/{keys}0") };
-        var (firstKey, lastKey, lastValue) = (Key(KeyText(0)), Key(KeyText(keys - 1)), Value(keys - 1, valueBytes));
+        var expected = Enumerable.Range(0, keys).Select(i => (Key(KeyText(i)), Value(i, valueBytes))).ToArray();
+        RangeResponse? verified = null;
         return async () =>
         {
             var response = await call.CallAsync(request);
-            if (
-                response.Count != keys
-                || response.Kvs.Count != keys
-                || response.Kvs[0].Key != firstKey
-                || response.Kvs[^1].Key != lastKey
-                || response.Kvs[^1].Value != lastValue
-            )
+            if (ReferenceEquals(response, verified))
+            {
+                return;
+            }
+
+            if (response.Count != keys || !response.Kvs.Select(pair => (pair.Key, pair.Value)).SequenceEqual(expected))
             {
                 throw new BadAnswerException(
                     $"a read of {keys} keys answered {response.Kvs.Count} keys, or others than were put"
                 );
             }
+
+            verified = response;
         };
     }
 
