@@ -139,7 +139,7 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
 
         // From here on, the answer counts instead.
         store.Call?.TryHoldList(0);
-        return (record, state.Release(number)!.Value.Revision, changes);
+        return (record, state.RevisionOf(number)!.Value, changes);
     }
 
     /// <summary>

@@ -114,6 +114,40 @@ public sealed class ConfigWorkTests
     }
 
     [Fact]
+    public async Task An_earlier_state_does_not_decode_a_release_for_each_of_its_configurations()
+    {
+        await using var centre = new ConfigCentre();
+        foreach (var value in (int[])[1, 2])
+        {
+            for (var i = 0; i < ConfigLimits.TargetsPerRelease; i++)
+            {
+                await centre.PutAsync($"shop/prod/{new string('n', 100)}{i}", $"a={value}");
+            }
+
+            await centre.PublishAsync("shop/prod");
+        }
+
+        var state = centre.Store.State();
+
+        var record = Allocated(() => state.Release(1));
+        var heads = Allocated(() => state.After(1).Heads("shop", "prod"));
+
+        Assert.InRange(heads, 0, ConfigLimits.TargetsPerRelease * record);
+        Assert.All(state.After(1).Heads("shop", "prod"), head =>
+            Assert.Equal(state.Release(1)?.Revision, head.Revision)
+        );
+
+        static long Allocated(Action work)
+        {
+            // The first run also makes what the types keep for later ones.
+            work();
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            work();
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    [Fact]
     public async Task Overlays_with_long_values_fill_neither_a_view_nor_a_search()
     {
         await using var centre = new ConfigCentre();

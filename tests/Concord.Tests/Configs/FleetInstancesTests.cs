@@ -1,6 +1,8 @@
 using Concord.Protocol.V1;
 using Concord.Server.Configs;
+using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Push;
+using Concord.Server.Settings;
 using Concord.Tests.Client;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
@@ -66,6 +68,31 @@ public sealed class FleetInstancesTests
         }
 
         async Task<WeakReference> AskAsync() => new(await fleet.OthersAsync());
+    }
+
+    [Fact]
+    public async Task Lists_take_turns_and_give_their_place_back_after_a_refusal()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/prod", "a=1\n");
+        var nobody = new OtherServers(
+            static _ => Task.FromResult<IReadOnlyList<(string, ReadOnlyMemory<byte>?)>>([]),
+            static _ => { },
+            static () => 0
+        );
+        var fleet = new FleetInstances(centre.Hub, centre.Store, nobody, new FakeTimeProvider());
+        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        {
+            await fleet.Listing.EnterAsync("others", Cancellation);
+        }
+
+        var refused = fleet.ListAsync(centre.Store.For(null), "unknown", "prod", Cancellation);
+        var listing = fleet.ListAsync(centre.Store.For(null), "orders", "prod", Cancellation);
+
+        Assert.False(refused.IsCompleted || listing.IsCompleted);
+        fleet.Listing.Leave();
+        await Assert.ThrowsAsync<ConfigException>(() => refused);
+        Assert.Empty((await listing).Instances);
     }
 
     private sealed class Mute : WatchConnection

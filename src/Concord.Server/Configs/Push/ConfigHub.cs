@@ -448,8 +448,13 @@ internal sealed class ConfigHub : IDisposable
     /// <summary>As <see cref="Instances"/>, without the check whether there is such an application.</summary>
     public IReadOnlyList<ViewSubscription> Connected(ConfigState state, string? application, string? environment) =>
         Find(application, environment)
-            .FindAll(one => state.Rights.MayReadSome(one.Entry.Key.Application, one.Entry.Key.Environment));
+            .Where(one => state.Rights.MayReadSome(one.Entry.Key.Application, one.Entry.Key.Environment))
+            .OrderBy(static one => one.Entry.Key.Text, StringComparer.Ordinal)
+            .ThenBy(static one => one.Instance!.Id, StringComparer.Ordinal)
+            .ThenBy(static one => (one.ConnectedUnixMs, one.Number))
+            .ToList();
 
+    /// <summary>It does not sort, because all followers wait for the lock.</summary>
     private List<ViewSubscription> Find(string? application, string? environment)
     {
         lock (_lock)
@@ -465,9 +470,6 @@ internal sealed class ConfigHub : IDisposable
                         || subscription.Entry.Key.Environment == EnvironmentNames.Twin(environment)
                     )
                 )
-                .OrderBy(static subscription => subscription.Entry.Key.Text, StringComparer.Ordinal)
-                .ThenBy(static subscription => subscription.Instance!.Id, StringComparer.Ordinal)
-                .ThenBy(static subscription => (subscription.ConnectedUnixMs, subscription.Number))
                 .ToList();
         }
     }

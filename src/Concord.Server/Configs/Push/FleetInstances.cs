@@ -1,3 +1,4 @@
+using Concord.Checks;
 using Concord.Protocol.V1;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Rpc;
@@ -34,6 +35,12 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
     /// <param name="Mark">It changes if the list has changed.</param>
     public sealed record Others(IReadOnlyList<ConnectedInstance> Instances, IReadOnlyList<string> Silent, int Mark);
 
+    /// <summary>
+    /// The places for lists of the instances of this member. Each list examines all subscriptions, so many at once
+    /// would keep all threads busy. They have places of their own, because they may have to wait for the hub.
+    /// </summary>
+    public FairPlaces Listing { get; } = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
+
     /// <summary>What this member answers to the others.</summary>
     public ReadOnlyMemory<byte> Tell()
     {
@@ -57,8 +64,13 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
     )
     {
         await OthersAsync();
-        var (wanted, hasOthers, own) = Find();
-        if (hasOthers && asker.Turn is { } turn)
+        var (wanted, hasOthers, own) = await FindInTurnAsync();
+        if (!hasOthers)
+        {
+            return (own, _last!.Silent);
+        }
+
+        if (asker.Turn is { } turn)
         {
             // Their layers are read here, which can need tens of megabytes. The hub is asked first, because the call
             // must not keep a place while it waits for the hub.
@@ -66,7 +78,7 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
         }
 
         var (state, others) = (asker.State(), _last!);
-        var told = (hasOthers ? Visible(others, state, wanted) : [])
+        var told = Visible(others, state, wanted)
             .GroupBy(static one => one.Status.View.With(Labels.Empty))
             .SelectMany(family => ByView(state, family))
             .SelectMany(same =>
@@ -85,6 +97,22 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
         );
         return (all.OrderBy(static one => one.Place, StringComparer.Ordinal).ToList(), others.Silent);
 
+        async Task<(string? Wanted, bool HasOthers, List<ConnectedInstance> Own)> FindInTurnAsync()
+        {
+            await Listing.EnterAsync(
+                asker.User is { Length: > 0 } user ? user : asker.Call?.Address ?? "",
+                cancellation
+            );
+            try
+            {
+                return Find();
+            }
+            finally
+            {
+                Listing.Leave();
+            }
+        }
+
         // The wait must keep only what is counted. A state has all values that the store drops meanwhile, an ended
         // subscription has its view, and the other members give a new answer twice a second.
         (string? Wanted, bool HasOthers, List<ConnectedInstance> Own) Find()
@@ -96,7 +124,8 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
                 ? hub.Connected(now, application, name)
                 : hub.Instances(asker, application, environment);
             var copies = found.Select(one => ConnectedInstance.Of(one, store.MemberName(), now.Rights));
-            return (name, hasSome, [.. asker.Counted(copies, static one => one.AnswerBytes)]);
+            var counted = asker.Counted(copies, static one => one.AnswerBytes);
+            return (name, hasSome, [.. counted.OrderBy(static one => one.Place, StringComparer.Ordinal)]);
         }
 
         IEnumerable<ConnectedInstance> Visible(Others answer, ConfigState now, string? name) =>

@@ -251,13 +251,7 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
         var (release, document) = At(head.Path, _release);
         return release == 0
             ? null
-            : new(
-                head.Path,
-                release,
-                document?.Format ?? head.Format,
-                document is null,
-                Release(release)?.Revision ?? 0
-            );
+            : new(head.Path, release, document?.Format ?? head.Format, document is null, RevisionOf(release) ?? 0);
     }
 
     /// <summary>Environments of an application in which something is or was published, in order.</summary>
@@ -452,6 +446,12 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
         var item = store.Get(ConfigKeys.Release(number).Span);
         return item is null ? null : (Records.DecodeRelease(item.Value.Span), item.ModRevision);
     }
+
+    /// <summary>
+    /// The revision that wrote a release. Its record is not decoded: a rollback may list thousands of configurations,
+    /// and each of them asks for this.
+    /// </summary>
+    public long? RevisionOf(long release) => store.Get(ConfigKeys.Release(release).Span)?.ModRevision;
 
     /// <summary>The newest keys of a range, newest first.</summary>
     public IReadOnlyList<KeyVersion> Newest(KeyRange range, int limit)

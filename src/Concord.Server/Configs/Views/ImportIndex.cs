@@ -60,7 +60,7 @@ internal sealed class ImportIndex
         var (release, revision) = state.LastRelease();
         if (
             _importing is null
-            || (_release > 0 && _revision <= state.Store.Revision && state.Release(_release)?.Revision != _revision)
+            || (_release > 0 && _revision <= state.Store.Revision && state.RevisionOf(_release) != _revision)
         )
         {
             var importing = new Dictionary<string, List<ConfigPath>>(StringComparer.Ordinal);

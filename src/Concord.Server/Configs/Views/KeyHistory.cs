@@ -64,7 +64,7 @@ internal sealed class KeyHistory
             head,
             known is { } earlier
             && earlier.Release < head.Release
-            && state.Release(earlier.Release)?.Revision == earlier.Revision
+            && state.RevisionOf(earlier.Release) == earlier.Revision
                 ? earlier
                 : null
         );
