@@ -47,6 +47,38 @@ public sealed class RegistryDifferenceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_message_that_is_longer_than_its_estimate_is_not_kept_without_room()
+    {
+        var query = RegistryCentre.Query("s", zone: "none");
+        var first = PublishedInstances.First(_centre.Resolve(query));
+        List<long> revisions = [];
+        for (var i = 0; i < 2 * Revisions; i++)
+        {
+            await _centre.FillAsync("other", 1);
+            revisions.Add(_centre.View.Revision);
+        }
+
+        // The estimate for a service with these tags is exactly that of the longest short message.
+        var tags = Enumerable.Range(0, 252).Select(static i => $"t{i}".PadRight(i == 0 ? 34 : 63, 'x'));
+        foreach (var (i, some) in tags.Chunk(32).Index())
+        {
+            var instance = RegistryCentre.Instance("s", $"i{i}", persistent: true, tags: some);
+            await _centre.Writer.RegisterAsync(instance, 0, 0, default);
+        }
+
+        var published = first.Follow(_centre.Resolve(query), null);
+
+        var kept = revisions.Where(revision => From(published, revision).Equals(From(published, revision))).ToList();
+
+        Assert.True(From(published, revisions[^1]).Length > LeanCall.SmallBytes);
+        Assert.InRange(
+            kept.Sum(revision => From(published, revision).Length),
+            1,
+            InstancesEntry.BytesOf(published.View)
+        );
+    }
+
+    [Fact]
     public async Task Earlier_versions_of_a_view_count_with_their_reasons_for_maintenance()
     {
         await _centre.FillAsync("web", 50);

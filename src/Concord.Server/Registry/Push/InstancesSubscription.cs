@@ -402,7 +402,8 @@ internal sealed class PublishedInstances
                 bytes = message.Value.Length;
             }
 
-            if (bytes > LeanCall.SmallBytes || (_deltas.Count < DeltasMax && bytes <= Math.Max(0, _deltaRoom)))
+            // A message can be a few bytes longer than its estimate, so a long one may have no room after all.
+            if (bytes <= _deltaRoom && (bytes > LeanCall.SmallBytes || _deltas.Count < DeltasMax))
             {
                 _deltaRoom -= bytes;
                 _deltas.Add(revision, message);
