@@ -30,6 +30,11 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     /// </summary>
     private const int QueueMax = 256;
 
+    /// <summary>
+    /// The waiting messages may have so many instances, or as many as the view. Each message can have the whole view.
+    /// </summary>
+    private const int FewWaitingInstances = 1_000;
+
     /// <summary>How long to wait for a view from the servers before the one on disk is used.</summary>
     private static readonly TimeSpan FreshWithin = TimeSpan.FromSeconds(2);
 
@@ -391,6 +396,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
         );
         private readonly Queue<WatchServicesResponse> _waiting = new();
+        private int _waitingInstances;
         private RpcException? _refusal;
 
         public Shared Shared => shared;
@@ -403,6 +409,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         public void SendWhole()
         {
             _waiting.Clear();
+            _waitingInstances = 0;
             Whole = true;
             Wake();
         }
@@ -415,13 +422,14 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                 return;
             }
 
-            if (_waiting.Count == QueueMax)
+            if (_waiting.Count == QueueMax || _waitingInstances > Math.Max(FewWaitingInstances, shared.Table.Count))
             {
                 SendWhole();
                 return;
             }
 
             _waiting.Enqueue(message);
+            _waitingInstances += InstancesOf(message);
             Wake();
         }
 
@@ -463,6 +471,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
 
                     if (_waiting.TryDequeue(out var message))
                     {
+                        _waitingInstances -= InstancesOf(message);
                         return message;
                     }
                 }
@@ -472,5 +481,8 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         }
 
         public void Dispose() => all.Close(this);
+
+        private static int InstancesOf(WatchServicesResponse message) =>
+            message.Delta is { } delta ? delta.Set.Count + delta.Removed.Count : 0;
     }
 }

@@ -162,6 +162,26 @@ public sealed class AgentOutageTests : IDisposable
         Assert.False(readers[^1].Shared.Stop.IsCancellationRequested);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(600, true)]
+    public async Task A_slow_process_gets_the_whole_view_instead_of_many_large_changes(int changed, bool isWhole)
+    {
+        var (options, log) = (Options(TestClients.Dead()), new AgentLog(NullLogger.Instance));
+        var store = new AnswerStore(options, log);
+        await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
+        using var watches = new SharedWatches(new(client, options, store, log), store, TimeProvider.System);
+        using var reader = new SharedWatches.Reader(watches, new(new()) { HasView = true }, 0, 0);
+        var instances = Enumerable.Range(0, changed).Select(static i => new ServiceInstance { Id = $"i{i}" });
+
+        for (var i = 0; i < 10; i++)
+        {
+            reader.Send(new() { Delta = new() { Set = { instances } } });
+        }
+
+        Assert.Equal(isWhole, (await reader.NextAsync(TestContext.Current.CancellationToken)).Full is not null);
+    }
+
     [Fact]
     public async Task A_process_gets_its_view_from_another_member_if_one_without_a_leader_does_not_know_it()
     {
