@@ -51,8 +51,8 @@ internal sealed class WatchGrant(Caller? caller, KeyRange range, bool previousPa
 }
 
 /// <summary>
-/// The watches of one session. A watch stays here and counts for its call until its cancellation is written, because
-/// the waiting notices keep its keys. Thread-safe.
+/// The watches of one session. A watch stays here and counts for its call until the writer drops its cancellation,
+/// because the notices keep its keys. Thread-safe.
 /// </summary>
 /// <param name="share">Counts the memory of the watches. Null if calls are not counted.</param>
 internal sealed class WatchGrants(WatchStream stream, CallReservation? share)
@@ -130,7 +130,7 @@ internal sealed class WatchGrants(WatchStream stream, CallReservation? share)
         }
     }
 
-    /// <summary>The cancellation of a watch is written.</summary>
+    /// <summary>The cancellation of a watch is written, and no notice keeps the watch any more.</summary>
     public void Remove(long watchId, WatchGrant grant)
     {
         lock (_lock)

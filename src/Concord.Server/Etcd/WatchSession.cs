@@ -235,8 +235,7 @@ internal sealed class WatchSession(
                     }
                 }
 
-                notices.Clear();
-                backlog.Release();
+                Release(notices, backlog);
                 share?.TryHoldList(0);
                 if (!await _output.FlushAsync(cancellation).ConfigureAwait(false))
                 {
@@ -250,6 +249,21 @@ internal sealed class WatchSession(
         {
             _output.Release();
         }
+    }
+
+    /// <summary>A cancelled watch counts until now, because the notices have kept its keys.</summary>
+    private void Release(List<WatchNotice> notices, WatchBacklog backlog)
+    {
+        foreach (var notice in notices)
+        {
+            if (notice is WatchNotice.Canceled canceled)
+            {
+                _grants.Remove(canceled.WatchId, (WatchGrant)canceled.State!);
+            }
+        }
+
+        notices.Clear();
+        backlog.Release();
     }
 
     private void Add(WatchNotice notice, ResponseHeader header)
@@ -413,7 +427,6 @@ internal sealed class WatchSession(
     private WatchResponse Cancellation(WatchNotice.Canceled canceled)
     {
         var grant = (WatchGrant)canceled.State!;
-        _grants.Remove(canceled.WatchId, grant);
         return new()
         {
             Header = store.Header(canceled.CompactedRevision == 0 ? canceled.Revision : 0),

@@ -117,7 +117,8 @@ internal static class MemoryShare
     public static long RecordBytes(long memoryBytes) => memoryBytes / 3;
 
     /// <summary>
-    /// The number of watches in all calls of etcd's API: an eighth of the memory. With 1 GiB, these are about 260,000.
+    /// The number of watches in all calls of etcd's API. With 1 GiB, these are about 520,000. They count in the memory
+    /// of open calls, where one address gets half. With a lower limit, that address could take all watches.
     /// </summary>
-    public static int Watches(long memoryBytes) => (int)Math.Clamp(memoryBytes / 8 / WatchBytes, 10_000, 10_000_000);
+    public static int Watches(long memoryBytes) => (int)Math.Min(CallBytes(memoryBytes) / WatchBytes, 20_000_000);
 }

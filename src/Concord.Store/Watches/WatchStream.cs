@@ -46,6 +46,12 @@ public sealed class WatchStream : IDisposable
     /// <summary>The queue keeps room for a short burst of events.</summary>
     private const int UsualNotices = 64;
 
+    /// <summary>
+    /// So many refusals and progress notices for the whole stream may wait before requests must wait. No watch counts
+    /// for their memory, and a client needs no permission to ask for them.
+    /// </summary>
+    private const int BareAnswersMax = 16;
+
     private readonly WatchHub _hub;
     private readonly Lock _gate = new();
     private readonly Queue<WatchNotice> _waiting = new();
@@ -62,6 +68,7 @@ public sealed class WatchStream : IDisposable
     /// <summary>The changes that the reader has examined since it last gave its thread away.</summary>
     private long _examined;
     private int _burst;
+    private int _bareAnswers;
     private bool _owesProgress;
     private long _lowestFree;
 
@@ -143,7 +150,7 @@ public sealed class WatchStream : IDisposable
     {
         lock (_gate)
         {
-            if (_closed is not null || !IsFull)
+            if (_closed is not null || HasRoomForRequest)
             {
                 return ValueTask.CompletedTask;
             }
@@ -239,6 +246,7 @@ public sealed class WatchStream : IDisposable
         lock (_gate)
         {
             _waiting.Clear();
+            _bareAnswers = 0;
         }
     }
 
@@ -433,6 +441,12 @@ public sealed class WatchStream : IDisposable
 
     private bool IsFull => _waiting.Count >= _hub.WaitingMax + 2 * _watches.Count;
 
+    private bool HasRoomForRequest => !IsFull && _bareAnswers < BareAnswersMax;
+
+    /// <summary>A client may choose the number that stands for the whole stream, so the type matters too.</summary>
+    private static bool IsBareAnswer(WatchNotice notice) =>
+        notice is { WatchId: WatchNotice.WholeStream } and (WatchNotice.Refused or WatchNotice.Progress);
+
     private static bool HasSeen(Watch watch, long revision) =>
         watch.Phase == WatchPhase.Synced && watch.Next <= revision + 1;
 
@@ -441,8 +455,16 @@ public sealed class WatchStream : IDisposable
         if (_closed is null)
         {
             _waiting.Enqueue(notice);
+            _bareAnswers += IsBareAnswer(notice) ? 1 : 0;
             WakeReader();
         }
+    }
+
+    private WatchNotice Dequeue()
+    {
+        var notice = _waiting.Dequeue();
+        _bareAnswers -= IsBareAnswer(notice) ? 1 : 0;
+        return notice;
     }
 
     private void WakeReader()
@@ -455,7 +477,7 @@ public sealed class WatchStream : IDisposable
 
     private void WakeWriter()
     {
-        if ((!IsFull || _closed is not null) && _room.TryTake())
+        if ((HasRoomForRequest || _closed is not null) && _room.TryTake())
         {
             _room.Complete();
         }
@@ -515,12 +537,14 @@ public sealed class WatchStream : IDisposable
 
     private bool TryTake([MaybeNullWhen(false)] out WatchNotice notice)
     {
-        if (!_waiting.TryDequeue(out notice))
+        if (_waiting.Count == 0)
         {
             ThrowIfClosed();
+            notice = null;
             return false;
         }
 
+        notice = Dequeue();
         _taken++;
         _burst++;
         MakeRoom();
@@ -541,7 +565,7 @@ public sealed class WatchStream : IDisposable
 
         for (var i = 0; i < count; i++)
         {
-            notices.Add(_waiting.Dequeue());
+            notices.Add(Dequeue());
         }
 
         _taken += count;
