@@ -569,6 +569,14 @@ public sealed class DocumentEditorTests
         ConfigErrors.Of(() => Set(format, text, key, "x"), ConfigErrorCode.CannotEdit, "set");
 
     [Fact]
+    public void An_edit_is_refused_if_its_first_key_makes_the_text_unreadable() =>
+        ConfigErrors.Of(
+            () => DocumentEditor.Edit(new(ConfigFormat.Yaml, "\n...\n"), "n", [new("a", "1"), new("b", "2")], []),
+            ConfigErrorCode.CannotEdit,
+            "set"
+        );
+
+    [Fact]
     public void Removing_what_is_not_there_is_refused()
     {
         ConfigErrors.Of(() => Remove(ConfigFormat.Json, "{}", "a"), ConfigErrorCode.UnknownKey, "remove");

@@ -73,6 +73,11 @@ internal sealed class YamlSyntax
         {
             throw YamlFaults.Malformed(text, e);
         }
+        catch (InvalidOperationException)
+        {
+            // The parser throws this for some malformed texts, and a step of an edit can make such a text.
+            throw DocumentEditor.CannotEdit("The document could not be read during this edit.", field);
+        }
     }
 
     /// <summary>
