@@ -1,6 +1,8 @@
 using System.Text.Json.Serialization;
 using Concord.Server.Configs.Model;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.OpenApi;
 using Scalar.AspNetCore;
 
 namespace Concord.Server.Configs.Rest;
@@ -9,6 +11,7 @@ namespace Concord.Server.Configs.Rest;
 internal static class ConfigsRest
 {
     private const string Prefix = "/v1";
+    private const string DocumentName = "v1";
 
     public static IServiceCollection AddConfigsRest(this IServiceCollection services)
     {
@@ -21,7 +24,7 @@ internal static class ConfigsRest
             json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict;
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, RestJson.Default);
         });
-        services.AddOpenApi("v1", RestDescription.Configure);
+        services.AddOpenApi(DocumentName, RestDescription.Configure);
         return services;
     }
 
@@ -42,8 +45,32 @@ internal static class ConfigsRest
         ConfigurationEndpoints.Map(scope);
         ReleaseEndpoints.MapDiff(scope);
         ReleaseEndpoints.Map(v1.MapGroup("/releases"));
-        app.MapOpenApi();
+        MapDescription(app);
         MapPage(app);
+    }
+
+    /// <summary>
+    /// Anybody may ask for the description, so the route of the framework is not used. That route makes the document
+    /// again for each request, and it keeps each unknown name of a document until the process ends.
+    /// </summary>
+    internal static void MapDescription(WebApplication app)
+    {
+        // The other callers would each block a thread if the first one did the work itself.
+        var description = new Lazy<Task<byte[]>>(() => Task.Run(() => DescribeAsync(app.Services)));
+        app.MapGet($"/openapi/{DocumentName}.json", AnswerAsync).ExcludeFromDescription();
+
+        async Task AnswerAsync(HttpContext http) =>
+            await TypedResults.Bytes(await description.Value, "application/json;charset=utf-8").ExecuteAsync(http);
+    }
+
+    private static async Task<byte[]> DescribeAsync(IServiceProvider services)
+    {
+        var document = await services
+            .GetRequiredKeyedService<IOpenApiDocumentProvider>(DocumentName)
+            .GetOpenApiDocumentAsync();
+        using var json = new MemoryStream();
+        await document.SerializeAsJsonAsync(json, OpenApiSpecVersion.OpenApi3_1);
+        return json.ToArray();
     }
 
     /// <summary>
