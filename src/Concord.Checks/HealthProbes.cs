@@ -87,6 +87,9 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
                     RevocationMode = X509RevocationMode.NoCheck,
                     DisableCertificateDownloads = true,
                 },
+
+                // .NET would keep a session with all certificates for each of hundreds of names, even untrusted ones.
+                AllowTlsResume = false,
             },
 
             // The check must show whether a new caller can connect.

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Checks;
@@ -118,13 +119,40 @@ public sealed class GrpcCheckTests : IAsyncDisposable
         Assert.True(probes.LongHandshakes.EnterAsync("", default).IsCompletedSuccessfully);
     }
 
+    [Fact]
+    public async Task A_check_keeps_no_session_so_the_next_one_gets_the_certificate_again()
+    {
+        // .NET keeps sessions only for names. In TLS 1.2, it does so before it checks the certificate.
+        using var probes = new HealthProbes(
+            new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []) { Resolve = static _ => [IPAddress.Loopback] }
+        );
+        var certificate = _authority.Issue("target", extension: new(new Oid("1.2.3.4"), new byte[20_000], false));
+        await ServeAsync(certificate, protocols: SslProtocols.Tls12);
+        var check = Check(HealthCheckKind.Http, "") with { Target = $"https://{Guid.NewGuid():N}.test:{Url.Port}/" };
+        Assert.Contains("certificate", (await probes.RunAsync(check, default)).Reason, StringComparison.Ordinal);
+
+        using var withoutPlaces = new HealthProbes(
+            new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []) { Resolve = static _ => [IPAddress.Loopback] }
+        )
+        {
+            LongHandshakes = new(0),
+        };
+        var second = await withoutPlaces.RunAsync(check with { TimeoutMs = 1000 }, default);
+
+        Assert.Equal(ProbeResult.Critical("no answer within 1000 ms"), second);
+    }
+
     private Task<ProbeResult> GrpcAsync(string service) =>
         _probes.RunAsync(Check(HealthCheckKind.Grpc, service), default);
 
     private CheckSpec Check(HealthCheckKind kind, string service) =>
         HealthCheck.From(kind, Url.ToString(), "", service, 0, 1000, 20_000, 2, 3, [], "check").Spec!;
 
-    private async Task ServeAsync(IssuedCertificate? certificate = null, Action<WebApplication>? map = null)
+    private async Task ServeAsync(
+        IssuedCertificate? certificate = null,
+        Action<WebApplication>? map = null,
+        SslProtocols protocols = SslProtocols.None
+    )
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -142,7 +170,11 @@ public sealed class GrpcCheckTests : IAsyncDisposable
                         {
                             OnConnection = _ =>
                                 ValueTask.FromResult(
-                                    new SslServerAuthenticationOptions { ServerCertificateContext = context }
+                                    new SslServerAuthenticationOptions
+                                    {
+                                        ServerCertificateContext = context,
+                                        EnabledSslProtocols = protocols,
+                                    }
                                 ),
                         }
                     );
