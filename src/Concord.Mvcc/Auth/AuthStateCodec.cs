@@ -122,15 +122,12 @@ internal static class AuthStateCodec
     }
 
     /// <summary>0 if there never were users, so that the hash is the same as in versions without users.</summary>
-    public static uint Hash(AuthState state)
-    {
-        if (state.Changes == 0)
-        {
-            return 0;
-        }
+    public static uint Hash(AuthState state) => state.Changes == 0 ? 0 : Hash(Encode(state));
 
+    public static uint Hash(ReadOnlySpan<byte> encoded)
+    {
         var crc = uint.MaxValue;
-        foreach (var one in Encode(state))
+        foreach (var one in encoded)
         {
             crc = BitOperations.Crc32C(crc, one);
         }

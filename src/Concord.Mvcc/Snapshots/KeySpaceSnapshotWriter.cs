@@ -81,7 +81,7 @@ public sealed class KeySpaceSnapshotWriter
         }
 
         var count = 0UL;
-        var hash = AuthStateCodec.Hash(_view.Auth);
+        var hash = auth.Length == 0 ? 0 : AuthStateCodec.Hash(auth);
         var versions = new List<KeyVersion>();
         var cursor = new KeyTreeCursor(_view.State.Tree, KeyRange.All);
         while (cursor.Next() is { } newest)

@@ -1,5 +1,6 @@
 using Concord.Protocol.V1;
 using Concord.Server.Auth;
+using Concord.Server.Calls;
 using Concord.Server.Http.InProcess;
 using Concord.Store;
 using Grpc.Core;
@@ -65,7 +66,16 @@ internal sealed class AdministrationService(
         }
 
         await backups
-            .RunAsync(() => SnapshotStream.SendAsync(store, maintenance, responseStream, context.CancellationToken))
+            .RunAsync(isFurther =>
+            {
+                // Each backup encodes all users and roles at once. A single backup must always be possible.
+                if (isFurther)
+                {
+                    CallGate.CountKept(context.GetHttpContext(), store.View.Auth.SizeBytes);
+                }
+
+                return SnapshotStream.SendAsync(store, maintenance, responseStream, context.CancellationToken);
+            })
             .ConfigureAwait(false);
     }
 

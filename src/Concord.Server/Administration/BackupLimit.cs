@@ -12,9 +12,6 @@ internal sealed class BackupLimit
 
     private int _running;
 
-    /// <exception cref="RpcException">Too many backups are being sent.</exception>
-    public Task RunAsync(Func<Task> send) => RunAsync(_ => send());
-
     /// <param name="send">Its argument is true if another backup was running already.</param>
     /// <exception cref="RpcException">Too many backups are being sent.</exception>
     public async Task RunAsync(Func<bool, Task> send)

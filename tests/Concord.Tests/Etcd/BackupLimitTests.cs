@@ -1,4 +1,7 @@
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
 using Concord.Server.Administration;
+using Concord.Server.Calls;
 using Concord.Tests.Auth;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
@@ -28,6 +31,33 @@ public sealed class BackupLimitTests
         }
     }
 
+    [Fact]
+    public async Task A_further_backup_counts_the_users_and_roles()
+    {
+        await using var server = await AuthServer.StartAsync();
+        var cancellation = TestContext.Current.CancellationToken;
+        var (replica, services) = (server.Server.Replica, server.Server.Services);
+        await replica.ReadAsync(cancellation);
+        await replica.ProposeAsync(new AuthCommand(new AddRole("wide")), cancellation);
+        for (var i = 0; i < 4; i++)
+        {
+            var permission = new Permission(Access.Read, KeyRange.Single(new byte[1_000_000 + i]));
+            await replica.ProposeAsync(new AuthCommand(new GrantPermission("wide", permission)), cancellation);
+        }
+
+        await services
+            .GetRequiredService<BackupLimit>()
+            .RunAsync(async _ =>
+            {
+                // The backup is larger than the window of its stream, so it waits for this client.
+                var cluster = new Protocol.V1.Cluster.ClusterClient(server.Anonymous);
+                using var further = cluster.SaveSnapshot(new(), cancellationToken: cancellation);
+                Assert.True(await further.ResponseStream.MoveNext(cancellation));
+
+                Assert.True(services.GetRequiredService<CallMemory>().Taken > 4_000_000);
+            });
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -38,7 +68,7 @@ public sealed class BackupLimitTests
         await server.Server.Replica.ReadAsync(cancellation);
         var limit = server.Server.Services.GetRequiredService<BackupLimit>();
         var end = new TaskCompletionSource();
-        var others = Enumerable.Range(0, BackupLimit.Most).Select(_ => limit.RunAsync(() => end.Task)).ToList();
+        var others = Enumerable.Range(0, BackupLimit.Most).Select(_ => limit.RunAsync(_ => end.Task)).ToList();
 
         var refusal = await Assert.ThrowsAsync<RpcException>(BeginAsync);
 
