@@ -24,6 +24,12 @@ public sealed class NodeCore
     /// </summary>
     internal const int WaitingReadsMax = 20_000;
 
+    /// <summary>
+    /// The entries that are applied at once while nothing can be trimmed. Short puts make thirty times their size in
+    /// versions.
+    /// </summary>
+    private const int ApplyBytesWhileRead = 128 << 10;
+
     private readonly NodeOptions _options;
     private readonly RaftCore _raft;
     private readonly PendingCommands _pending;
@@ -127,6 +133,12 @@ public sealed class NodeCore
 
     public long SizeBytes => _state.SizeBytes;
 
+    /// <summary>
+    /// True while a snapshot or an export keeps the state far beyond its quota. The other members have room and accept
+    /// further writes. So this replica takes and applies no entries until it can drop its compacted versions.
+    /// </summary>
+    public bool WaitsForReaders => _state.WaitsForReaders;
+
     /// <summary>How many operations were applied, for metrics.</summary>
     public AppliedOperations Applied => _state.Applied;
 
@@ -208,6 +220,11 @@ public sealed class NodeCore
             {
                 return (RequestOutcome.TooLarge, LogIndex.Zero, Term.Zero);
             }
+        }
+
+        if (WaitsForReaders && Role == RaftRole.Leader)
+        {
+            return (RequestOutcome.Overloaded, LogIndex.Zero, Term.Zero);
         }
 
         var proposal = _raft.Propose(commands);
@@ -324,6 +341,12 @@ public sealed class NodeCore
 
     public void Receive(RaftMessage message)
     {
+        // The log in memory is shortened only after the snapshot. The leader sends lost entries again.
+        if (WaitsForReaders && message is RaftMessage.AppendEntries { Entries.IsEmpty: false, From.IsStore: false })
+        {
+            return;
+        }
+
         try
         {
             _raft.Receive(message);
@@ -364,7 +387,11 @@ public sealed class NodeCore
         (_next, _taken) = (_taken, _next);
         _next.Clear();
 
-        var step = _raft.TakeEffects();
+        var step = _raft.TakeEffects(
+            WaitsForReaders ? 0
+            : _state.HasReaders ? ApplyBytesWhileRead
+            : long.MaxValue
+        );
         effects.SendNow.AddRange(step.SendNow);
         if (step.Write is { } write)
         {

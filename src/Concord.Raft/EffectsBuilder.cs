@@ -6,7 +6,7 @@ internal sealed class EffectsBuilder(MemberState state)
     private readonly Effects _effects = new();
     private RoleChange _told = new(RaftRole.Follower, state.Term, MemberId.None);
 
-    public Effects Take()
+    public Effects Take(long applyBytesMax)
     {
         var outbox = state.Outbox;
         _effects.Clear();
@@ -18,7 +18,10 @@ internal sealed class EffectsBuilder(MemberState state)
         // A snapshot that a newer one has replaced is not loaded, because its file may be removed at any time.
         _effects.Install = outbox.Install?.Index == state.Log.Snapshot.Index ? outbox.Install : null;
         outbox.Install = null;
-        _effects.Apply = state.Log.TakeApplicable(state.Options.MaxApplyBytes);
+        _effects.Apply =
+            applyBytesMax > 0
+                ? state.Log.TakeApplicable(Math.Min(applyBytesMax, state.Options.MaxApplyBytes))
+                : default;
         var role = new RoleChange(state.Role, state.Term, state.Leader);
         _effects.RoleChange = role == _told ? null : role;
         _told = role;

@@ -57,7 +57,8 @@ internal sealed class ExportLimit(NodeCore node, ReplicaInbox inbox, ReplicaOpti
 
     private void EndIfTooLarge(List<CancellationTokenSource> exports, long bytes)
     {
-        if (exports.Count > 0 && bytes - _allowedBytes > _marginBytes)
+        // The node must not wait for the client of a backup.
+        if (exports.Count > 0 && (bytes - _allowedBytes > _marginBytes || node.WaitsForReaders))
         {
             // The callbacks must not run within the turn.
             exports.ForEach(static export => _ = export.CancelAsync());

@@ -42,6 +42,14 @@ public sealed class StateMachine
     /// <summary>This replica counts the leases down and answers calls about them. Only one replica does.</summary>
     public bool KeepsLeases => _leases.IsActive;
 
+    /// <summary>The whole state is being read, so nothing can be dropped.</summary>
+    public bool HasReaders => _readers > 0;
+
+    /// <summary>The state is too large for further commands until the readers end and it can be trimmed.</summary>
+    public bool WaitsForReaders => HasReaders && _space.HasTrimming && IsTooLarge;
+
+    private bool IsTooLarge => SizeBytes - Math.Max(_options.QuotaBytes, _trimmedBytes) > _options.UntrimmedBytesMax;
+
     /// <summary>For the deliberate bugs that test the simulator.</summary>
     internal KeySpace Space => _space;
 
@@ -102,7 +110,7 @@ public sealed class StateMachine
     /// <returns>False when there is nothing to do now.</returns>
     public bool Trim(int versionsMax, StateEffects effects)
     {
-        if (_readers > 0 || !_space.HasTrimming)
+        if (HasReaders || !_space.HasTrimming)
         {
             return false;
         }
@@ -166,7 +174,7 @@ public sealed class StateMachine
         }
 
         // A state that was above the quota before its compaction is trimmed in short steps, so that no call waits.
-        if (_readers > 0 || SizeBytes - Math.Max(_options.QuotaBytes, _trimmedBytes) <= _options.UntrimmedBytesMax)
+        if (HasReaders || !IsTooLarge)
         {
             return;
         }

@@ -1,6 +1,7 @@
 using Concord.Mvcc;
 using Concord.Node;
 using Concord.Node.State;
+using Concord.Raft;
 
 namespace Concord.Tests.Node;
 
@@ -56,6 +57,38 @@ public sealed class LongLogTests
         _state.EndReading();
         Put(1);
         Assert.False(_space.HasTrimming);
+    }
+
+    [Fact]
+    public void A_replica_that_cannot_trim_takes_and_applies_no_entries_until_its_snapshot_ends()
+    {
+        var driver = NodeDriver.Leading(new() { QuotaBytes = Quota, UntrimmedBytesMax = Beyond });
+        var (node, value) = (driver.Core, new string('v', 1000));
+        var (snapshot, _) = node.BeginSnapshot();
+        for (var i = 0; i < 1000; i++)
+        {
+            driver.Propose(NodeDriver.Put("k", value));
+            driver.Propose(new CompactCommand(i + 2));
+        }
+
+        driver.Settle();
+        Assert.InRange(node.SizeBytes, Quota, 200_000);
+        var refused = driver.Propose(NodeDriver.Put("k", value));
+        driver.Settle();
+        Assert.Equal(RequestOutcome.Overloaded, driver.Commands.Single(one => one.Token == refused).Outcome);
+
+        var (last, term) = (node.LastIndex, node.Term.Next);
+        LogEntry[] entries = [new(last.Next, term, EntryKind.Empty, default)];
+        var append = new RaftMessage.AppendEntries(new(2), node.Id, term, last, node.Term, entries, last);
+        node.Receive(append);
+        Assert.Equal(last, node.LastIndex);
+
+        node.EndSnapshot(snapshot, succeeded: true);
+        driver.Settle();
+        Assert.Equal(1001, node.View.Revision);
+        Assert.InRange(node.SizeBytes, 0, Quota + Beyond);
+        node.Receive(append);
+        Assert.Equal(last.Next, node.LastIndex);
     }
 
     [Fact]
