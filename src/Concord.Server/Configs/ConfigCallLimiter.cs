@@ -81,15 +81,10 @@ internal sealed class ConfigCallLimiter : Interceptor
 
             var places = isToServe ? turns.Reading : turns.Editing;
             using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            var entering = places.EnterAsync(user, timeLimit.Token);
-            if (!entering.IsCompleted)
-            {
-                timeLimit.CancelAfter(WaitMax);
-            }
-
+            timeLimit.CancelAfter(WaitMax);
             try
             {
-                await entering;
+                await places.EnterToWorkAsync(user, timeLimit.Token);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {

@@ -13,12 +13,18 @@ namespace Concord.Server.Etcd;
 /// <summary>The store for the services of etcd's API, with etcd's headers and errors.</summary>
 internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? checkPut = null)
 {
+    /// <summary>
+    /// A change of a role with thousands of users takes milliseconds to apply, and all later writes wait for it.
+    /// </summary>
+    public const int AuthChangesMax = 16;
+
     /// <summary>The indexes into <see cref="_reads"/>.</summary>
     private const int Ranges = 0,
         Transactions = 1;
 
     private readonly StripedCounters _reads = new(2);
-    private readonly KeptValues _kept = new(store);
+    private readonly CommandPlaces _kept = new(store, KeptValues.AtOnceMax);
+    private readonly CommandPlaces _authChanges = new(store, AuthChangesMax);
 
     /// <summary>The store itself. Its errors are not converted to those of etcd.</summary>
     public IStore Raw => store;
@@ -166,8 +172,9 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
                 CheckPuts(write.Operation);
             }
 
-            var proposal = KeptValues.AreIn(command)
-                ? _kept.ProposeAsync(command, cancellation)
+            var proposal =
+                KeptValues.AreIn(command) ? _kept.ProposeAsync(command, cancellation)
+                : command is AuthCommand ? _authChanges.ProposeAsync(command, cancellation)
                 : store.ProposeAsync(command, isBrief, cancellation);
             result = await proposal.ConfigureAwait(false);
         }

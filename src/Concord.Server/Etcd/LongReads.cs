@@ -74,8 +74,8 @@ internal sealed class LongReads
     /// <summary>The frequent calls have no token of their own, so their wait ends with their request.</summary>
     private Task EnterAsync(HttpContext? http, CancellationToken cancellation) =>
         http is null
-            ? Places.EnterAsync("", cancellation)
-            : Places.EnterAsync(
+            ? Places.EnterToWorkAsync("", cancellation)
+            : Places.EnterToWorkAsync(
                 ForwardedClient.AddressOf(http),
                 cancellation.CanBeCanceled ? cancellation : http.RequestAborted
             );

@@ -476,7 +476,7 @@ internal sealed class RedisSession(
     private async ValueTask<T> InPlaceAsync<T>(Func<T> work)
     {
         _needsPlace = false;
-        var entering = redisPort.Hub.Resolving.EnterAsync(caller.Address, closed);
+        var entering = redisPort.Hub.Resolving.EnterToWorkAsync(caller.Address, closed);
         await (_pinned is null ? entering : WaitPinnedAsync(new(entering)).AsTask()).ConfigureAwait(false);
         _hasPlace = true;
         try

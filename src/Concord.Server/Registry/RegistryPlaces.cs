@@ -49,7 +49,7 @@ internal sealed class RegistryPlaces
         CancellationToken cancellation
     )
     {
-        await places.EnterAsync(store.Call?.Address ?? "", cancellation);
+        await places.EnterToWorkAsync(store.Call?.Address ?? "", cancellation);
         try
         {
             return work(store.State());

@@ -91,13 +91,13 @@ internal static class MemoryShare
     /// How many large values are written as JSON at the same time. Each may take some 15 MB, and together they may take
     /// an eighth of the memory.
     /// </summary>
-    public static int LargeTexts(long memoryBytes) => (int)Math.Clamp(memoryBytes / 8 / (15 << 20), 1, 64);
+    public static int LargeTexts(long memoryBytes) => Places(memoryBytes / 8 / (15 << 20));
 
     /// <summary>
     /// How many calls read configurations at the same time, and how many edit them. Each may take some 60 MB, and each
     /// of the two groups may take an eighth of the memory.
     /// </summary>
-    public static int ConfigCalls(long memoryBytes) => (int)Math.Clamp(memoryBytes / 8 / (60 << 20), 1, 64);
+    public static int ConfigCalls(long memoryBytes) => Places(memoryBytes / 8 / (60 << 20));
 
     /// <summary>
     /// How many long lists of keys are made at the same time. The key space grows with the memory, so each list may
@@ -121,4 +121,11 @@ internal static class MemoryShare
     /// of open calls, where one address gets half. With a lower limit, that address could take all watches.
     /// </summary>
     public static int Watches(long memoryBytes) => (int)Math.Min(CallBytes(memoryBytes) / WatchBytes, 20_000_000);
+
+    /// <summary>
+    /// Two places for each processor keep it busy. Each further call in a place would only delay the short calls of
+    /// others, because they wait behind it in the thread pool.
+    /// </summary>
+    private static int Places(long forMemory) =>
+        (int)Math.Clamp(forMemory, 1, Math.Min(64, 2 * Environment.ProcessorCount));
 }

@@ -84,7 +84,7 @@ internal sealed class ConsoleServer(
 
     public async Task RenderInTurnAsync(HttpContext http, string? user, Func<Task> render)
     {
-        await Rendering.EnterAsync(user ?? ForwardedClient.AddressOf(http), http.RequestAborted);
+        await Rendering.EnterToWorkAsync(user ?? ForwardedClient.AddressOf(http), http.RequestAborted);
         try
         {
             await render();

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Concord.Checks;
+using Concord.Server.Settings;
 using Concord.Tests.Client;
 
 namespace Concord.Tests.Registry;
@@ -67,5 +68,35 @@ public sealed class FairPlacesTests
 
         Assert.True(places.EnterAsync("a", default).IsCompletedSuccessfully);
         Assert.False(places.EnterAsync("b", default).IsCompleted);
+    }
+
+    [Fact]
+    public async Task Work_that_gets_a_free_place_begins_behind_the_work_that_waits_for_a_thread()
+    {
+        var (places, queue, before) = (new FairPlaces(1), new QueueOfWork(), SynchronizationContext.Current);
+        SynchronizationContext.SetSynchronizationContext(queue);
+        var first = places.EnterToWorkAsync("crowd", default);
+        SynchronizationContext.SetSynchronizationContext(before);
+
+        Assert.False(first.IsCompleted);
+        Assert.False(places.EnterAsync("crowd", default).IsCompleted);
+        Assert.Single(queue.Waiting)();
+        await first.WaitAsync(Wait.Bound);
+    }
+
+    [Fact]
+    public void A_server_with_much_memory_has_two_places_for_each_processor()
+    {
+        var places = Math.Min(64, 2 * Environment.ProcessorCount);
+
+        Assert.Equal((places, places), (MemoryShare.ConfigCalls(1L << 40), MemoryShare.LargeTexts(1L << 40)));
+        Assert.Equal(1, MemoryShare.ConfigCalls(256 << 20));
+    }
+
+    private sealed class QueueOfWork : SynchronizationContext
+    {
+        public List<Action> Waiting { get; } = [];
+
+        public override void Post(SendOrPostCallback d, object? state) => Waiting.Add(() => d(state));
     }
 }

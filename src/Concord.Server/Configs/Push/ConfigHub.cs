@@ -204,7 +204,7 @@ internal sealed class ConfigHub : IDisposable
     )
     {
         var address = store.Call?.Address ?? "";
-        await places.EnterAsync(address, cancellation);
+        await places.EnterToWorkAsync(address, cancellation);
         return UsePlace(places, address, resolve);
     }
 

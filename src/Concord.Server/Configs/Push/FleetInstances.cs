@@ -99,7 +99,7 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
 
         async Task<(string? Wanted, bool HasOthers, List<ConnectedInstance> Own)> FindInTurnAsync()
         {
-            await Listing.EnterAsync(
+            await Listing.EnterToWorkAsync(
                 asker.User is { Length: > 0 } user ? user : asker.Call?.Address ?? "",
                 cancellation
             );

@@ -92,7 +92,7 @@ internal sealed class GatewayRange(GatewayChannel channel)
         CancellationToken cancellation
     )
     {
-        await _turns.EnterAsync(address, cancellation);
+        await _turns.EnterToWorkAsync(address, cancellation);
         Task writing;
         try
         {

@@ -1,0 +1,31 @@
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Server.Etcd;
+using Concord.Tests.Store;
+using Google.Protobuf;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Concord.Tests.Etcd;
+
+public sealed class AuthChangePlaceTests
+{
+    [Fact]
+    public async Task A_put_gets_into_the_log_before_most_of_a_crowd_of_new_roles()
+    {
+        using var slow = new SlowStore(new FakeTimeProvider());
+        var store = new EtcdStore(slow, new(new()));
+
+        Task[] calls =
+        [
+            .. Enumerable
+                .Range(0, 100)
+                .Select(i => store.ProposeAsync(new AuthCommand(new AddRole($"r{i}")), default).AsTask()),
+            new KvService(store).PutAsync(new() { Key = ByteString.CopyFromUtf8("a") }, null, default).AsTask(),
+        ];
+
+        Assert.Equal(EtcdStore.AuthChangesMax + 1, slow.Proposed);
+        slow.Answers.SetResult();
+        await Task.WhenAll(calls);
+        Assert.Equal(calls.Length, slow.Proposed);
+    }
+}
