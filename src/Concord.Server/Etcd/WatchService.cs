@@ -20,16 +20,22 @@ internal sealed class WatchService(
     )
     {
         store.CheckLeader(context);
-        var http = context.GetHttpContext();
-        using var stream = store.Raw.Watches.OpenStream();
-        var session = new WatchSession(
-            store,
-            stream,
-            backlogs,
-            http.Response.BodyWriter,
-            http.Features.Get<CallReservation>(),
-            () => callers.IdentifyAsync(http)
-        );
-        await streams.RunAsync(context, ending => session.RunAsync(requestStream, ending)).ConfigureAwait(false);
+        await streams.RunAsync(context, ServeAsync).ConfigureAwait(false);
+
+        // The store refuses a new stream while it stops. The client gets that error like any other of its stream.
+        async Task ServeAsync(CancellationTokenSource ending)
+        {
+            var http = context.GetHttpContext();
+            using var stream = store.Raw.Watches.OpenStream();
+            var session = new WatchSession(
+                store,
+                stream,
+                backlogs,
+                http.Response.BodyWriter,
+                http.Features.Get<CallReservation>(),
+                () => callers.IdentifyAsync(http)
+            );
+            await session.RunAsync(requestStream, ending).ConfigureAwait(false);
+        }
     }
 }

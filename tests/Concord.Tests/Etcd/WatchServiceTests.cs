@@ -1,5 +1,8 @@
 using Concord.Protocol.Etcd;
+using Concord.Store;
 using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
 using static Concord.Tests.Etcd.EtcdServer;
 
 namespace Concord.Tests.Etcd;
@@ -28,6 +31,17 @@ public sealed class WatchServiceTests(EtcdServer server) : IClassFixture<EtcdSer
             new KeyValue { Key = Bytes("live/a"), ModRevision = put.Header.Revision + 1 },
             second.Events[0].Kv
         );
+    }
+
+    [Fact]
+    public async Task A_stream_that_begins_while_the_store_stops_is_told_so()
+    {
+        await using var stopping = new EtcdServer();
+        await stopping.InitializeAsync();
+        stopping.Services.GetRequiredService<IStore>().Watches.Close();
+
+        using var call = stopping.Watch.Watch();
+        await RefusedAsync(StatusCode.Unavailable, "etcdserver: server stopped", () => call.ResponseStream.MoveNext());
     }
 
     [Fact]
