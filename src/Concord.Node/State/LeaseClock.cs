@@ -19,7 +19,8 @@ internal sealed class LeaseClock(int tickMilliseconds)
     /// </summary>
     private const int GoneMax = 1024;
 
-    private readonly Dictionary<LeaseId, Countdown> _leases = [];
+    /// <summary>Clients may choose ids with equal hashes. A new leader would need minutes to add them.</summary>
+    private readonly SortedDictionary<LeaseId, Countdown> _leases = [];
     private readonly PriorityQueue<Countdown, (long Tick, long Lease)> _due = new();
     private long _now;
     private int _goneInHeap;

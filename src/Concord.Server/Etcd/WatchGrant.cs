@@ -60,7 +60,7 @@ internal sealed class WatchGrants(WatchStream stream, CallReservation? share)
     private readonly Lock _lock = new();
 
     /// <summary>The newest watch with each number. A client may use the number of a cancelled watch again.</summary>
-    private readonly Dictionary<long, WatchGrant> _newest = [];
+    private readonly Dictionary<long, WatchGrant> _newest = new(Tables.ChosenNumbers);
     private int _count;
     private long _nextWatchId;
 

@@ -6,6 +6,13 @@ namespace Concord.Store;
 /// </summary>
 public static class Tables
 {
+    /// <summary>For numbers that a client chooses. With the usual hash, it could put them all in one bucket.</summary>
+    public static IEqualityComparer<long> ChosenNumbers { get; } =
+        EqualityComparer<long>.Create(
+            static (one, other) => one == other,
+            static number => HashCode.Combine((int)number, (int)(number >> 32))
+        );
+
     public static void Shrink<TKey, TValue>(this Dictionary<TKey, TValue> table)
         where TKey : notnull
     {

@@ -55,7 +55,7 @@ public sealed class WatchStream : IDisposable
     private readonly WatchHub _hub;
     private readonly Lock _gate = new();
     private readonly Queue<WatchNotice> _waiting = new();
-    private readonly Dictionary<long, Watch> _watches = [];
+    private readonly Dictionary<long, Watch> _watches = new(Tables.ChosenNumbers);
     private readonly Queue<Watch> _behind = new();
     private readonly WakeSignal _arrival;
     private readonly WakeSignal _room;
