@@ -7,8 +7,8 @@ namespace Concord.Mvcc;
 /// </summary>
 internal sealed class DuplicateKeys
 {
-    private readonly SortedSet<ReadOnlyMemory<byte>> _puts = new(KeyComparer.Instance);
-    private readonly List<KeyRange> _deletes = [];
+    private readonly DisjointRanges _puts = new();
+    private readonly DisjointRanges _deletes = new();
 
     private DuplicateKeys() { }
 
@@ -39,9 +39,14 @@ internal sealed class DuplicateKeys
 
         foreach (var operation in branch)
         {
-            if (operation is PutOperation put && (IsDeleted(put.Key) || !_puts.Add(put.Key)))
+            if (operation is PutOperation put)
             {
-                return false;
+                if (_deletes.Contains(put.Key) || _puts.Contains(put.Key))
+                {
+                    return false;
+                }
+
+                _puts.Add(KeyRange.Single(put.Key));
             }
         }
 
@@ -57,37 +62,16 @@ internal sealed class DuplicateKeys
             return false;
         }
 
-        foreach (var key in success._puts)
+        var puts = success._puts;
+        puts.Take(failure._puts);
+        if (puts.Overlaps(_deletes) || puts.Overlaps(_puts))
         {
-            if (IsDeleted(key) || !_puts.Add(key))
-            {
-                return false;
-            }
+            return false;
         }
 
-        foreach (var key in failure._puts)
-        {
-            if (IsDeleted(key) || (!_puts.Add(key) && !success._puts.Contains(key)))
-            {
-                return false;
-            }
-        }
-
-        _deletes.AddRange(success._deletes);
-        _deletes.AddRange(failure._deletes);
+        _puts.Take(puts);
+        _deletes.Take(success._deletes);
+        _deletes.Take(failure._deletes);
         return true;
-    }
-
-    private bool IsDeleted(ReadOnlyMemory<byte> key)
-    {
-        foreach (var range in _deletes)
-        {
-            if (range.Contains(key.Span))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 }

@@ -49,10 +49,11 @@ internal readonly struct TransactionRunner
     {
         Choose(operation);
         result = null;
-        var error = Check(static one => one is not RangeOperation);
+        var withoutKey = FirstWithoutKey();
+        var error = Check(static one => one is not RangeOperation, withoutKey);
         if (error == StoreError.None)
         {
-            error = Check(static one => one is RangeOperation);
+            error = Check(static one => one is RangeOperation, withoutKey);
         }
 
         return error == StoreError.None ? Execute(operation, out result) : error;
@@ -78,11 +79,11 @@ internal readonly struct TransactionRunner
     /// <summary>
     /// If several operations fail, etcd reports the error of a put before that of a range, regardless of their order.
     /// </summary>
-    private StoreError Check(Func<Operation, bool> which)
+    private StoreError Check(Func<Operation, bool> which, int withoutKey)
     {
         for (var i = 0; i < _chosen.Count; i++)
         {
-            if (which(_chosen[i]) && Check(_chosen[i], i) is var error and not StoreError.None)
+            if (which(_chosen[i]) && Check(_chosen[i], lacksKey: i == withoutKey) is var error and not StoreError.None)
             {
                 return error;
             }
@@ -91,7 +92,7 @@ internal readonly struct TransactionRunner
         return StoreError.None;
     }
 
-    private StoreError Check(Operation operation, int index)
+    private StoreError Check(Operation operation, bool lacksKey)
     {
         if (operation is RangeOperation range)
         {
@@ -108,7 +109,6 @@ internal readonly struct TransactionRunner
             return StoreError.None;
         }
 
-        var lacksKey = (put.IgnoreValue || put.IgnoreLease) && !Exists(put.Key.Span, index);
         var lacksLease = !put.IgnoreLease && !put.Lease.IsNone && !_editor.Leases.Contains(put.Lease);
 
         // If both the key and the lease are missing, etcd reports the key within a transaction and the lease for a
@@ -119,22 +119,41 @@ internal readonly struct TransactionRunner
             : StoreError.None;
     }
 
-    /// <summary>True if a key will exist when the chosen operation at <paramref name="index"/> runs.</summary>
-    private bool Exists(ReadOnlySpan<byte> key, int index)
+    /// <summary>The first chosen put that needs a key which will not exist when it runs, or -1.</summary>
+    private int FirstWithoutKey()
     {
-        for (var i = index - 1; i >= 0; i--)
+        DisjointRanges? existing = null;
+        foreach (var operation in _chosen)
         {
-            switch (_chosen[i])
+            if (operation is PutOperation put && NeedsKey(put))
             {
-                case PutOperation put when put.Key.Span.SequenceEqual(key):
-                    return true;
-                case DeleteOperation delete when delete.Range.Contains(key):
-                    return false;
+                existing ??= new();
+                if (_before.Get(put.Key.Span) is not null)
+                {
+                    existing.Add(KeyRange.Single(put.Key));
+                }
             }
         }
 
-        return _before.Get(key) is not null;
+        for (var i = 0; existing is not null && i < _chosen.Count; i++)
+        {
+            switch (_chosen[i])
+            {
+                case PutOperation put when !NeedsKey(put):
+                    existing.Add(KeyRange.Single(put.Key));
+                    break;
+                case PutOperation put when !existing.Contains(put.Key):
+                    return i;
+                case DeleteOperation delete:
+                    existing.RemoveOverlapping(delete.Range);
+                    break;
+            }
+        }
+
+        return -1;
     }
+
+    private static bool NeedsKey(PutOperation put) => put.IgnoreValue || put.IgnoreLease;
 
     /// <summary>
     /// The only possible error is <see cref="StoreError.Compacted"/>, for a reader on another thread whose history was

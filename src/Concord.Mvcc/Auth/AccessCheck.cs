@@ -6,8 +6,14 @@ namespace Concord.Mvcc.Auth;
 /// </summary>
 /// <param name="proposer">The user that proposes the command. Null while it is applied: then only permissions count,
 /// not the owner of a lease (<see cref="LeaseOwner"/>).</param>
-internal readonly struct AccessCheck(AccessRights rights, IReadOnlyDictionary<LeaseId, Lease> leases, string? proposer)
+internal struct AccessCheck(AccessRights rights, IReadOnlyDictionary<LeaseId, Lease> leases, string? proposer)
 {
+    /// <summary>
+    /// The leases whose keys are checked already. That takes a step for each of the user's permissions, and a
+    /// transaction may name the same lease a hundred thousand times.
+    /// </summary>
+    private SortedSet<LeaseId>? _usable;
+
     /// <summary>Checks a command.</summary>
     /// <param name="isProposal">True if the command is not in the log yet.</param>
     public static StoreError Check(
@@ -63,9 +69,9 @@ internal readonly struct AccessCheck(AccessRights rights, IReadOnlyDictionary<Le
     /// A user that may write no key has no use for a lease, and could only fill the memory with leases. Like
     /// <see cref="LeaseOwner"/>, this is checked only before the command is proposed.
     /// </summary>
-    private bool AllowsGranting() => proposer is null || rights.AllowsSome(Access.Write, KeyRange.All);
+    private readonly bool AllowsGranting() => proposer is null || rights.AllowsSome(Access.Write, KeyRange.All);
 
-    private bool Allows(IReadOnlyList<RequiredRight> required)
+    private readonly bool Allows(IReadOnlyList<RequiredRight> required)
     {
         foreach (var right in required)
         {
@@ -93,13 +99,23 @@ internal readonly struct AccessCheck(AccessRights rights, IReadOnlyDictionary<Le
     /// True if the user may revoke the lease, renew it or attach keys to it. It is also true for a missing lease: the
     /// command then fails when it is applied.
     /// </summary>
-    public bool AllowsUsing(LeaseId id) =>
-        rights.IsRoot
-        || !leases.TryGetValue(id, out var lease)
-        || (
+    public bool AllowsUsing(LeaseId id)
+    {
+        if (rights.IsRoot || _usable?.Contains(id) == true || !leases.TryGetValue(id, out var lease))
+        {
+            return true;
+        }
+
+        var isAllowed =
             rights.AllowsPlainWrite(lease)
-            && (lease.Keys.Count > 0 || proposer is null || !LeaseOwner.IsOfAnother(id, proposer))
-        );
+            && (lease.Keys.Count > 0 || proposer is null || !LeaseOwner.IsOfAnother(id, proposer));
+        if (isAllowed && lease.Keys.Count > 1)
+        {
+            (_usable ??= []).Add(id);
+        }
+
+        return isAllowed;
+    }
 
     /// <summary>
     /// The user needs the permissions of both branches, because the branch that runs reveals something about the
