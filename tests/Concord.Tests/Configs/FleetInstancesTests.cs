@@ -44,6 +44,7 @@ public sealed class FleetInstancesTests
         asker.Turn = turn;
         var (view, answer) = (await Task.Run(Follow), await Task.Run(AskAsync));
         var listing = fleet.ListAsync(asker, "orders", "prod", Cancellation);
+        await Wait.UntilAsync(() => limiter.Reading.HasWaitingBesides("others"), "the list has its own instances");
 
         await Task.Run(() => centre.Hub.Unsubscribe(connection.Subscriptions[0]), Cancellation);
         clock.Advance(TimeSpan.FromSeconds(1));
