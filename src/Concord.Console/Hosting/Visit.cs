@@ -21,6 +21,9 @@ public sealed class Visit
     /// <summary>Each word is searched in every row. The search of the API has the same limit.</summary>
     private const int FilterWordsMax = 16;
 
+    /// <inheritdoc cref="FilterWordsMax"/>
+    private const int FilterCharactersMax = 512;
+
     /// <summary>The web server accepts no longer address.</summary>
     private const int PlaceCharactersMax = 8 * 1024;
 
@@ -87,11 +90,14 @@ public sealed class Visit
     public string Query(string name) => Http.Request.Query[name].ToString();
 
     /// <summary>The words of the page's filter.</summary>
-    /// <exception cref="RpcException">There are too many.</exception>
+    /// <exception cref="RpcException">There are too many, or they are too long.</exception>
     internal string[] FilterWords() =>
-        Query("q").Split(' ', StringSplitOptions.RemoveEmptyEntries) is { Length: <= FilterWordsMax } words
-            ? words
-            : throw new RpcException(new(StatusCode.InvalidArgument, $"Filter by at most {FilterWordsMax} words."));
+        Query("q").Trim().Length > FilterCharactersMax
+            ? throw new RpcException(
+                new(StatusCode.InvalidArgument, $"Filter by at most {FilterCharactersMax} characters.")
+            )
+        : Query("q").Split(' ', StringSplitOptions.RemoveEmptyEntries) is { Length: <= FilterWordsMax } words ? words
+        : throw new RpcException(new(StatusCode.InvalidArgument, $"Filter by at most {FilterWordsMax} words."));
 
     public long Number(string name) => long.TryParse(Query(name), out var number) && number > 0 ? number : 0;
 

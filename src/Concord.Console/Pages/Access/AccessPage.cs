@@ -44,7 +44,7 @@ internal static class AccessPage
         var auth = new Auth.AuthClient(visit.Api);
         var filter = visit.Query("q");
         var names = (await NamesAsync(auth, visit))
-            .Where(name => name.Contains(filter, StringComparison.OrdinalIgnoreCase))
+            .Where(name => Filters.Has(name, filter))
             .Order(StringComparer.Ordinal)
             .ToList();
         var page = Paging.Clamp(visit.Number("page"), names.Count, AccessModel.RowsPerPage);

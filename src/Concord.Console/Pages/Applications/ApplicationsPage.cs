@@ -42,11 +42,7 @@ internal static class ApplicationsPage
             .SelectMany(static application =>
                 application.Environments.Select(environment => (application.Name, Environment: environment))
             )
-            .Where(one =>
-                words.All(word =>
-                    $"{one.Name}/{one.Environment.Name}".Contains(word, StringComparison.OrdinalIgnoreCase)
-                )
-            )
+            .Where(one => words.All(word => Shared.Filters.Has($"{one.Name}/{one.Environment.Name}", word)))
             .ToList();
         var page = Shared.Paging.Clamp(visit.Number("page"), found.Count, ApplicationsModel.RowsPerPage);
         await visit.ShowAsync<Applications>(

@@ -26,9 +26,7 @@ internal static class InstancesPage
         var filter = visit.Query("q");
         var words = visit.FilterWords();
         var found = head
-            .Instances.Where(one =>
-                Array.TrueForAll(words, word => Text(one).Contains(word, StringComparison.OrdinalIgnoreCase))
-            )
+            .Instances.Where(one => words.Length == 0 || HasAll(Text(one), words))
             .OrderBy(static one =>
                 one.RejectedRelease > 0 ? 0
                 : one.AppliedVersion != one.SentVersion ? 1
@@ -46,6 +44,9 @@ internal static class InstancesPage
             )
         );
     }
+
+    private static bool HasAll(string text, string[] words) =>
+        Array.TrueForAll(words, word => Shared.Filters.Has(text, word));
 
     private static string Text(ListInstancesResponse.Types.Entry one) =>
         $"{one.Instance.Host} {one.View.Environment} {string.Join(' ', one.View.Labels)} "

@@ -41,7 +41,7 @@ public sealed record ValuesModel(
                     .Take(AddedShown),
             ];
 
-    private bool Matches(string text) => text.Contains(Filter.Trim(), StringComparison.OrdinalIgnoreCase);
+    private bool Matches(string text) => Shared.Filters.Has(text, Filter.Trim());
 
     /// <summary>The names of the configurations. Lists of imports are left out, because they have no values.</summary>
     public IReadOnlyList<string> Names =>

@@ -59,9 +59,7 @@ internal static class SearchPage
             return (
                 await new Registry.RegistryClient(visit.Api).ListServicesAsync(new(), cancellationToken: visit.Aborted)
             )
-                .Services.Where(service =>
-                    words.All(word => service.Name.Contains(word, StringComparison.OrdinalIgnoreCase))
-                )
+                .Services.Where(service => words.All(word => Filters.Has(service.Name, word)))
                 .Select(static service => new Hit(
                     service.Name,
                     Link.Service(service.Name),
@@ -88,11 +86,7 @@ internal static class SearchPage
                     (Application: application.Name, Environment: environment.Name)
                 )
             )
-            .Where(one =>
-                names.All(word =>
-                    $"{one.Application}/{one.Environment}".Contains(word, StringComparison.OrdinalIgnoreCase)
-                )
-            )
+            .Where(one => names.All(word => Filters.Has($"{one.Application}/{one.Environment}", word)))
             .Select(one => new Hit(
                 $"{(command.Verb is null ? "" : command.Verb + " ")}{one.Application}/{one.Environment}",
                 Link.Environment(one.Application, one.Environment) + command.Page,

@@ -65,7 +65,7 @@ internal static class ServicePage
     }
 
     private static bool Matches(ServiceInstance one, string[] words) =>
-        words.All(word => Texts(one).Any(text => text.Contains(word, StringComparison.OrdinalIgnoreCase)));
+        words.All(word => Texts(one).Any(text => Filters.Has(text, word)));
 
     /// <summary>Only what the table shows.</summary>
     private static ServiceInstance Row(ServiceInstance one) =>
