@@ -40,6 +40,9 @@ internal sealed class ConfigStore : CallerStore
     /// <summary>The name of the user. Empty if there is none.</summary>
     public string User => Caller?.User ?? "";
 
+    /// <summary>Who takes turns with others: the user, or the client address if there is none.</summary>
+    public string UserOrAddress => User.Length > 0 ? User : Call?.Address ?? "";
+
     /// <summary>The name of this member, for the list of instances.</summary>
     public string MemberName() => Store.Status.MemberName;
 

@@ -157,7 +157,7 @@ internal sealed class ConfigViews(ConfigStore store)
         }
 
         var most = limit == 0 ? ConfigLimits.SearchResultsDefault : limit;
-        await store.Searching.EnterToWorkAsync(store.User, cancellation);
+        await store.Searching.EnterToWorkAsync(store.UserOrAddress, cancellation);
         try
         {
             return Search(await store.ReadToServeAsync(cancellation), words, most, cancellation);

@@ -1,3 +1,5 @@
+using Concord.Server.Calls;
+using Concord.Server.Configs;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Views;
@@ -125,6 +127,35 @@ public sealed class ViewTests
         centre.Store.Searching.Leave();
 
         Assert.Equal("colour", Assert.Single((await search).Found).Key);
+    }
+
+    [Fact]
+    public async Task Searches_without_a_user_take_turns_by_their_addresses()
+    {
+        await using var centre = new ConfigCentre();
+        using var call = new CallReservation(new(1 << 20), "10.0.0.1");
+        await centre.Store.Searching.EnterAsync("ann", default);
+
+        var search = new ConfigViews(centre.Store.For(null, call)).SearchAsync("red", 0, default);
+        Assert.False(centre.Store.Searching.HasWaitingBesides("10.0.0.1"));
+        Assert.True(centre.Store.Searching.HasWaitingBesides("10.0.0.2"));
+        centre.Store.Searching.Leave();
+
+        Assert.Empty((await search).Found);
+    }
+
+    [Fact]
+    public void Suggestions_and_filters_can_give_way_after_each_comparison()
+    {
+        var (suggesting, filtering) = (0, 0);
+
+        LongWork.Run(() => NearestName.Of("limts", ["colours", "limits", "prices"]), () => suggesting++);
+        LongWork.Run(
+            () => SettingsPage.From("col red", 0, 0).Includes(new("colour", "red", default!)),
+            () => filtering++
+        );
+
+        Assert.Equal((3, 2), (suggesting, filtering));
     }
 
     [Fact]

@@ -28,6 +28,7 @@ internal static class NearestName
         var lower = name.ToLowerInvariant();
         foreach (var candidate in candidates)
         {
+            LongWork.Step();
             var limit =
                 best is not null && string.CompareOrdinal(candidate, best) < 0 ? bestDistance + 1 : bestDistance;
             var distance = Distance(lower, candidate.ToLowerInvariant(), limit);

@@ -99,10 +99,7 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
 
         async Task<(string? Wanted, bool HasOthers, List<ConnectedInstance> Own)> FindInTurnAsync()
         {
-            await Listing.EnterToWorkAsync(
-                asker.User is { Length: > 0 } user ? user : asker.Call?.Address ?? "",
-                cancellation
-            );
+            await Listing.EnterToWorkAsync(asker.UserOrAddress, cancellation);
             try
             {
                 return Find();

@@ -156,6 +156,7 @@ internal sealed class ViewCheck(
         var touched = steps.Select(step => NameOf(step.Path)).ToHashSet();
         foreach (var name in touched.Contains(ConfigNames.DefaultName) ? staying : staying.Where(touched.Contains))
         {
+            LongWork.Step();
             var names = all.Names.Where(one => one == ConfigNames.DefaultName || one == name).ToList();
             if (
                 names.Count < all.Names.Count

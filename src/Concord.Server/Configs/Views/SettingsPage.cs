@@ -45,6 +45,8 @@ internal readonly record struct SettingsPage(string Contains, int Skip, int Limi
     {
         foreach (var word in Contains.AsSpan().Split(' '))
         {
+            // A long word that nearly matches everywhere takes seconds in a large view.
+            LongWork.Step();
             if (
                 !setting.Key.AsSpan().Contains(Contains.AsSpan()[word], StringComparison.OrdinalIgnoreCase)
                 && !setting.Value.AsSpan().Contains(Contains.AsSpan()[word], StringComparison.OrdinalIgnoreCase)
