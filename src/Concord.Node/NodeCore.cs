@@ -24,18 +24,13 @@ public sealed class NodeCore
     /// </summary>
     internal const int WaitingReadsMax = 20_000;
 
-    /// <summary>
-    /// The entries that are applied at once while nothing can be trimmed. Short puts make thirty times their size in
-    /// versions.
-    /// </summary>
-    private const int ApplyBytesWhileRead = 128 << 10;
-
     private readonly NodeOptions _options;
     private readonly RaftCore _raft;
     private readonly PendingCommands _pending;
     private readonly StateMachine _state;
     private readonly LateResults _late;
     private readonly MembershipChanges _members;
+    private readonly SnapshotWait _wait;
     private readonly List<(RequestToken Token, LogIndex Index)> _waitingReads = [];
     private readonly Dictionary<RequestToken, (LeaseId Lease, bool Renew)> _leaseCalls = [];
     private readonly List<RequestToken> _superseded = [];
@@ -86,6 +81,7 @@ public sealed class NodeCore
         }
 
         _members = new(options, _raft, _pending, recovered.Snapshot.Membership);
+        _wait = new(options, raft.SlowFlushTicks, _raft, _state, Snapshots);
     }
 
     public MemberId Id => _raft.Id;
@@ -135,7 +131,7 @@ public sealed class NodeCore
 
     /// <summary>
     /// True while a snapshot or an export keeps the state far beyond its quota. The other members have room and accept
-    /// further writes. So this replica takes and applies no entries until it can drop its compacted versions.
+    /// further writes. So this replica takes and applies no commands until it can drop its compacted versions.
     /// </summary>
     public bool WaitsForReaders => _state.WaitsForReaders;
 
@@ -144,6 +140,9 @@ public sealed class NodeCore
 
     /// <summary>For the simulator's checkers, which read every member's log after each step.</summary>
     internal RaftCore Raft => _raft;
+
+    /// <summary>For the simulator, which counts how often its runs get there.</summary>
+    internal (bool IsWaiting, long TrimsAtOnce) Limits => (_wait.IsWaiting, _state.TrimsAtOnce);
 
     /// <summary>For the deliberate bugs that test the simulator.</summary>
     internal KeySpace Space => _state.Space;
@@ -222,7 +221,7 @@ public sealed class NodeCore
             }
         }
 
-        if (WaitsForReaders && Role == RaftRole.Leader)
+        if (_wait.IsWaiting && Role == RaftRole.Leader)
         {
             return (RequestOutcome.Overloaded, LogIndex.Zero, Term.Zero);
         }
@@ -330,6 +329,7 @@ public sealed class NodeCore
         _raft.Tick();
         _state.Tick();
         _late.Tick();
+        _wait.Tick();
         RenewBeforeApplying();
         ProposeExpiry();
         _members.Tick();
@@ -341,15 +341,14 @@ public sealed class NodeCore
 
     public void Receive(RaftMessage message)
     {
-        // The log in memory is shortened only after the snapshot. The leader sends lost entries again.
-        if (WaitsForReaders && message is RaftMessage.AppendEntries { Entries.IsEmpty: false, From.IsStore: false })
+        if (_wait.Admit(message) is not { } admitted)
         {
             return;
         }
 
         try
         {
-            _raft.Receive(message);
+            _raft.Receive(admitted);
         }
         catch (UnknownMembershipException error)
         {
@@ -387,11 +386,7 @@ public sealed class NodeCore
         (_next, _taken) = (_taken, _next);
         _next.Clear();
 
-        var step = _raft.TakeEffects(
-            WaitsForReaders ? 0
-            : _state.HasReaders ? ApplyBytesWhileRead
-            : long.MaxValue
-        );
+        var step = _raft.TakeEffects(_wait.ApplyBytesMax);
         effects.SendNow.AddRange(step.SendNow);
         if (step.Write is { } write)
         {
@@ -431,6 +426,7 @@ public sealed class NodeCore
         var metadata = _raft.DescribeSnapshot(AppliedIndex);
         Invariant.Check(metadata is not null, $"nothing describes the state at the applied entry {AppliedIndex}");
         Snapshots.Begin(AppliedIndex);
+        _wait.SnapshotBegins();
         return (metadata, _state.BeginReading());
     }
 

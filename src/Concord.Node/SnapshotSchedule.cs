@@ -32,6 +32,9 @@ public sealed class SnapshotSchedule
     /// <summary>Their bytes.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The bytes of the entries that were applied since the running snapshot began.</summary>
+    internal long BytesSinceBegin => Bytes - _bytesAtBegin;
+
     /// <param name="stateBytes">The size of the state that a snapshot would write.</param>
     public bool IsDue(long stateBytes) =>
         !IsRunning

@@ -300,8 +300,11 @@ public sealed class RaftCore
         _roles.Replication.SnapshotReported(member, delivered);
 
     /// <summary>Returns what the host has to do now. The next call reuses the object.</summary>
+    public Effects TakeEffects() => TakeEffects(long.MaxValue);
+
+    /// <inheritdoc cref="TakeEffects()"/>
     /// <param name="applyBytesMax">Lowers <see cref="RaftOptions.MaxApplyBytes"/>. With 0, nothing is applied.</param>
-    public Effects TakeEffects(long applyBytesMax = long.MaxValue)
+    public Effects TakeEffects(long applyBytesMax)
     {
         _roles.Flush();
         return _effects.Take(applyBytesMax);

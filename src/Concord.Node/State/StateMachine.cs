@@ -50,6 +50,9 @@ public sealed class StateMachine
 
     private bool IsTooLarge => SizeBytes - Math.Max(_options.QuotaBytes, _trimmedBytes) > _options.UntrimmedBytesMax;
 
+    /// <summary>How often <see cref="LimitCompacted"/> has dropped versions.</summary>
+    internal long TrimsAtOnce { get; private set; }
+
     /// <summary>For the deliberate bugs that test the simulator.</summary>
     internal KeySpace Space => _space;
 
@@ -185,6 +188,7 @@ public sealed class StateMachine
         }
 
         _trimmedBytes = SizeBytes;
+        TrimsAtOnce++;
 
         // These views would keep the dropped versions. Watchers that need them learn of the compaction.
         effects.Views.Clear();

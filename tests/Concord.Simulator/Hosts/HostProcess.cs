@@ -35,6 +35,7 @@ internal sealed class HostProcess
     private bool _isTickPlanned;
     private bool _isStopping;
     private long _lateness;
+    private (bool IsWaiting, long TrimsAtOnce) _counted;
 
     public HostProcess(SimulatedHost host, ReplicaStorage storage, StoredState found, bool isForced)
     {
@@ -55,7 +56,7 @@ internal sealed class HostProcess
             TurnIsDue = TurnIsDue,
             WriteIsDue = Disk.WriteIsDue,
             RunOnPool = work => After(host.TurnDelay(), work),
-            RunOnThread = work => After(host.FlushDelay(), work),
+            RunOnThread = work => After(host.FlushDelay() + LongWorkDelay(), work),
             Raft = options => host.Rules.Core(World.RunSettings.Raft(options)),
             Node = options => host.Rules.Node(World.RunSettings.Node(options) with { Decode = Release.Decode }),
             BelievesOneMember = host.Rules.BelievesOneMember,
@@ -351,6 +352,7 @@ internal sealed class HostProcess
         _isInTurn = true;
         bool isMore = Loop.Step();
         _isInTurn = false;
+        CountLimits();
         Host.Rules.AfterTurn(this);
         Watches.PlanStep();
         World.AfterTurn(Host);
@@ -366,6 +368,25 @@ internal sealed class HostProcess
         }
 
         PlanTick();
+    }
+
+    /// <summary>With little memory, snapshots are often slow, so that members have to wait for them.</summary>
+    private long LongWorkDelay() =>
+        World.RunSettings.HasLittleMemory && World.Events.Now < World.RunSettings.FaultPhase && _dice.Chance(300)
+            ? _dice.Around(_dice.Pick<long>([100_000, 500_000, 500_000, 5_000_000]))
+            : 0;
+
+    private void CountLimits()
+    {
+        var limits = Node.Limits;
+        World.Figures.TrimsAtOnce += limits.TrimsAtOnce - _counted.TrimsAtOnce;
+        if (limits.IsWaiting && !_counted.IsWaiting)
+        {
+            World.Figures.LeaderWaits += Node.Role == RaftRole.Leader ? 1 : 0;
+            World.Figures.FollowerWaits += Node.Role == RaftRole.Leader ? 0 : 1;
+        }
+
+        _counted = limits;
     }
 
     private void WaitFor(Task task, long patience, Action next)

@@ -61,6 +61,14 @@ internal sealed class Figures
     /// <summary>Backups that operators have taken.</summary>
     public long Exports { get; set; }
 
+    /// <summary>How often a member dropped its compacted versions in the middle of applying entries.</summary>
+    public long TrimsAtOnce { get; set; }
+
+    /// <summary>How often a member began to wait for its snapshot or backup while it did not lead.</summary>
+    public long FollowerWaits { get; set; }
+
+    public long LeaderWaits { get; set; }
+
     public long HashesCompared { get; set; }
 
     public long UndecidedHistories { get; set; }
@@ -106,6 +114,9 @@ internal sealed class Figures
         Forced += other.Forced;
         Failovers += other.Failovers;
         Exports += other.Exports;
+        TrimsAtOnce += other.TrimsAtOnce;
+        FollowerWaits += other.FollowerWaits;
+        LeaderWaits += other.LeaderWaits;
         HashesCompared += other.HashesCompared;
         MembershipChanges += other.MembershipChanges;
         LocksTaken += other.LocksTaken;
@@ -125,7 +136,8 @@ internal sealed class Figures
                 + $"{Crashes} crashes, {SnapshotsReceived} snapshots installed ({SnapshotsWithEntries} with entries "
                 + $"behind them), {SnapshotsContinued} transfers continued, {QueuesFull} messages beyond a queue, "
                 + $"{FramesDamaged} frames damaged, {Upgrades} upgrades, {Rollbacks} rollbacks, "
-                + $"{NewMeanings} commands with a new meaning, "
+                + $"{NewMeanings} commands with a new meaning, {TrimsAtOnce} histories dropped at once, "
+                + $"{FollowerWaits} followers and {LeaderWaits} leaders waited for a snapshot or backup, "
                 + $"{MembershipChanges} changes of members, {Exports} backups, {Forced} forced to "
                 + $"go on alone, {Failovers} failovers of a store, {HashesCompared} states compared, {WatchEvents} "
                 + $"events watched, {LeasesExpired} leases expired, {LocksTaken} locks held, {WritesGuarded} writes "

@@ -29,6 +29,9 @@ internal sealed record RunSettings
     private readonly int _catchUpEntries;
     private readonly long _queueBytes;
 
+    /// <summary>Null if the members have memory for any history.</summary>
+    private readonly long? _untrimmedBytes;
+
     public RunSettings(Dice dice, int? members)
     {
         Members = members ?? dice.Pick([1, 1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 7]);
@@ -70,6 +73,7 @@ internal sealed record RunSettings
         TurnDelayMax = dice.Pick<long>([60, 60, 60, 3_000]);
         Network = Network with { DamagesOneIn = dice.Pick([0, 0, 0, 2_000]) };
         (_queueBytes, BlockedWritesPerMille) = dice.Below(4) == 0 ? (1_000, 5) : (32 << 20, 0);
+        _untrimmedBytes = dice.Below(4) == 0 ? dice.Pick([100, 500, 3_000]) : null;
     }
 
     /// <summary>The number of founding members.</summary>
@@ -106,6 +110,9 @@ internal sealed record RunSettings
 
     /// <summary>The most voters that operators add. With one, all other members are learners.</summary>
     public int VotersMax { get; }
+
+    /// <summary>The members have room for only a little compacted history.</summary>
+    public bool HasLittleMemory => _untrimmedBytes is not null;
 
     public StorageOptions Storage { get; init; }
 
@@ -180,6 +187,10 @@ internal sealed record RunSettings
         {
             SnapshotStateShare = 1000,
             ExpirePerCommandMax = _expirePerCommandMax,
+
+            // Only the node gets this quota, so no caller is refused because of it.
+            QuotaBytes = _untrimmedBytes is null ? options.QuotaBytes : 0,
+            UntrimmedBytesMax = _untrimmedBytes ?? options.UntrimmedBytesMax,
         };
 
     public override string ToString() =>
@@ -189,5 +200,6 @@ internal sealed record RunSettings
         + $"clocks ±{ClockSkewPerMille}‰, snapshot each {_snapshotEntries} entries, "
         + $"pre-vote {(_preVote ? "on" : "off")}, {Clients} clients with {Patience / 1000} "
         + $"ms of patience on {Keys} keys, {FaultPhase / Second} s of faults, "
-        + $"threads held up {HoldUpPerMille}‰ for {HoldUpMean} µs";
+        + $"threads held up {HoldUpPerMille}‰ for {HoldUpMean} µs"
+        + (_untrimmedBytes is { } bytes ? $", room for {bytes} bytes of compacted history" : "");
 }

@@ -78,7 +78,7 @@ public sealed class LongLogTests
         Assert.Equal(RequestOutcome.Overloaded, driver.Commands.Single(one => one.Token == refused).Outcome);
 
         var (last, term) = (node.LastIndex, node.Term.Next);
-        LogEntry[] entries = [new(last.Next, term, EntryKind.Empty, default)];
+        LogEntry[] entries = [new(last.Next, term, EntryKind.Command, NodeDriver.Encode(NodeDriver.Put("k", "v")))];
         var append = new RaftMessage.AppendEntries(new(2), node.Id, term, last, node.Term, entries, last);
         node.Receive(append);
         Assert.Equal(last, node.LastIndex);

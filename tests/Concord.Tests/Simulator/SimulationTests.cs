@@ -44,6 +44,9 @@ public sealed class SimulationTests
             all.Upgrades,
             all.Rollbacks,
             all.NewMeanings,
+            all.TrimsAtOnce,
+            all.FollowerWaits,
+            all.LeaderWaits,
         ];
         Assert.True(rare.All(static count => count > 0), all.ToString());
     }

@@ -1,0 +1,84 @@
+using Concord.Node.State;
+using Concord.Raft;
+
+namespace Concord.Node;
+
+/// <summary>
+/// Lets a replica fall behind while a slow snapshot or an export keeps too much in memory. Neither compacted versions
+/// nor the log can be dropped until then, but the other members have room and accept further writes.
+/// </summary>
+/// <param name="handOverTicks">A leader that has waited this long transfers its leadership.</param>
+internal sealed class SnapshotWait(
+    NodeOptions options,
+    int handOverTicks,
+    RaftCore raft,
+    StateMachine state,
+    SnapshotSchedule snapshots
+)
+{
+    /// <summary>
+    /// The entries that are applied at once while nothing can be trimmed. Short puts make thirty times their size in
+    /// versions.
+    /// </summary>
+    private const int ApplyBytesWhileRead = 128 << 10;
+
+    private long _stateBytesAtBegin;
+    private int _ticksAsLeader;
+
+    public bool IsWaiting => state.WaitsForReaders || IsLogTooLong;
+
+    public long ApplyBytesMax =>
+        IsWaiting ? 0
+        : state.HasReaders ? ApplyBytesWhileRead
+        : long.MaxValue;
+
+    /// <summary>
+    /// The quota limits the entries that make the state grow. Others, such as transactions whose comparison fails, only
+    /// make the log grow.
+    /// </summary>
+    private bool IsLogTooLong =>
+        snapshots.IsRunning
+        && snapshots.BytesSinceBegin - Math.Max(0, state.SizeBytes - _stateBytesAtBegin) > options.UntrimmedBytesMax;
+
+    public void SnapshotBegins() => _stateBytesAtBegin = state.SizeBytes;
+
+    /// <summary>
+    /// A leader that waits refuses the writes of the whole cluster. So it has no write of its own either, and Raft
+    /// would never notice that its disk hangs.
+    /// </summary>
+    public void Tick()
+    {
+        _ticksAsLeader = IsWaiting && raft.Role == RaftRole.Leader ? _ticksAsLeader + 1 : 0;
+        if (_ticksAsLeader >= handOverTicks && raft.TransferTarget.IsNone && !raft.BestSuccessor.IsNone)
+        {
+            _ticksAsLeader = 0;
+            _ = raft.TransferLeadership(raft.BestSuccessor);
+        }
+    }
+
+    /// <summary>
+    /// Returns the part of a message that the replica takes now, or null. The leader sends lost entries again.
+    /// </summary>
+    /// <remarks>
+    /// Entries before the first command are taken. A new leader answers no read and renews no lease until its first
+    /// entry is committed, and that may need this replica.
+    /// </remarks>
+    public RaftMessage? Admit(RaftMessage message)
+    {
+        if (
+            message is not RaftMessage.AppendEntries { Entries.IsEmpty: false, From.IsStore: false } append
+            || !IsWaiting
+        )
+        {
+            return message;
+        }
+
+        var taken = 0;
+        while (taken < append.Entries.Length && append.Entries.Span[taken].Kind != EntryKind.Command)
+        {
+            taken++;
+        }
+
+        return taken == 0 ? null : append with { Entries = append.Entries[..taken] };
+    }
+}
