@@ -25,6 +25,7 @@ internal sealed class AnswerChecks(Simulation world)
     private readonly Dictionary<long, (long Time, bool Expired)> _leaseEnds = [];
     private readonly Dictionary<string, RegisterHistory> _registers = new(StringComparer.Ordinal);
     private readonly List<ClientCall> _open = [];
+    private readonly HashSet<long> _unseen = [];
     private long _acknowledged = 1;
 
     public ModelStore Store { get; } = new();
@@ -72,6 +73,18 @@ internal sealed class AnswerChecks(Simulation world)
             case LeaseRevokeCommand revoke when result.Error == StoreError.None:
                 End(revoke.Lease, expired: false);
                 break;
+        }
+    }
+
+    /// <summary>
+    /// A single member that waits for its snapshot answers reads without its committed entries. That is correct,
+    /// because nobody has seen them. They may take effect at any later time.
+    /// </summary>
+    public void WaitsAlone(LogIndex applied)
+    {
+        for (var i = (int)applied.Value; i < _committedAt.Count; i++)
+        {
+            _unseen.Add(i + 1);
         }
     }
 
@@ -145,7 +158,9 @@ internal sealed class AnswerChecks(Simulation world)
     /// positions.
     /// </summary>
     private long CommittedAt(ClientCall operation) =>
-        Math.Max(operation.Started, _committedAt[(int)operation.Index.Value - 1]) + world.RunSettings.HeldUpMax;
+        _unseen.Contains(operation.Index.Value)
+            ? long.MaxValue
+            : Math.Max(operation.Started, _committedAt[(int)operation.Index.Value - 1]) + world.RunSettings.HeldUpMax;
 
     private ModelResult ResultOf(ClientCall operation) => _results[(int)operation.Index.Value - 1]!;
 

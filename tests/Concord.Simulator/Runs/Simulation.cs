@@ -219,6 +219,10 @@ internal sealed class Simulation
         Trace.Mix(1, host.Number, host.Process!.Node.AppliedIndex.Value);
         RaftChecks.AfterTurn(host);
         StateChecks.AfterTurn(host);
+        if (host.Process.Node is { IsSoleVoter: true, Limits.IsWaiting: true } node)
+        {
+            Workload.AnswerChecks.WaitsAlone(node.AppliedIndex);
+        }
     }
 
     /// <summary>A process has stopped because of a fault in its environment.</summary>
