@@ -8,9 +8,22 @@ namespace Concord.Mvcc.Auth;
 /// </summary>
 internal sealed class RangeSet
 {
-    private readonly Interval[][] _parts;
+    /// <summary>Merging the parts takes about as long as so many searches for each interval.</summary>
+    private const int SearchesPerInterval = 8;
 
-    private RangeSet(Interval[][] parts) => _parts = parts;
+    /// <summary>So many searches take too little time to be worth a merge.</summary>
+    private const int FewSearches = 10_000;
+
+    private readonly Interval[][] _parts;
+    private readonly int _intervals;
+
+    /// <summary>All parts as one. Nothing counts its memory, so the garbage collector may take it.</summary>
+    private volatile WeakReference<Interval[][]>? _merged;
+
+    /// <summary>The searches in single parts since the last merge. A lost update only delays the next one.</summary>
+    private long _searches;
+
+    private RangeSet(Interval[][] parts) => (_parts, _intervals) = (parts, parts.Sum(static part => part.Length));
 
     /// <summary>The interval [Start, End). If End is null, all keys from Start on.</summary>
     private readonly record struct Interval(byte[] Start, byte[]? End)
@@ -35,35 +48,8 @@ internal sealed class RangeSet
         ]);
 
     /// <summary>Makes a set from ranges. Empty ranges are ignored.</summary>
-    public static RangeSet Of(IEnumerable<KeyRange> ranges)
-    {
-        var sorted = ranges
-            .Where(range => !range.IsEmpty)
-            .Select(Interval.Of)
-            .OrderBy(interval => interval.Start, KeyComparer.Instance)
-            .ToList();
-        var merged = new List<Interval>(sorted.Count);
-        foreach (var next in sorted)
-        {
-            if (merged.Count > 0 && !merged[^1].EndsBefore(next.Start))
-            {
-                merged[^1] = new(merged[^1].Start, Later(merged[^1].End, next.End));
-            }
-            else
-            {
-                merged.Add(next);
-            }
-        }
-
-        return new(
-            merged.Count == 0
-                ? []
-                :
-                [
-                    [.. merged],
-                ]
-        );
-    }
+    public static RangeSet Of(IEnumerable<KeyRange> ranges) =>
+        new(Merge([.. ranges.Where(static range => !range.IsEmpty).Select(Interval.Of)]));
 
     /// <summary>The union does not copy the intervals of the sets.</summary>
     public static RangeSet Union(IEnumerable<RangeSet> sets) => new([.. sets.SelectMany(static set => set._parts)]);
@@ -102,7 +88,7 @@ internal sealed class RangeSet
         }
 
         var asked = Interval.Of(range);
-        foreach (var part in _parts)
+        foreach (var part in PartsToSearch())
         {
             var at = At(part, asked.Start);
             if ((at >= 0 && part[at].Holds(asked.Start)) || (at + 1 < part.Length && asked.Holds(part[at + 1].Start)))
@@ -141,7 +127,7 @@ internal sealed class RangeSet
     {
         var holds = false;
         end = [];
-        foreach (var part in _parts)
+        foreach (var part in PartsToSearch())
         {
             if (At(part, key) is >= 0 and var at && part[at].Holds(key))
             {
@@ -150,6 +136,55 @@ internal sealed class RangeSet
         }
 
         return holds;
+    }
+
+    /// <summary>
+    /// A user may have a thousand roles, one range may lead through the adjacent permissions of all of them, and a
+    /// transaction may have a hundred thousand ranges. So the parts are merged when the searches have cost as much.
+    /// </summary>
+    private Interval[][] PartsToSearch()
+    {
+        if (_parts.Length <= 1)
+        {
+            return _parts;
+        }
+
+        if (_merged is { } kept && kept.TryGetTarget(out var merged))
+        {
+            return merged;
+        }
+
+        _searches += _parts.Length;
+        if (_searches < FewSearches + ((long)SearchesPerInterval * _intervals))
+        {
+            return _parts;
+        }
+
+        _searches = 0;
+        merged = Merge(_parts.SelectMany(static part => part).ToArray());
+        _merged = new(merged);
+        return merged;
+    }
+
+    /// <summary>Makes one part, or none if there are no intervals. It uses the array for its work.</summary>
+    private static Interval[][] Merge(Interval[] intervals)
+    {
+        Array.Sort(intervals, static (one, other) => one.Start.AsSpan().SequenceCompareTo(other.Start));
+        var count = 0;
+        foreach (var next in intervals)
+        {
+            if (count > 0 && intervals[count - 1] is var last && !last.EndsBefore(next.Start))
+            {
+                intervals[count - 1] = new(last.Start, Later(last.End, next.End));
+            }
+            else
+            {
+                intervals[count++] = next;
+            }
+        }
+
+        Array.Resize(ref intervals, count);
+        return count == 0 ? [] : [intervals];
     }
 
     private static Interval[] Without(Interval[] part, Interval hole)

@@ -21,6 +21,12 @@ internal static class StoredSecrets
     /// <summary>The keys that protect the forms of the web console.</summary>
     public const string FormKeys = "/concord/console/form-keys";
 
+    /// <summary>
+    /// A search in an earlier revision examines all keys of its range. <see cref="TransactionCost"/> would refuse a
+    /// transaction with more of them anyway, but it runs later.
+    /// </summary>
+    private const int OldSearchesMax = 2048;
+
     /// <summary>Where secrets are, and how they are removed. A value that cannot be read becomes empty.</summary>
     private static readonly Place[] Places =
     [
@@ -97,25 +103,42 @@ internal static class StoredSecrets
     /// <exception cref="Grpc.Core.RpcException">The operation does that, and the caller is not root.</exception>
     public static void RequireNoComparison(KeySpaceView view, Caller? caller, Operation operation)
     {
-        if (view.Auth.IsEnabled && Compares(view, operation) && !IsRoot(view.Auth, caller))
+        var oldSearches = 0;
+        if (view.Auth.IsEnabled && Compares(view, operation, ref oldSearches) && !IsRoot(view.Auth, caller))
         {
             throw EtcdErrors.PermissionDenied();
         }
     }
 
-    private static bool Compares(KeySpaceView view, Operation operation) =>
-        operation switch
+    private static bool Compares(KeySpaceView view, Operation operation, ref int oldSearches)
+    {
+        if (operation is not TransactionOperation transaction)
         {
-            RangeOperation { SortTarget: SortTarget.Value } range => AreIn(view, range.Range, range.Revision),
-            TransactionOperation transaction => Compares(view, transaction),
-            _ => false,
-        };
+            return operation is RangeOperation { SortTarget: SortTarget.Value } range
+                && AreIn(view, range.Range, range.Revision, ref oldSearches);
+        }
 
-    private static bool Compares(KeySpaceView view, TransactionOperation transaction) =>
-        transaction.Comparisons.Any(one => one.Target == ComparisonTarget.Value && AreIn(view, one.Range, 0))
-        || transaction.Success.Concat(transaction.Failure).Any(one => Compares(view, one));
+        foreach (var one in transaction.Comparisons)
+        {
+            if (one.Target == ComparisonTarget.Value && AreIn(view, one.Range, 0, ref oldSearches))
+            {
+                return true;
+            }
+        }
 
-    private static bool AreIn(KeySpaceView view, KeyRange range, long revision)
+        foreach (var one in transaction.Success.Concat(transaction.Failure))
+        {
+            if (Compares(view, one, ref oldSearches))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>It lists no keys, because a transaction may have a hundred thousand ranges.</summary>
+    private static bool AreIn(KeySpaceView view, KeyRange range, long revision, ref int oldSearches)
     {
         if (range.IsSingle)
         {
@@ -124,11 +147,40 @@ internal static class StoredSecrets
 
         // A revision that this member does not have yet may be there when a transaction is applied.
         var at = Math.Min(revision, view.Revision);
-        return Array.Exists(Places, place =>
-            (range.Contains(place.Range.Start.Span) || place.Range.Contains(range.Start.Span))
-            && view.Range(new(place.Range) { Revision = at }, out var found) == StoreError.None
-            && found!.Items.Any(pair => range.Contains(pair.KeySpan))
-        );
+        foreach (var place in Places)
+        {
+            if (Common(range, place.Range) is not { } common)
+            {
+                continue;
+            }
+
+            if (at > 0 && at < view.Revision && !common.IsSingle && ++oldSearches > OldSearchesMax)
+            {
+                return true;
+            }
+
+            var count = new RangeOperation(common) { Revision = at, CountOnly = true };
+            if (view.Range(count, out var found) == StoreError.None && found!.Count > 0)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>The keys that an interval has in a place, or null.</summary>
+    private static KeyRange? Common(KeyRange interval, KeyRange place)
+    {
+        if (place.IsSingle)
+        {
+            return interval.Contains(place.Start.Span) ? place : null;
+        }
+
+        var start = interval.Start.Span.SequenceCompareTo(place.Start.Span) > 0 ? interval.Start : place.Start;
+        var end =
+            !interval.IsToEnd && place.End.Span.SequenceCompareTo(interval.End.Span) > 0 ? interval.End : place.End;
+        return start.Span.SequenceCompareTo(end.Span) < 0 ? new KeyRange(start, end) : null;
     }
 
     private static bool MustHide(AuthState auth, Caller? caller, IReadOnlyList<KeyVersion> pairs) =>

@@ -74,6 +74,22 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
+    public void Ranges_do_not_each_pass_the_permissions_of_all_roles()
+    {
+        const int Roles = 500;
+        using var keys = new CountedKeys();
+        var allowed = RangeSet.Union(Enumerable.Range(0, Roles).Select(i => RangeSet.Of([new(keys[i], keys[i + 1])])));
+        keys.Reads = 0;
+
+        for (var i = 0; i < Operations; i++)
+        {
+            Assert.Equal(i % 2 == 0, allowed.Covers(new(keys[0], keys[Roles + (i % 2)])));
+        }
+
+        Assert.InRange(keys.Reads, 1, ReadsMax);
+    }
+
+    [Fact]
     public void Joined_ranges_have_the_keys_of_their_parts() =>
         Gen.Select(KeySpaceGen.Few.Range.Array[0, 6], KeySpaceGen.Few.Key)
             .Sample(

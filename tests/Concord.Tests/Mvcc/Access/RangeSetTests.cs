@@ -93,6 +93,29 @@ public sealed class RangeSetTests
                 iter: 20_000
             );
 
+    /// <summary>Many searches make a union merge its parts.</summary>
+    [Fact]
+    public void The_answers_stay_the_same_after_many_searches() =>
+        Gen.Select(AnyRange.Array[2, 6], AnyRange.Array[20])
+            .Sample(
+                static (ranges, asked) =>
+                {
+                    var set = InParts(ranges);
+                    var first = Array.ConvertAll(asked, range => (set.Covers(range), set.Overlaps(range)));
+                    for (var i = 0; i < 6_000; i++)
+                    {
+                        var at = i % asked.Length;
+                        if (first[at] != (set.Covers(asked[at]), set.Overlaps(asked[at])))
+                        {
+                            return false;
+                        }
+                    }
+
+                    return true;
+                },
+                iter: 200
+            );
+
     /// <summary>A union of sets with up to three ranges each, as the roles of a user make it.</summary>
     private static RangeSet InParts(KeyRange[] ranges) =>
         RangeSet.Union(ranges.Chunk(1 + ((ranges.Length + 1) % 3)).Select(RangeSet.Of));
