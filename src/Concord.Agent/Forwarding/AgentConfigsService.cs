@@ -26,6 +26,9 @@ internal sealed class AgentConfigsService(
     /// </summary>
     private const string SomethingElse = "-";
 
+    /// <summary>A prefix of services that selects nothing, so that its list is short on any server.</summary>
+    private const string NoServices = "concord-agent-probe";
+
     /// <summary>The same interval as the servers use.</summary>
     private static readonly TimeSpan SignOfLife = TimeSpan.FromSeconds(15);
 
@@ -33,6 +36,7 @@ internal sealed class AgentConfigsService(
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
     private readonly Configs.ConfigsClient _servers = new(upstream.Invoker);
+    private readonly Registry.RegistryClient _registry = new(upstream.Invoker);
 
     public override Task<ListApplicationsResponse> ListApplications(
         ListApplicationsRequest request,
@@ -347,14 +351,17 @@ internal sealed class AgentConfigsService(
             },
         };
 
-    /// <summary>Whether a server answers at all; the answer does not matter.</summary>
+    /// <summary>
+    /// Whether a server answers at all; the answer does not matter. Each stream of each host asks, so the call must be
+    /// cheap. A call for configurations would wait for a place, and a busy server would then seem to be away.
+    /// </summary>
     private async Task<bool> AreThereAsync(CancellationToken stop)
     {
         try
         {
-            await _servers
-                .ListApplicationsAsync(
-                    new(),
+            await _registry
+                .ListServicesAsync(
+                    new() { Prefix = NoServices, After = NoServices },
                     new CallOptions(upstream.Headers, DateTime.UtcNow + upstream.ProbeTimeout, stop)
                 )
                 .ResponseAsync;

@@ -1,12 +1,17 @@
 using System.Net;
 using Concord.Agent;
 using Concord.Client;
+using Concord.Client.Connection;
+using Concord.Server.Configs;
 using Concord.Tests.Auth;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Agent;
 
-/// <summary>What an agent answers to calls that only servers support.</summary>
+/// <summary>Which calls an agent passes on to the servers, and what it answers to the others.</summary>
 public sealed class ServerCallsTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -16,15 +21,7 @@ public sealed class ServerCallsTests
     {
         var folder = Directory.CreateTempSubdirectory("concord-agent-");
         await using var server = await AuthServer.StartAsync();
-        var options = new AgentOptions
-        {
-            Name = "a",
-            Endpoints = [new(server.Url)],
-            Listen = new(IPAddress.Loopback, 0),
-            GossipListen = new(IPAddress.Loopback, 0),
-            DataDir = folder.FullName,
-        };
-        await using (var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, Stop))
+        await using (var agent = await StartAgentAsync(server, folder))
         {
             await using var client = new ConcordClient(
                 new ConcordClientOptions { Endpoints = [new($"http://{agent.Address}")] }
@@ -49,4 +46,68 @@ public sealed class ServerCallsTests
 
         folder.Delete(recursive: true);
     }
+
+    [Fact]
+    public async Task A_subscription_reaches_a_server_whose_calls_for_configurations_wait()
+    {
+        var folder = Directory.CreateTempSubdirectory("concord-agent-");
+        await using var server = await AuthServer.StartAsync();
+        var turns = server.Server.Services.GetRequiredService<ConfigCallLimiter>();
+        for (var i = 0; i < turns.Places; i++)
+        {
+            await turns.Reading.EnterAsync("others", Stop);
+        }
+
+        await using (var agent = await StartAgentAsync(server, folder))
+        {
+            using var channel = GrpcChannel.ForAddress($"http://{agent.Address}");
+
+            // On a very busy machine, the server may really be too slow for some attempts.
+            var code = CallErrors.ServersAway;
+            for (var attempt = 0; attempt < 30 && code == CallErrors.ServersAway; attempt++)
+            {
+                code = await RefusalOfMissingViewAsync(channel);
+            }
+
+            Assert.Equal("unknown_application", code);
+        }
+
+        folder.Delete(recursive: true);
+    }
+
+    private static async Task<string> RefusalOfMissingViewAsync(GrpcChannel channel)
+    {
+        using var call = new Concord.Protocol.V1.Configs.ConfigsClient(channel).Watch(cancellationToken: Stop);
+        Concord.Protocol.V1.ViewId view = new() { Application = "orders", Environment = "dev" };
+        try
+        {
+            await call.RequestStream.WriteAsync(
+                new()
+                {
+                    Subscribe = new() { Subscription = 1, View = view },
+                },
+                Stop
+            );
+            Assert.True(await call.ResponseStream.MoveNext(Stop));
+            return call.ResponseStream.Current.Refusal.Error.Code;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unavailable)
+        {
+            return CallErrors.ServersAway;
+        }
+    }
+
+    private static Task<AgentProcess> StartAgentAsync(AuthServer server, DirectoryInfo folder) =>
+        AgentProcess.StartAsync(
+            new()
+            {
+                Name = "a",
+                Endpoints = [new(server.Url)],
+                Listen = new(IPAddress.Loopback, 0),
+                GossipListen = new(IPAddress.Loopback, 0),
+                DataDir = folder.FullName,
+            },
+            NullLoggerFactory.Instance,
+            Stop
+        );
 }
