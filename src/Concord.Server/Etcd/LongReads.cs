@@ -84,16 +84,19 @@ internal sealed class LongReads
     private static long Examined(KeySpaceView view, Operation operation) =>
         operation switch
         {
-            RangeOperation { Revision: > 0 } range => view.CountHistory(range, FewKeys),
+            RangeOperation { Revision: > 0 } range => WithSort(view, range, view.CountHistory(range, FewKeys)),
             RangeOperation { Range.IsSingle: false, CountOnly: false } range => Listed(view, range)
                 is <= FewKeys
                     and var keys
-                ? keys + view.CountHistory(range, FewKeys)
+                ? WithSort(view, range, keys + view.CountHistory(range, FewKeys))
                 : FewKeys + 1,
             DeleteOperation { Range.IsSingle: false } delete => Examined(view, new RangeOperation(delete.Range)),
             TransactionOperation nested => Examined(view, nested),
             _ => 0,
         };
+
+    private static long WithSort(KeySpaceView view, RangeOperation range, long keys) =>
+        keys > FewKeys ? keys : keys + TransactionCost.SortedTexts(view, range);
 
     /// <summary>Both branches count, so that this count ends early also in a deep transaction.</summary>
     private static long Examined(KeySpaceView view, TransactionOperation nested)
@@ -127,12 +130,9 @@ internal sealed class LongReads
     }
 
     private static long Listed(KeySpaceView view, RangeOperation range) =>
-        range is { Limit: > 0 and <= FewKeys, SortOrder: SortOrder.None } && !HasFilter(range)
+        range is { Limit: > 0 and <= FewKeys, SortOrder: SortOrder.None } && !TransactionCost.HasFilter(range)
             ? range.Limit
             : CountOf(view, range.Range);
-
-    private static bool HasFilter(RangeOperation range) =>
-        range is not { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
 
     private static long CountOf(KeySpaceView view, KeyRange range) =>
         view.Range(new(range) { CountOnly = true }, out var found) == StoreError.None ? found!.Count : 0;

@@ -16,6 +16,9 @@ internal sealed class TransactionCost
     /// <summary>How much longer it takes to sort keys than to read them.</summary>
     private const int SortFactor = 8;
 
+    /// <summary>Comparing so many bytes takes about as long as the rest of a step in a sort.</summary>
+    private const int SortedBytesPerKey = 1024;
+
     /// <summary>
     /// A read of an earlier revision also examines the versions that are written until it runs. So a transaction may
     /// have about as many of these reads as it may have operations without nesting.
@@ -66,6 +69,37 @@ internal sealed class TransactionCost
         cost.Add(transaction);
         return cost._bytes;
     }
+
+    /// <summary>
+    /// The number of short keys whose reading takes as long as sorting the long texts of a range. Values of a megabyte
+    /// may differ only at their end. Equal ones are ordered by their keys, which may be long too.
+    /// </summary>
+    /// <remarks>This lists the range, so check the number of its keys first.</remarks>
+    public static long SortedTexts(KeySpaceView view, RangeOperation range)
+    {
+        // The oldest or newest key is chosen without a sort.
+        if (
+            range is { SortTarget: SortTarget.Key } or { CountOnly: true } or { Range.IsSingle: true }
+            || range is { SortTarget: not SortTarget.Value, SortOrder: not SortOrder.None, Limit: 1, Revision: <= 0 }
+        )
+        {
+            return 0;
+        }
+
+        var isByValue = range.SortTarget == SortTarget.Value;
+        var sorted = new RangeOperation(range.Range)
+        {
+            Revision = Math.Min(range.Revision, view.Revision),
+            Limit = range.SortOrder == SortOrder.None && !HasFilter(range) ? range.Limit : 0,
+        };
+        return view.Range(sorted, out var found) == StoreError.None ? SortFactor * found!.Items.Sum(Steps) : 0;
+
+        long Steps(KeyVersion pair) =>
+            (pair.KeySpan.Length + (isByValue ? pair.ValueSpan.Length : 0)) / SortedBytesPerKey;
+    }
+
+    public static bool HasFilter(RangeOperation range) =>
+        range is not { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
 
     private static bool IsSmall(IReadOnlyList<Operation> branch, long readsMax)
     {
@@ -147,16 +181,11 @@ internal sealed class TransactionCost
         var count = Count(range.Range);
         var isOld = range.Revision > 0 && range.Revision < _view.Revision;
         var isSorted = range.SortOrder != SortOrder.None || range.SortTarget != SortTarget.Key;
-        var isFiltered =
-            range.MinModRevision != 0
-            || range.MaxModRevision != 0
-            || range.MinCreateRevision != 0
-            || range.MaxCreateRevision != 0;
         var keys =
             range.Range.IsSingle ? 1
             : isOld ? Math.Max(count, _limits.KeysReadMax / HistoricMax)
             : isSorted ? count * SortFactor
-            : isFiltered || range.Limit <= 0 ? count
+            : HasFilter(range) || range.Limit <= 0 ? count
             : Math.Min(count, range.Limit);
         Look(keys);
 
@@ -167,6 +196,7 @@ internal sealed class TransactionCost
             return;
         }
 
+        Look(SortedTexts(_view, range));
         Hold(WrittenBefore(range.Range));
 
         // If this read fails, the transaction reports the same error.
