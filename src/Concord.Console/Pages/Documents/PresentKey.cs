@@ -91,11 +91,15 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
         key.Length > typed.Length && key[typed.Length] == ':' && Names(typed, key[..typed.Length]);
 
     /// <summary>The server treats <c>Pricing.Discount</c> as <c>Pricing:Discount</c>.</summary>
-    private static bool Names(string typed, string key) =>
-        key.Equals(typed, StringComparison.OrdinalIgnoreCase)
-        || (
-            !typed.Contains(':', StringComparison.Ordinal)
-            && key.Equals(typed.Replace('.', ':'), StringComparison.OrdinalIgnoreCase)
+    /// <remarks>The lengths come first, because a form's key may have a megabyte and meets each change.</remarks>
+    internal static bool Names(string typed, string key) =>
+        key.Length == typed.Length
+        && (
+            key.Equals(typed, StringComparison.OrdinalIgnoreCase)
+            || (
+                !typed.Contains(':', StringComparison.Ordinal)
+                && key.Equals(typed.Replace('.', ':'), StringComparison.OrdinalIgnoreCase)
+            )
         );
 
     /// <summary>Names are stored as they were first written, and compared without regard to case.</summary>
