@@ -37,6 +37,8 @@ internal sealed class ConfigStore : CallerStore
     /// </summary>
     public FairPlaces Searching => _caches.Searching;
 
+    public TimeProvider Time => Store.Time;
+
     /// <summary>The name of the user. Empty if there is none.</summary>
     public string User => Caller?.User ?? "";
 

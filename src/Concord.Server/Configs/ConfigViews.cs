@@ -160,7 +160,24 @@ internal sealed class ConfigViews(ConfigStore store)
         await store.Searching.EnterToWorkAsync(store.UserOrAddress, cancellation);
         try
         {
-            return Search(await store.ReadToServeAsync(cancellation), words, most, cancellation);
+            var state = await store.ReadToServeAsync(cancellation);
+            var began = store.Time.GetTimestamp();
+            return Search(state, words, most, Step);
+
+            void Step()
+            {
+                cancellation.ThrowIfCancellationRequested();
+                LongWork.Step();
+
+                // Other searches wait before they ask for a turn, so the turn of this call does not see them.
+                if (
+                    store.Time.GetElapsedTime(began) > ConfigCallLimiter.WorkMax
+                    && store.Searching.HasWaitingBesides(store.UserOrAddress)
+                )
+                {
+                    throw ConfigCallLimiter.TookTooLong();
+                }
+            }
         }
         finally
         {
@@ -172,7 +189,7 @@ internal sealed class ConfigViews(ConfigStore store)
         ConfigState state,
         string[] words,
         int most,
-        CancellationToken cancellation
+        Action step
     )
     {
         var found = new List<FoundSetting>();
@@ -183,7 +200,7 @@ internal sealed class ConfigViews(ConfigStore store)
                 .Where(head => !head.Removed && !head.Path.IsImports && state.Rights.MayRead(head.Path))
         )
         {
-            cancellation.ThrowIfCancellationRequested();
+            step();
             var elsewhere = words.Where(word => !Holds(head.Path.Text, word)).ToList();
             var asWritten = AsWritten(state, head);
             foreach (var setting in FlatSettings.Of(state.Tree(head)))

@@ -144,6 +144,31 @@ public sealed class ViewTests
         Assert.Empty((await search).Found);
     }
 
+    [Theory]
+    [InlineData("10.0.0.1", false)]
+    [InlineData("10.0.0.2", true)]
+    public async Task A_long_search_gives_way_to_the_search_of_another_user(string waiting, bool isEnded)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/prod", "colour=red\n");
+        using var call = new CallReservation(new(1 << 20), "10.0.0.1");
+        Task? next = null;
+        LongWork.Begin(() =>
+        {
+            next ??= WaitAsync();
+            centre.Time.Advance(2 * ConfigCallLimiter.WorkMax);
+        });
+
+        var error = await Record.ExceptionAsync(() =>
+            new ConfigViews(centre.Store.For(null, call)).SearchAsync("red", 0, default)
+        );
+
+        Assert.Equal(isEnded ? ConfigCallLimiter.TookTooLong().Message : null, error?.Message);
+        await next!;
+
+        async Task WaitAsync() => await centre.Store.Searching.EnterAsync(waiting, default);
+    }
+
     [Fact]
     public void Suggestions_and_filters_can_give_way_after_each_comparison()
     {

@@ -19,7 +19,12 @@ internal static class DottedKeys
         }
 
         var spellings = FlatSettings.Of(tree).Select(static setting => setting.Key).ToLookup(Parted, KeyText.Identity);
-        return keys.Where(key => spellings[Parted(key)].Contains(key, KeyText.Identity))
+        return keys.Where(key =>
+            {
+                // One key can have thousands of spellings.
+                LongWork.Step();
+                return spellings[Parted(key)].Contains(key, KeyText.Identity);
+            })
             .SelectMany(key => spellings[Parted(key)].Except([key], KeyText.Identity).Select(other => Note(key, other)))
             .Take(1);
     }

@@ -109,6 +109,8 @@ internal static class HiddenGroups
             var place = KeyText.Join(key, child.Name);
             if (below.IsList || child is { IsList: true, Children.Count: > 0 })
             {
+                // Each of thousands of lists is compared with all keys of the edit.
+                LongWork.Step();
                 if (
                     child.Children.Count > 0
                     && (!child.IsList || keys.Any(one => KeyText.IsAtOrBelow(one, place)))

@@ -35,6 +35,8 @@ internal static class JsonEditor
 
             foreach (var (node, members) in additions)
             {
+                // Each insertion searches the whole text for its indentation.
+                LongWork.Step();
                 var change = Insert(utf8, node, members);
                 written += change.Text.Length;
                 DocumentEditor.CheckWritten(written);
