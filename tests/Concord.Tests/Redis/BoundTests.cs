@@ -154,6 +154,10 @@ public sealed class BoundTests
         var outbox = new Outbox(toServer.Reader, toClient.Writer, new FakeTimeProvider());
         var session = new RedisSession(redisPort, new(redisPort.Callers, "", null), outbox, toClient.Writer, default);
 
+        // The first read makes the hash, and continues on another thread for that.
+        await session.RunAsync(new(["HLEN"u8.ToArray(), "orders"u8.ToArray()]));
+        session.EndAnswer();
+
         string[] arguments =
         [
             command,
