@@ -165,6 +165,12 @@ public sealed class NodeCore
     /// </summary>
     public bool IsSnapshotDue => Snapshots.IsDue(SizeBytes) && _raft.DescribeSnapshot(AppliedIndex) is not null;
 
+    /// <summary>
+    /// True if this replica applies nothing until a snapshot succeeds, and one can be made now. It may not be due, and
+    /// a new leader may not have applied its first entry.
+    /// </summary>
+    public bool NeedsSnapshot => Snapshots.IsFailing && _wait.IsWaiting && CanSnapshotAgain;
+
     /// <summary>True if a snapshot can be made now and would contain new entries, even if none is due.</summary>
     public bool CanSnapshot => CanSnapshotAgain && Snapshots.Entries > 0;
 
@@ -174,13 +180,14 @@ public sealed class NodeCore
     /// <summary>
     /// True if this replica alone commits and acknowledges writes, and its state holds everything that was ever
     /// acknowledged. It is false if there is a learner: a learner acknowledges the writes that came through it, perhaps
-    /// before this replica's host has published them.
+    /// before this replica's host has published them. The same holds for a removed member until the removal is applied,
+    /// because a leader that waits for its snapshot is behind the others.
     /// </summary>
     public bool IsSoleVoter =>
         IsLeading
         && _raft.Membership is { IsJoint: false, Voters: [var only] }
         && only == _raft.Id
-        && (_raft.Membership.Learners.Count == 0 || _options.Broken.HasFlag(BrokenNodeRules.ReadsAloneBesideLearners));
+        && (_raft.IsAloneSinceApplied || _options.Broken.HasFlag(BrokenNodeRules.ReadsAloneBesideLearners));
 
     /// <summary>
     /// The largest command that the store of the cluster takes. The leader has to check it, because the member that a
@@ -442,6 +449,16 @@ public sealed class NodeCore
         {
             _raft.Compact(snapshot.Index);
         }
+    }
+
+    /// <summary>
+    /// Ends a snapshot that has failed although the disk has room. The log stays limited until a snapshot succeeds. On
+    /// a full disk, call <see cref="EndSnapshot"/> instead, because the deletions that make room must not wait.
+    /// </summary>
+    public void FailSnapshot(SnapshotMetadata snapshot)
+    {
+        EndSnapshot(snapshot, succeeded: false);
+        Snapshots.IsFailing = true;
     }
 
     /// <summary>

@@ -14,6 +14,7 @@ public sealed class SnapshotSchedule
     private readonly NodeOptions _options;
     private long _entriesAtBegin;
     private long _bytesAtBegin;
+    private long _bytesAtFirstTry;
 
     internal SnapshotSchedule(NodeOptions options, LogIndex last)
     {
@@ -32,8 +33,13 @@ public sealed class SnapshotSchedule
     /// <summary>Their bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The bytes of the entries that were applied since the running snapshot began.</summary>
-    internal long BytesSinceBegin => Bytes - _bytesAtBegin;
+    /// <summary>The last snapshot has failed, and no command can help the next one.</summary>
+    internal bool IsFailing { get; set; }
+
+    /// <summary>
+    /// The bytes of the entries that were applied since the running snapshot began, or the first of the failed ones.
+    /// </summary>
+    internal long BytesSinceFirstTry => Bytes - _bytesAtFirstTry;
 
     /// <param name="stateBytes">The size of the state that a snapshot would write.</param>
     public bool IsDue(long stateBytes) =>
@@ -53,12 +59,14 @@ public sealed class SnapshotSchedule
         IsRunning = true;
         LastIndex = index;
         (_entriesAtBegin, _bytesAtBegin) = (Entries, Bytes);
+        _bytesAtFirstTry = IsFailing ? _bytesAtFirstTry : Bytes;
     }
 
     internal void End(bool succeeded)
     {
         Invariant.Check(IsRunning, "a snapshot was ended that had not begun");
         IsRunning = false;
+        IsFailing = false;
         if (succeeded)
         {
             Entries -= _entriesAtBegin;
@@ -71,6 +79,7 @@ public sealed class SnapshotSchedule
         LastIndex = index;
         Entries = 0;
         Bytes = 0;
-        (_entriesAtBegin, _bytesAtBegin) = (0, 0);
+        IsFailing = false;
+        (_entriesAtBegin, _bytesAtBegin, _bytesAtFirstTry) = (0, 0, 0);
     }
 }

@@ -4,8 +4,8 @@ using Concord.Raft;
 namespace Concord.Node;
 
 /// <summary>
-/// Lets a replica fall behind while a slow snapshot or an export keeps too much in memory. Neither compacted versions
-/// nor the log can be dropped until then, but the other members have room and accept further writes.
+/// Lets a replica fall behind while a slow or failing snapshot or an export keeps too much in memory. Neither compacted
+/// versions nor the log can be dropped until then, but the other members have room and accept further writes.
 /// </summary>
 /// <param name="handOverTicks">A leader that has waited this long transfers its leadership.</param>
 internal sealed class SnapshotWait(
@@ -22,7 +22,7 @@ internal sealed class SnapshotWait(
     /// </summary>
     private const int ApplyBytesWhileRead = 128 << 10;
 
-    private long _stateBytesAtBegin;
+    private long _stateBytesAtFirstTry;
     private int _ticksAsLeader;
 
     public bool IsWaiting => state.WaitsForReaders || IsLogTooLong;
@@ -34,13 +34,15 @@ internal sealed class SnapshotWait(
 
     /// <summary>
     /// The quota limits the entries that make the state grow. Others, such as transactions whose comparison fails, only
-    /// make the log grow.
+    /// make the log grow. After a failed snapshot, the log also keeps the values that were compacted.
     /// </summary>
     private bool IsLogTooLong =>
-        snapshots.IsRunning
-        && snapshots.BytesSinceBegin - Math.Max(0, state.SizeBytes - _stateBytesAtBegin) > options.UntrimmedBytesMax;
+        (snapshots.IsRunning || snapshots.IsFailing)
+        && snapshots.BytesSinceFirstTry - Math.Max(0, state.SizeBytes - _stateBytesAtFirstTry)
+            > options.UntrimmedBytesMax;
 
-    public void SnapshotBegins() => _stateBytesAtBegin = state.SizeBytes;
+    public void SnapshotBegins() =>
+        _stateBytesAtFirstTry = snapshots.IsFailing ? _stateBytesAtFirstTry : state.SizeBytes;
 
     /// <summary>
     /// A leader that waits refuses the writes of the whole cluster. So it has no write of its own either, and Raft

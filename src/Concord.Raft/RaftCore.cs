@@ -72,6 +72,12 @@ public sealed class RaftCore
     /// <summary>The configuration in force: the newest in the log, committed or not (section 6).</summary>
     public Membership Membership => _state.Membership;
 
+    /// <summary>True if no configuration from the applied entry on has more than one member.</summary>
+    public bool IsAloneSinceApplied =>
+        !_state.Memberships.AnySince(AppliedIndex, static membership =>
+            membership.IsJoint || membership.Voters.Count + membership.Learners.Count > 1
+        );
+
     /// <summary>The most members of all kinds that a configuration may have.</summary>
     public int MembersMax => _state.Options.MaxMembers;
 

@@ -81,7 +81,8 @@ internal sealed partial class ReplicaLog(ILogger logger)
     [LoggerMessage(
         1022,
         LogLevel.Error,
-        "The snapshot could not be written. The server tries again later, and the log grows meanwhile. {Reason}"
+        "The snapshot could not be written. The server tries again later, and the log grows meanwhile. "
+            + "When the log is too long, the server takes no more writes. {Reason}"
     )]
     public partial void SnapshotFailed(string reason);
 

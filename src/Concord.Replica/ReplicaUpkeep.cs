@@ -63,10 +63,11 @@ internal sealed class ReplicaUpkeep(
         var isDue =
             (
                 node.IsSnapshotDue
+                || node.NeedsSnapshot
                 || (_isSnapshotUnreadable && node.CanSnapshotAgain)
                 || ((parts.Writer.IsDiskShort || fullDisks.IsSnapshotWanted || storeWantsSnapshot) && node.CanSnapshot)
             )
-            && (node.IsLeading || node.Role == RaftRole.Follower)
+            && (node.IsLeading || node.Role == RaftRole.Follower || node.NeedsSnapshot)
             && (time.GetTimestamp() >= _snapshotNotBefore || node.SizeBytes < _snapshotFailedBytes / 2);
 
         // Watchers that have not got a change yet may want the version before it.
@@ -91,14 +92,23 @@ internal sealed class ReplicaUpkeep(
         var bytes = view.SizeBytes;
         _isSnapshotCancelled = false;
         fullDisks.SnapshotBegins();
-        parts.Snapshots.Write(metadata, view, succeeded =>
-            shared.Inbox.Call(() => EndSnapshot(metadata, bytes, succeeded))
+        parts.Snapshots.Write(metadata, view, outcome =>
+            shared.Inbox.Call(() => EndSnapshot(metadata, bytes, outcome))
         );
     }
 
-    private void EndSnapshot(SnapshotMetadata metadata, long bytes, bool succeeded)
+    private void EndSnapshot(SnapshotMetadata metadata, long bytes, SnapshotOutcome outcome)
     {
-        node.EndSnapshot(metadata, succeeded);
+        var succeeded = outcome == SnapshotOutcome.Adopted;
+        if (outcome == SnapshotOutcome.Failed && !_isSnapshotCancelled && !parts.Writer.IsDiskShort)
+        {
+            node.FailSnapshot(metadata);
+        }
+        else
+        {
+            node.EndSnapshot(metadata, succeeded);
+        }
+
         if (_isSnapshotCancelled && !succeeded)
         {
             // The disk has not failed, so the next snapshot need not wait.

@@ -7,6 +7,15 @@ using SnapshotWriter = Concord.Storage.SnapshotWriter;
 
 namespace Concord.Replica;
 
+internal enum SnapshotOutcome
+{
+    /// <summary>The log before the snapshot can be dropped.</summary>
+    Adopted,
+    Cancelled,
+    NoRoom,
+    Failed,
+}
+
 /// <summary>
 /// Writes snapshots from an immutable view while the replica continues to take writes. It uses a dedicated thread with
 /// low priority.
@@ -40,8 +49,8 @@ internal sealed class SnapshotWorker
         _thread = new("concord snapshot", ThreadPriority.BelowNormal, options.Steps?.RunOnThread);
     }
 
-    /// <param name="done">Called on any thread. True means that the log before the snapshot can be dropped.</param>
-    public void Write(SnapshotMetadata metadata, KeySpaceView view, Action<bool> done)
+    /// <param name="done">Called on any thread.</param>
+    public void Write(SnapshotMetadata metadata, KeySpaceView view, Action<SnapshotOutcome> done)
     {
         var writing = new Writing(this, metadata, view, done);
         _thread.Do(_isStepped ? Step : writing.Run);
@@ -64,7 +73,12 @@ internal sealed class SnapshotWorker
         _thread.Stop(waits: true);
     }
 
-    private sealed class Writing(SnapshotWorker worker, SnapshotMetadata metadata, KeySpaceView view, Action<bool> done)
+    private sealed class Writing(
+        SnapshotWorker worker,
+        SnapshotMetadata metadata,
+        KeySpaceView view,
+        Action<SnapshotOutcome> done
+    )
     {
         private readonly long _started = Stopwatch.GetTimestamp();
         private readonly int _cancellations = Volatile.Read(ref worker._cancellations);
@@ -95,7 +109,7 @@ internal sealed class SnapshotWorker
                 {
                     if (isMore)
                     {
-                        done(false);
+                        done(SnapshotOutcome.Cancelled);
                     }
                     else
                     {
@@ -108,7 +122,7 @@ internal sealed class SnapshotWorker
                 // The member can continue: nothing depends on a snapshot that was not adopted.
                 _file?.Dispose();
                 worker._events.SnapshotFailed(error.Message);
-                done(false);
+                done(error is DiskFullException ? SnapshotOutcome.NoRoom : SnapshotOutcome.Failed);
             }
 
             return false;
@@ -130,7 +144,7 @@ internal sealed class SnapshotWorker
                     );
                 }
 
-                done(adopted);
+                done(adopted ? SnapshotOutcome.Adopted : SnapshotOutcome.NoRoom);
             });
         }
     }

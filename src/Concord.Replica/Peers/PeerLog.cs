@@ -62,13 +62,6 @@ internal sealed partial class PeerLog(ILogger logger)
     public partial void SnapshotReceived(long index, string member, long bytes);
 
     [LoggerMessage(
-        1215,
-        LogLevel.Warning,
-        "A part of a snapshot is no longer needed but could not be deleted ({Reason}). The next start deletes it"
-    )]
-    public partial void SnapshotPartNotDeleted(string reason);
-
-    [LoggerMessage(
         1220,
         LogLevel.Warning,
         "Member {Member} says that this member has been permanently removed from the cluster"

@@ -90,10 +90,6 @@ internal sealed class SnapshotReceiver(
                 _intake.Drop();
             }
         }
-        catch (DiskException error)
-        {
-            events.SnapshotPartNotDeleted(error.Message);
-        }
         finally
         {
             _receiving.Exit();

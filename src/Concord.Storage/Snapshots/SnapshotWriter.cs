@@ -5,8 +5,8 @@ namespace Concord.Storage;
 
 /// <summary>
 /// Writes one snapshot under a temporary name, from this member's own state or from the data that another member sends.
-/// <see cref="Commit"/> gives it its final name. If the writer is disposed before that, nothing is left. It may be used
-/// on another thread than the log.
+/// <see cref="Commit"/> gives it its final name. If the writer is disposed before that, it removes its file. It may be
+/// used on another thread than the log.
 /// </summary>
 public sealed class SnapshotWriter : IDisposable
 {
@@ -107,9 +107,16 @@ public sealed class SnapshotWriter : IDisposable
     public void Dispose()
     {
         _file.Dispose();
-        if (!_committed && _disk.Exists(_file.Path))
+        try
         {
-            _disk.Delete(_file.Path);
+            if (!_committed && _disk.Exists(_file.Path))
+            {
+                _disk.Delete(_file.Path);
+            }
+        }
+        catch (DiskException)
+        {
+            // The caller is usually handling an error of the same disk. The next start removes temporary files.
         }
     }
 

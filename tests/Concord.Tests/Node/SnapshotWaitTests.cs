@@ -70,6 +70,62 @@ public sealed class SnapshotWaitTests
         Assert.Equal(_group[2].LastIndex.Previous, _group[1].LastIndex);
     }
 
+    [Fact]
+    public void Snapshots_that_fail_do_not_fill_the_log()
+    {
+        var node = _group[1];
+        for (var i = 0; i < 20; i++)
+        {
+            node.FailSnapshot(node.BeginSnapshot().Metadata);
+            Do(NodeDriver.Put("k", Value));
+            Do(new CompactCommand(node.View.Revision));
+            node.Trim(1000);
+            _group.Settle();
+        }
+
+        Assert.Equal(RequestOutcome.Overloaded, Do(NodeDriver.Put("k", Value)));
+        Assert.True(node.NeedsSnapshot);
+
+        node.EndSnapshot(node.BeginSnapshot().Metadata, succeeded: true);
+        Assert.Equal(RequestOutcome.Done, Do(NodeDriver.Put("k", Value)));
+    }
+
+    [Fact]
+    public void A_snapshot_without_room_does_not_stop_the_commands_that_make_room()
+    {
+        _group[1].EndSnapshot(_group[1].BeginSnapshot().Metadata, succeeded: false);
+        for (var i = 0; i < 20; i++)
+        {
+            Assert.Equal(RequestOutcome.Done, Do(NodeDriver.Put("k", Value, lease: new(7))));
+        }
+    }
+
+    [Fact]
+    public void A_leader_that_waits_does_not_read_alone_what_a_removed_member_has_overtaken()
+    {
+        NodeGroup group = new([1, 2], _ => new() { UntrimmedBytesMax = 5_000 });
+        group.Elect(1);
+        var (snapshot, _) = group[1].BeginSnapshot();
+        for (var i = 0; i < 500; i++)
+        {
+            group.Propose(1, NodeDriver.Put("k", Value, lease: new(7)));
+        }
+
+        group.Propose(1, NodeDriver.Put("k", "v"));
+        group.Settle();
+        Assert.True(group[2].View.Revision > group[1].View.Revision);
+
+        MemberChange[] removal = [new(MemberChangeKind.Remove, new(2))];
+        group[1].ProposeMembership(group.NextToken(), removal, JointMode.Auto, new Dictionary<MemberId, MemberInfo>());
+        group.Settle();
+        Assert.Single(group[1].Membership.Voters);
+        Assert.False(group[1].IsSoleVoter);
+
+        group[1].EndSnapshot(snapshot, succeeded: true);
+        group.Settle();
+        Assert.True(group[1].IsSoleVoter);
+    }
+
     private void OutgrowSnapshotOfLeader()
     {
         _group[1].BeginSnapshot();

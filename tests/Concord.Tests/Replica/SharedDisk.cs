@@ -19,6 +19,8 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IDisk
     /// <summary>Gets the path before a file is created. It may block.</summary>
     public Action<string>? Creating { get; set; }
 
+    public bool RefusesDeletes { get; set; }
+
     /// <summary>
     /// Delays all flushes until the result is disposed. Declare it with <c>using</c> after the replica: the replica
     /// waits for its disk when it is disposed, also after a failed test.
@@ -54,7 +56,8 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IDisk
 
     public void Rename(string from, string to) => Change(d => d.Rename(from, to));
 
-    public void Delete(string path) => Change(d => d.Delete(path));
+    public void Delete(string path) =>
+        Change(d => d.Delete(RefusesDeletes ? throw new DiskException($"Could not delete '{path}'.") : path));
 
     public void FlushDirectory(string directory) => Change(d => d.FlushDirectory(directory));
 

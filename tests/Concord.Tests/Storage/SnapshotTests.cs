@@ -1,6 +1,7 @@
 using Concord.Raft;
 using Concord.Simulator.Disk;
 using Concord.Storage;
+using Concord.Tests.Replica;
 
 namespace Concord.Tests.Storage;
 
@@ -54,6 +55,21 @@ public sealed class SnapshotTests
             writer.Write(new byte[300_000]);
         }
 
+        Assert.Empty(_disk.List("snapshots"));
+    }
+
+    [Fact]
+    public void A_file_that_cannot_be_deleted_stays_until_the_next_start()
+    {
+        var disk = new SharedDisk(_disk);
+        using (var storage = ReplicaStorage.Open(disk, Sample.Identity, Sample.Small, out _))
+        {
+            disk.RefusesDeletes = true;
+            storage.Snapshots.Create(Sample.Metadata(5)).Dispose();
+        }
+
+        Assert.Single(_disk.List("snapshots"));
+        Sample.Recover(_disk);
         Assert.Empty(_disk.List("snapshots"));
     }
 
