@@ -16,7 +16,7 @@ namespace Concord.Raft;
 /// <see cref="RaftCore.Applied"/> is called. Both are committed and durable on this member already.</item>
 /// <item><see cref="Reads"/> are answered when the state machine has applied their index.</item>
 /// </list>
-/// The next <see cref="RaftCore.TakeEffects"/> reuses the object and its lists. Entries, messages and writes are
+/// The next <see cref="RaftCore.TakeEffects()"/> reuses the object and its lists. Entries, messages and writes are
 /// immutable and may be kept.
 /// </summary>
 public sealed class Effects
