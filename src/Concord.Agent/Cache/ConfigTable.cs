@@ -5,13 +5,23 @@ namespace Concord.Agent.Cache;
 /// <summary>The views of one configuration stream, built from its messages. Not thread-safe.</summary>
 internal sealed class ConfigTable
 {
+    /// <summary>
+    /// The servers accept 64 subscriptions on a stream, and a process need not end those that they refuse. Further
+    /// subscriptions are still passed on, but their views are not stored.
+    /// </summary>
+    internal const int SubscriptionsMax = 128;
+
     private readonly Dictionary<int, ViewId> _views = [];
     private readonly Dictionary<int, EffectiveConfiguration> _contents = [];
 
     /// <summary>The era of the answer store in which each view was stored.</summary>
     private readonly Dictionary<int, int> _eras = [];
 
-    public ViewId? ViewOf(int subscription) => _views.GetValueOrDefault(subscription);
+    /// <summary>
+    /// The subscriptions whose last answer was a refusal. They stay while there is room, because the process may have
+    /// sent the same number again before the refusal came.
+    /// </summary>
+    private readonly HashSet<int> _refused = [];
 
     /// <summary>Notes a request of the process.</summary>
     public void Asked(WatchConfigRequest request)
@@ -19,13 +29,20 @@ internal sealed class ConfigTable
         switch (request.RequestCase)
         {
             case WatchConfigRequest.RequestOneofCase.Subscribe:
-                _views[request.Subscribe.Subscription] = request.Subscribe.View ?? new ViewId();
-                _contents.Remove(request.Subscribe.Subscription);
+                Remove(request.Subscribe.Subscription);
+                if (_views.Count >= SubscriptionsMax && _refused.Count > 0)
+                {
+                    Remove(_refused.First());
+                }
+
+                if (_views.Count < SubscriptionsMax)
+                {
+                    _views[request.Subscribe.Subscription] = request.Subscribe.View ?? new ViewId();
+                }
+
                 break;
             case WatchConfigRequest.RequestOneofCase.Unsubscribe:
-                _views.Remove(request.Unsubscribe.Subscription);
-                _contents.Remove(request.Unsubscribe.Subscription);
-                _eras.Remove(request.Unsubscribe.Subscription);
+                Remove(request.Unsubscribe.Subscription);
                 break;
             default:
                 break;
@@ -36,8 +53,27 @@ internal sealed class ConfigTable
     /// Notes the view from which a subscription continues. The server does not send it again, and the stored copy may
     /// be deleted.
     /// </summary>
-    public void Continues(int subscription, EffectiveConfiguration content, int era) =>
-        (_contents[subscription], _eras[subscription]) = (content, era);
+    public void Continues(int subscription, EffectiveConfiguration content, int era)
+    {
+        if (_views.ContainsKey(subscription))
+        {
+            (_contents[subscription], _eras[subscription]) = (content, era);
+        }
+    }
+
+    /// <summary>Notes a refusal of the server.</summary>
+    /// <returns>The refused view, or null if the subscription is unknown.</returns>
+    public ViewId? Refused(int subscription)
+    {
+        if (!_views.TryGetValue(subscription, out var view))
+        {
+            return null;
+        }
+
+        _refused.Add(subscription);
+        _contents.Remove(subscription);
+        return view;
+    }
 
     /// <summary>Notes an answer of the server.</summary>
     /// <param name="known">Finds the stored view, in case a difference applies to a view of an earlier stream.</param>
@@ -55,6 +91,7 @@ internal sealed class ConfigTable
             return null;
         }
 
+        _refused.Remove(response.Subscription);
         var content = response.EventCase switch
         {
             WatchConfigResponse.EventOneofCase.Full => response.Full,
@@ -73,6 +110,14 @@ internal sealed class ConfigTable
 
         (_contents[response.Subscription], _eras[response.Subscription]) = (content, era);
         return (view, content);
+    }
+
+    private void Remove(int subscription)
+    {
+        _views.Remove(subscription);
+        _contents.Remove(subscription);
+        _eras.Remove(subscription);
+        _refused.Remove(subscription);
     }
 
     /// <summary>

@@ -224,7 +224,7 @@ internal sealed class AgentConfigsService(
             lock (gate)
             {
                 var era = store.Era;
-                if (response.Refusal is { } refusal && table.ViewOf(response.Subscription) is { } refused)
+                if (response.Refusal is { } refusal && table.Refused(response.Subscription) is { } refused)
                 {
                     upstream.Refused(View, refused, CallErrors.From(refusal.Error));
                 }

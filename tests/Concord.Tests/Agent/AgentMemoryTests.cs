@@ -199,6 +199,32 @@ public sealed class AgentMemoryTests : IDisposable
         Assert.Equal("shop 3", Assert.Single(view.Services.Select(static one => $"{one.Name} {one.Total}")));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Subscriptions_that_the_servers_do_not_accept_are_not_all_kept(bool areRefusalsRead)
+    {
+        const int Last = 1000;
+        var table = new ConfigTable();
+        for (var i = 0; i <= Last; i++)
+        {
+            table.Asked(new() { Subscribe = new() { Subscription = i } });
+            if (areRefusalsRead && i is > 0 and < Last)
+            {
+                Assert.NotNull(table.Refused(i));
+            }
+        }
+
+        var kept = Enumerable
+            .Range(0, Last + 1)
+            .Where(i => table.Answered(new() { Subscription = i, Full = new() }, static _ => null) is not null)
+            .ToList();
+
+        Assert.Equal(ConfigTable.SubscriptionsMax, kept.Count);
+        Assert.Contains(0, kept);
+        Assert.Equal(areRefusalsRead, kept.Contains(Last));
+    }
+
     [Fact]
     public void A_configuration_is_followed_from_what_was_known_and_never_from_something_else()
     {
