@@ -169,6 +169,7 @@ internal sealed class RegistryHub : IDisposable
                 _forgotten = _rounds.Dequeue().Revision;
             }
 
+            string[]? sorted = null;
             foreach (
                 var entry in _entries
                     .Values.Where(entry =>
@@ -176,7 +177,7 @@ internal sealed class RegistryHub : IDisposable
                         || (
                             entry.Query.Service.Length > 0
                                 ? services.Contains(entry.Query.Service)
-                                : services.Any(entry.Query.Concerns)
+                                : HasNameFor(entry.Query, sorted ??= [.. services.Order(StringComparer.Ordinal)])
                         )
                     )
                     // Views that select from the same instances are resolved one after another, and share the
@@ -244,6 +245,13 @@ internal sealed class RegistryHub : IDisposable
     {
         _timer.Dispose();
         _stopping.Dispose();
+    }
+
+    /// <summary>Thousands of views with a prefix must not each examine thousands of changed services.</summary>
+    private static bool HasNameFor(InstanceQuery query, string[] sorted)
+    {
+        var at = Array.BinarySearch(sorted, query.Prefix, StringComparer.Ordinal);
+        return at >= 0 || (~at < sorted.Length && query.Concerns(sorted[~at]));
     }
 
     private void OnTick()
