@@ -81,7 +81,12 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         }
         else
         {
-            StoredSecrets.RequireNoComparison(store.View, caller, transaction);
+            if (isSmall)
+            {
+                // The others may search many keys, so they do that after the check of the permissions and in a place.
+                StoredSecrets.RequireNoComparison(store.View, caller, transaction);
+            }
+
             var write = new WriteCommand(transaction) { Caller = caller };
             var proposal = isSmall
                 ? store.ProposeAsync(write, isBrief: http is null, cancellation)
@@ -331,6 +336,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
 
         ValueTask<CommandResult> ProposeAsync(CancellationToken ending)
         {
+            StoredSecrets.RequireNoComparison(store.View, write.Caller, transaction);
             RequireRoom(store.View, transaction, http);
             UnseenWrites.RequireFewOverlaps(transaction, store.View.Revision, store.Raw.PendingBytes, store.Limits);
             return store.ProposeAsync(write, isBrief: http is null, ending);

@@ -124,6 +124,7 @@ internal sealed class LongReads
         {
             var range = comparisons[i].Range;
             keys += range.IsSingle ? 0 : Examined(view, new RangeOperation(range));
+            keys += keys > FewKeys ? 0 : TransactionCost.ComparedTexts(view, comparisons[i]);
         }
 
         return keys;

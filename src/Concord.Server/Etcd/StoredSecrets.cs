@@ -22,10 +22,10 @@ internal static class StoredSecrets
     public const string FormKeys = "/concord/console/form-keys";
 
     /// <summary>
-    /// A search in an earlier revision examines all keys of its range. <see cref="TransactionCost"/> would refuse a
-    /// transaction with more of them anyway, but it runs later.
+    /// A search in an earlier revision examines all keys of its range and their later versions.
+    /// <see cref="TransactionCost"/> has the same limit for a branch, but it runs later.
     /// </summary>
-    private const int OldSearchesMax = 2048;
+    private const long OldKeysMax = 4_000_000;
 
     /// <summary>Where secrets are, and how they are removed. A value that cannot be read becomes empty.</summary>
     private static readonly Place[] Places =
@@ -103,24 +103,24 @@ internal static class StoredSecrets
     /// <exception cref="Grpc.Core.RpcException">The operation does that, and the caller is not root.</exception>
     public static void RequireNoComparison(KeySpaceView view, Caller? caller, Operation operation)
     {
-        var oldSearches = 0;
-        if (view.Auth.IsEnabled && Compares(view, operation, ref oldSearches) && !IsRoot(view.Auth, caller))
+        var oldKeys = 0L;
+        if (view.Auth.IsEnabled && Compares(view, operation, ref oldKeys) && !IsRoot(view.Auth, caller))
         {
             throw EtcdErrors.PermissionDenied();
         }
     }
 
-    private static bool Compares(KeySpaceView view, Operation operation, ref int oldSearches)
+    private static bool Compares(KeySpaceView view, Operation operation, ref long oldKeys)
     {
         if (operation is not TransactionOperation transaction)
         {
             return operation is RangeOperation { SortTarget: SortTarget.Value } range
-                && AreIn(view, range.Range, range.Revision, ref oldSearches);
+                && AreIn(view, range.Range, range.Revision, ref oldKeys);
         }
 
         foreach (var one in transaction.Comparisons)
         {
-            if (one.Target == ComparisonTarget.Value && AreIn(view, one.Range, 0, ref oldSearches))
+            if (one.Target == ComparisonTarget.Value && AreIn(view, one.Range, 0, ref oldKeys))
             {
                 return true;
             }
@@ -128,7 +128,7 @@ internal static class StoredSecrets
 
         foreach (var one in transaction.Success.Concat(transaction.Failure))
         {
-            if (Compares(view, one, ref oldSearches))
+            if (Compares(view, one, ref oldKeys))
             {
                 return true;
             }
@@ -138,7 +138,7 @@ internal static class StoredSecrets
     }
 
     /// <summary>It lists no keys, because a transaction may have a hundred thousand ranges.</summary>
-    private static bool AreIn(KeySpaceView view, KeyRange range, long revision, ref int oldSearches)
+    private static bool AreIn(KeySpaceView view, KeyRange range, long revision, ref long oldKeys)
     {
         if (range.IsSingle)
         {
@@ -154,12 +154,13 @@ internal static class StoredSecrets
                 continue;
             }
 
-            if (at > 0 && at < view.Revision && !common.IsSingle && ++oldSearches > OldSearchesMax)
+            var count = new RangeOperation(common) { Revision = at, CountOnly = true };
+            oldKeys += at > 0 && at < view.Revision ? view.CountHistory(count, OldKeysMax - oldKeys) : 0;
+            if (oldKeys > OldKeysMax)
             {
                 return true;
             }
 
-            var count = new RangeOperation(common) { Revision = at, CountOnly = true };
             if (view.Range(count, out var found) == StoreError.None && found!.Count > 0)
             {
                 return true;

@@ -16,8 +16,8 @@ internal sealed class TransactionCost
     /// <summary>How much longer it takes to sort keys than to read them.</summary>
     private const int SortFactor = 8;
 
-    /// <summary>Comparing so many bytes takes about as long as the rest of a step in a sort.</summary>
-    private const int SortedBytesPerKey = 1024;
+    /// <summary>Comparing so many bytes takes about as long as the rest of a step in a sort or a comparison.</summary>
+    private const int ComparedBytesPerKey = 1024;
 
     /// <summary>
     /// A read of an earlier revision also examines the versions that are written until it runs. So a transaction may
@@ -95,7 +95,19 @@ internal sealed class TransactionCost
         return view.Range(sorted, out var found) == StoreError.None ? SortFactor * found!.Items.Sum(Steps) : 0;
 
         long Steps(KeyVersion pair) =>
-            (pair.KeySpan.Length + (isByValue ? pair.ValueSpan.Length : 0)) / SortedBytesPerKey;
+            (pair.KeySpan.Length + (isByValue ? pair.ValueSpan.Length : 0)) / ComparedBytesPerKey;
+    }
+
+    /// <summary>The same for a long value that is compared with all values of a range, which it lists.</summary>
+    public static long ComparedTexts(KeySpaceView view, Comparison comparison)
+    {
+        var length = comparison.Value.Length;
+        return
+            comparison is { Target: ComparisonTarget.Value, Range.IsSingle: false }
+            && length >= ComparedBytesPerKey
+            && view.Range(new(comparison.Range), out var found) == StoreError.None
+            ? found!.Items.Sum(pair => (long)Math.Min(length, pair.ValueSpan.Length) / ComparedBytesPerKey)
+            : 0;
     }
 
     public static bool HasFilter(RangeOperation range) =>
@@ -127,6 +139,7 @@ internal sealed class TransactionCost
         foreach (var comparison in transaction.Comparisons)
         {
             Look(comparison.Range);
+            Look(ComparedTexts(_view, comparison));
         }
 
         // Which branch will run is known only when the transaction runs, so the more expensive one counts.

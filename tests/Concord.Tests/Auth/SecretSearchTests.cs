@@ -6,7 +6,7 @@ using Grpc.Core;
 
 namespace Concord.Tests.Auth;
 
-/// <summary>The search for compared secrets runs before the permissions and the limits are checked.</summary>
+/// <summary>The search for compared secrets runs before the limits of a transaction are checked.</summary>
 public sealed class SecretSearchTests
 {
     private const string Place = RegionKeys.AllAccepted;
@@ -49,10 +49,11 @@ public sealed class SecretSearchTests
     }
 
     [Theory]
-    [InlineData(600, false)]
-    [InlineData(3000, true)]
-    public void Earlier_revisions_are_not_searched_without_a_limit(int ranges, bool isRefused) =>
-        Assert.Equal(isRefused, IsRefused(Repeated(Sorted(Place, Place + "1010", revision: 1), ranges)));
+    [InlineData("1010", 3000, false)]
+    [InlineData("3000", 600, false)]
+    [InlineData("3000", 2040, true)]
+    public void Earlier_revisions_are_not_searched_without_a_limit(string end, int ranges, bool isRefused) =>
+        Assert.Equal(isRefused, IsRefused(Repeated(Sorted(Place, Place + end, revision: 1), ranges)));
 
     private static RangeOperation Sorted(string key, string end, long revision) =>
         new(AuthStore.Range(key, end)) { SortTarget = SortTarget.Value, Revision = revision };

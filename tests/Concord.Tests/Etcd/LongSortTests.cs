@@ -48,4 +48,32 @@ public sealed class LongSortTests
         Assert.Equal(isLong ? StatusCode.ResourceExhausted : null, (error as RpcException)?.StatusCode);
         Assert.Equal(isLong, LongReads.IsLong(view, range));
     }
+
+    [Theory]
+    [InlineData(Long, Long, true)]
+    [InlineData(Long, 500, false)]
+    [InlineData(500, Long, false)]
+    public void The_values_that_a_comparison_of_a_range_reads_count(int storedBytes, int givenBytes, bool isLong)
+    {
+        var space = new KeySpace();
+        for (var i = 0; i < 50; i++)
+        {
+            Assert.True(
+                space.Apply(new WriteCommand(new PutOperation(Text.Bytes($"k{i}"), new byte[storedBytes]))).IsOk
+            );
+        }
+
+        var view = space.Publish();
+        var comparison = new Comparison(KeyRange.All, ComparisonTarget.Value, ComparisonResult.Equal)
+        {
+            Value = new byte[givenBytes],
+        };
+        var transaction = new TransactionOperation([.. Enumerable.Repeat(comparison, 10)], [], []);
+        var limits = new EtcdLimits(new()) { KeysReadMax = 10_000 };
+
+        var error = Record.Exception(() => TransactionCost.Measure(view, transaction, limits));
+
+        Assert.Equal(isLong ? StatusCode.ResourceExhausted : null, (error as RpcException)?.StatusCode);
+        Assert.Equal(isLong, LongReads.IsLong(view, transaction));
+    }
 }
