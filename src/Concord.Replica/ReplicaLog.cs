@@ -104,6 +104,13 @@ internal sealed partial class ReplicaLog(ILogger logger)
     public partial void StatesDiffer(long revision, string hashes);
 
     [LoggerMessage(
+        1026,
+        LogLevel.Warning,
+        "A part of a snapshot is no longer needed but could not be deleted ({Reason}). The next start deletes it"
+    )]
+    public partial void SnapshotPartNotDeleted(string reason);
+
+    [LoggerMessage(
         1030,
         LogLevel.Warning,
         "The key space has reached its quota of {QuotaBytes} bytes: writes that grow it are refused. "

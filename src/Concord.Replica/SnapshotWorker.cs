@@ -41,6 +41,7 @@ internal sealed class SnapshotWorker
     public SnapshotWorker(SnapshotStore snapshots, LogWriter writer, ReplicaOptions options, ReplicaLog events)
     {
         _snapshots = snapshots;
+        snapshots.NotDeleted = error => events.SnapshotPartNotDeleted(error.Message);
         _writer = writer;
         _metrics = options.Metrics;
         _events = events;

@@ -19,6 +19,12 @@ public sealed class SnapshotStore
         _identity = identity;
     }
 
+    /// <summary>
+    /// Gets the error if a writer cannot remove its unfinished file. Without it, the writer throws. A replica can go
+    /// on, because its next start removes such files.
+    /// </summary>
+    public Action<DiskException>? NotDeleted { get; set; }
+
     /// <summary>The snapshots that exist, newest first.</summary>
     public IReadOnlyList<LogPosition> List()
     {
@@ -45,7 +51,8 @@ public sealed class SnapshotStore
             $"{SnapshotName.Directory}/{number}{SnapshotName.TemporarySuffix}",
             SnapshotName.Path(new(metadata.Index, metadata.Term)),
             metadata,
-            _identity
+            _identity,
+            NotDeleted
         );
     }
 

@@ -20,6 +20,7 @@ public sealed class SnapshotWriter : IDisposable
     private readonly IDiskFile _file;
     private readonly string _directory;
     private readonly string _finalPath;
+    private readonly Action<DiskException>? _notDeleted;
     private readonly byte[] _chunk = GC.AllocateUninitializedArray<byte>(
         SnapshotFormat.ChunkHeadSize + SnapshotFormat.ChunkBytesMax
     );
@@ -36,11 +37,13 @@ public sealed class SnapshotWriter : IDisposable
         string temporaryPath,
         string finalPath,
         SnapshotMetadata metadata,
-        MemberIdentity identity
+        MemberIdentity identity,
+        Action<DiskException>? notDeleted = null
     )
     {
         byte[] header = SnapshotFormat.WriteHeader(metadata, identity);
         _disk = disk;
+        _notDeleted = notDeleted;
         _directory = directory;
         _finalPath = finalPath;
         Position = new(metadata.Index, metadata.Term);
@@ -114,9 +117,9 @@ public sealed class SnapshotWriter : IDisposable
                 _disk.Delete(_file.Path);
             }
         }
-        catch (DiskException)
+        catch (DiskException error) when (_notDeleted is not null)
         {
-            // The caller is usually handling an error of the same disk. The next start removes temporary files.
+            _notDeleted(error);
         }
     }
 

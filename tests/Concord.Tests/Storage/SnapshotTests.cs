@@ -64,8 +64,10 @@ public sealed class SnapshotTests
         var disk = new SharedDisk(_disk);
         using (var storage = ReplicaStorage.Open(disk, Sample.Identity, Sample.Small, out _))
         {
-            disk.RefusesDeletes = true;
+            List<DiskException> reported = [];
+            (disk.RefusesDeletes, storage.Snapshots.NotDeleted) = (true, reported.Add);
             storage.Snapshots.Create(Sample.Metadata(5)).Dispose();
+            Assert.Single(reported);
         }
 
         Assert.Single(_disk.List("snapshots"));
