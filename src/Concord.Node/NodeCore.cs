@@ -135,6 +135,9 @@ public sealed class NodeCore
     /// </summary>
     public bool WaitsForReaders => _state.WaitsForReaders;
 
+    /// <summary>This replica has waited for its snapshot so long that its clients should use another member.</summary>
+    public bool IsStalled => _wait.IsLong;
+
     /// <summary>How many operations were applied, for metrics.</summary>
     public AppliedOperations Applied => _state.Applied;
 

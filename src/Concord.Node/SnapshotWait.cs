@@ -7,7 +7,7 @@ namespace Concord.Node;
 /// Lets a replica fall behind while a slow or failing snapshot or an export keeps too much in memory. Neither compacted
 /// versions nor the log can be dropped until then, but the other members have room and accept further writes.
 /// </summary>
-/// <param name="handOverTicks">A leader that has waited this long transfers its leadership.</param>
+/// <param name="handOverTicks">A wait of this length is long. A leader then transfers its leadership.</param>
 internal sealed class SnapshotWait(
     NodeOptions options,
     int handOverTicks,
@@ -24,8 +24,11 @@ internal sealed class SnapshotWait(
 
     private long _stateBytesAtFirstTry;
     private int _ticksAsLeader;
+    private long _ticks;
 
     public bool IsWaiting => state.WaitsForReaders || IsLogTooLong;
+
+    public bool IsLong => IsWaiting && _ticks >= handOverTicks;
 
     public long ApplyBytesMax =>
         IsWaiting ? 0
@@ -50,6 +53,7 @@ internal sealed class SnapshotWait(
     /// </summary>
     public void Tick()
     {
+        _ticks = IsWaiting ? _ticks + 1 : 0;
         _ticksAsLeader = IsWaiting && raft.Role == RaftRole.Leader ? _ticksAsLeader + 1 : 0;
         if (_ticksAsLeader >= handOverTicks && raft.TransferTarget.IsNone && !raft.BestSuccessor.IsNone)
         {

@@ -118,7 +118,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
                 facts.IsLearner
             )
             {
-                IsStalled = (_engine.IsDiskFull || _engine.IsDiskHanging) && !facts.IsSoleVoter,
+                IsStalled = (_engine.IsDiskFull || _engine.IsDiskHanging || facts.IsStalled) && !facts.IsSoleVoter,
             };
         }
     }

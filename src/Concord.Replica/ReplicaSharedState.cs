@@ -87,6 +87,7 @@ internal sealed class ReplicaSharedState(
             node.SizeBytes,
             node.IsLearner,
             node.IsSoleVoter,
+            node.IsStalled,
             node.AppliedMembership,
             node.Applied
         );
@@ -131,9 +132,10 @@ internal sealed record ReplicaStatus(
     long SizeBytes,
     bool IsLearner,
     bool IsSoleVoter,
+    bool IsStalled,
     Membership Membership,
     AppliedOperations Applied
 )
 {
-    public static ReplicaStatus None { get; } = new(0, 0, 0, 0, 0, false, false, Membership.Empty, default);
+    public static ReplicaStatus None { get; } = new(0, 0, 0, 0, 0, false, false, false, Membership.Empty, default);
 }

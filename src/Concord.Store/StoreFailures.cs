@@ -41,7 +41,7 @@ internal static class StoreFailures
 
     /// <summary>The error of a member that is stalled. It says "no leader", so clients try another member.</summary>
     public static StoreException Stalled() =>
-        new(StoreFailure.NoLeader, "The disk of this member is full or does not answer. Use another member.");
+        new(StoreFailure.NoLeader, "The disk of this member is full, slow or failing. Use another member.");
 
     public static StoreException TimedOut(bool isDiskFull) =>
         new(

@@ -18,8 +18,8 @@ public readonly record struct StoreStatus(
     public bool HasLeader => LeaderId != 0;
 
     /// <summary>
-    /// True if this server cannot store even the changes that other servers make, because its disk is full or hangs. It
-    /// still hears the leader and renews leases, but its data gets older.
+    /// True if this server cannot store even the changes that other servers make, because its disk is full or hangs, or
+    /// because it waits long for its snapshot. It still hears the leader and renews leases, but its data gets older.
     /// </summary>
     public bool IsStalled { get; init; }
 

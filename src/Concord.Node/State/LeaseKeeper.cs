@@ -10,6 +10,7 @@ internal sealed class LeaseKeeper(NodeOptions options)
 {
     private readonly LeaseClock _clock = new(options.TickMilliseconds);
     private readonly Dictionary<LeaseId, List<RequestToken>> _waitingForEnd = [];
+    private int _waitingCount;
     private bool _isExpiryUnderWay;
 
     public bool IsActive { get; private set; }
@@ -28,6 +29,13 @@ internal sealed class LeaseKeeper(NodeOptions options)
         }
 
         var countdown = _clock.Find(lease);
+        if (countdown is { IsExpiring: true } && _waitingCount == NodeCore.WaitingReadsMax)
+        {
+            // A majority that takes no entries still confirms renewals. So the end of a lease can wait for days.
+            effects.Leases.Add(new(token, RequestOutcome.Overloaded, null));
+            return;
+        }
+
         if (countdown is { IsExpiring: true })
         {
             // The end of the lease is in the log but not applied. The answer "renewed" would be wrong, and "gone" would
@@ -38,6 +46,7 @@ internal sealed class LeaseKeeper(NodeOptions options)
             }
 
             waiting.Add(token);
+            _waitingCount++;
             return;
         }
 
@@ -145,6 +154,7 @@ internal sealed class LeaseKeeper(NodeOptions options)
         }
 
         _waitingForEnd.Clear();
+        _waitingCount = 0;
     }
 
     private void End(LeaseId lease, StateEffects effects)
@@ -152,6 +162,7 @@ internal sealed class LeaseKeeper(NodeOptions options)
         _clock.Remove(lease);
         if (_waitingForEnd.Remove(lease, out var waiting))
         {
+            _waitingCount -= waiting.Count;
             foreach (var token in waiting)
             {
                 effects.Leases.Add(new(token, RequestOutcome.Done, null));

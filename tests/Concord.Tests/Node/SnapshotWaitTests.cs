@@ -53,6 +53,50 @@ public sealed class SnapshotWaitTests
     }
 
     [Fact]
+    public void A_member_that_waits_for_long_is_stalled()
+    {
+        _group[2].FailSnapshot(_group[2].BeginSnapshot().Metadata);
+        for (var i = 0; i < 10; i++)
+        {
+            Do(NodeDriver.Put("k", Value, lease: new(7)));
+        }
+
+        _group.TickAll(new RaftOptions { Id = new(1), Seed = 1 }.SlowFlushTicks - 1);
+        Assert.False(_group[2].IsStalled);
+        _group.TickAll();
+        Assert.True(_group[2].IsStalled);
+
+        _group[2].EndSnapshot(_group[2].BeginSnapshot().Metadata, succeeded: true);
+        Assert.False(_group[2].IsStalled);
+    }
+
+    [Fact]
+    public void Renewals_do_not_pile_up_while_the_majority_takes_no_expiry()
+    {
+        Do(new LeaseGrantCommand(new(1), 2));
+        var snapshot = _group[2].BeginSnapshot().Metadata;
+        _group[3].BeginSnapshot();
+        while (_group[1].CommitIndex == _group[1].LastIndex)
+        {
+            _group.Propose(1, NodeDriver.Put("k", Value, lease: new(7)));
+            _group.Settle();
+        }
+
+        _group.TickAll(30);
+        for (var i = 0; i <= NodeCore.WaitingReadsMax; i++)
+        {
+            _group[1].KeepAlive(_group.NextToken(), new(1));
+            _group.Settle();
+        }
+
+        Assert.Equal(RequestOutcome.Overloaded, Assert.Single(_group.MemberOf(1).Leases).Outcome);
+
+        _group[2].EndSnapshot(snapshot, succeeded: true);
+        _group.TickAll(5);
+        Assert.Equal(NodeCore.WaitingReadsMax + 1, _group.MemberOf(1).Leases.Count);
+    }
+
+    [Fact]
     public void A_new_leader_renews_leases_although_it_needs_a_member_that_waits()
     {
         OutgrowSnapshotOfLeader();
