@@ -333,7 +333,12 @@ internal sealed class AgentConfigsService(
             return Away(asked, $"the agent has only an older release of {view.Application}/{view.Environment}");
         }
 
-        revisions[asked.Subscription] = known.Revision;
+        // A process may use any number of subscriptions. Those that no server would accept get no heartbeats.
+        if (revisions.Count < ConfigTable.SubscriptionsMax || revisions.ContainsKey(asked.Subscription))
+        {
+            revisions[asked.Subscription] = known.Revision;
+        }
+
         return new() { Subscription = asked.Subscription, Full = known };
     }
 
