@@ -3,8 +3,10 @@ using Concord.Mirrors;
 using Concord.Protocol.Etcd;
 using Concord.Server.Etcd;
 using Concord.Server.Regions;
+using Concord.Tests.Client;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
 using static Concord.Tests.Etcd.EtcdServer;
 using RegionKeys = Concord.Protocol.V1.RegionKeys;
 
@@ -125,6 +127,45 @@ public sealed class StoredSecretsTests : IAsyncLifetime
         await _server.Kv(_root).DeleteRangeAsync(new() { Key = Bytes("/"), RangeEnd = Bytes("0") });
         await _server.Kv(_alice).RangeAsync(sorted);
         await DeniedAsync(() => _server.Kv(_alice).RangeAsync(new(sorted) { Revision = before }).ResponseAsync);
+    }
+
+    [Fact]
+    public async Task A_long_write_is_searched_for_secrets_only_with_its_permissions_and_in_a_place()
+    {
+        // The sort of this value makes the transaction long.
+        var large = new PutRequest { Key = Bytes("large"), Value = ByteString.CopyFrom(new byte[1_400_000]) };
+        await _server.Kv(_root).PutAsync(large);
+        var places = _server.Server.Services.GetRequiredService<EtcdStore>().LongReads.Places;
+        for (var i = 0; i < LongReads.Count; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        Task allowed;
+        try
+        {
+            await DeniedAsync(() => SortAndPutAsync(StoredSecrets.FormKeys).WaitAsync(Wait.Bound));
+
+            allowed = SortAndPutAsync("own");
+            await Wait.UntilAsync(() => places.HasWaitingBesides("other") || allowed.IsCompleted, "the write arrives");
+            Assert.False(allowed.IsCompleted);
+        }
+        finally
+        {
+            for (var i = 0; i < LongReads.Count; i++)
+            {
+                places.Leave();
+            }
+        }
+
+        await DeniedAsync(() => allowed);
+
+        Task SortAndPutAsync(string key)
+        {
+            var sort = new RequestOp { RequestRange = new(All) { SortTarget = RangeRequest.Types.SortTarget.Value } };
+            var put = new RequestOp { RequestPut = new() { Key = Bytes(key) } };
+            return _server.Kv(_alice).TxnAsync(new() { Success = { sort, put } }).ResponseAsync;
+        }
     }
 
     [Theory]
