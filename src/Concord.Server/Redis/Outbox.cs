@@ -136,12 +136,14 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
     /// then.
     /// </summary>
     public ValueTask MakeRoomAsync() =>
-        output.UnflushedBytes >= UnflushedMax ? FlushAsync()
-        : time.GetElapsedTime(_turnBegan) >= TurnMax ? GiveWayAsync()
-        : default;
+        time.GetElapsedTime(_turnBegan) >= TurnMax ? GiveWayAsync() : FlushIfFullAsync();
+
+    private ValueTask FlushIfFullAsync() => output.UnflushedBytes >= UnflushedMax ? FlushAsync() : default;
 
     private async ValueTask GiveWayAsync()
     {
+        // A flush does not wait for a fast client, so it does not end the turn.
+        await FlushIfFullAsync().ConfigureAwait(false);
         await Task.Yield();
         BeginTurn();
     }

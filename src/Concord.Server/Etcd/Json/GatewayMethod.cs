@@ -2,6 +2,7 @@ using System.Net.WebSockets;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Concord.Server.Errors;
+using Concord.Server.Http;
 using Concord.Server.Http.InProcess;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -177,6 +178,7 @@ internal class GatewayMethod
     {
         try
         {
+            var turn = new ThreadTurn(TimeProvider.System);
             await foreach (var request in exchange.RequestsAsync(ended.Token))
             {
                 if (!await IsTakenAsync(output.WriteAsync(Read(request), ended.Token)))
@@ -184,6 +186,8 @@ internal class GatewayMethod
                     await WaitForAnswerAsync(ended);
                     return;
                 }
+
+                await turn.GiveWayAsync();
             }
 
             await IsTakenAsync(output.CompleteAsync());

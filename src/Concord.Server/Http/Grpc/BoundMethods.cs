@@ -46,22 +46,28 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
     }
 
     /// <summary>Counts each request of a stream with its real size, until the next one arrives.</summary>
-    private sealed class CountedRequests<TRequest>(
+    internal sealed class CountedRequests<TRequest>(
         IAsyncStreamReader<TRequest> input,
-        ServerCallContext call,
-        RequestCounter count
+        Action<TRequest> count,
+        TimeProvider time,
+        CancellationToken ended
     ) : IAsyncStreamReader<TRequest>
         where TRequest : class
     {
         private static readonly TimeSpan CancellationMax = TimeSpan.FromSeconds(1);
 
+        private readonly ThreadTurn _turn = new(time);
+
         public TRequest Current => input.Current;
 
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
+            bool hasWaited;
             try
             {
-                if (!await input.MoveNext(cancellationToken).ConfigureAwait(false))
+                var next = input.MoveNext(cancellationToken);
+                hasWaited = !next.IsCompleted;
+                if (!await next.ConfigureAwait(false))
                 {
                     return false;
                 }
@@ -70,12 +76,22 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
             {
                 // Kestrel reports a reset here before it cancels the call. Without the cancellation, the service would
                 // take the error for a failure of the server.
-                await Task.Delay(CancellationMax, call.CancellationToken)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(CancellationMax, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 throw;
             }
+            catch (InvalidOperationException) when (ended.IsCancellationRequested)
+            {
+                // The client has left between two reads. That is not a failure of the server either.
+                throw new OperationCanceledException(ended);
+            }
 
-            count(call.GetHttpContext(), MessageFields.BytesOf((IMessage)input.Current));
+            count(input.Current);
+            if (hasWaited)
+            {
+                _turn.Begin();
+            }
+
+            await _turn.GiveWayAsync().ConfigureAwait(false);
             return true;
         }
     }
@@ -172,7 +188,8 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
             IAsyncStreamReader<TRequest> input,
             ServerCallContext call
         )
-            where TRequest : class => new(input, call, count);
+            where TRequest : class =>
+            new(input, request => Counted(request, call), TimeProvider.System, call.CancellationToken);
 
         private TRequest Counted<TRequest>(TRequest request, ServerCallContext call)
             where TRequest : class

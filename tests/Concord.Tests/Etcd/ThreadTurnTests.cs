@@ -1,0 +1,80 @@
+using System.IO.Pipelines;
+using Concord.Protocol.Etcd;
+using Concord.Server.Http;
+using Concord.Server.Http.Grpc;
+using Concord.Server.Redis;
+using Grpc.Core;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Concord.Tests.Etcd;
+
+/// <summary>A client whose reads and writes never wait must not keep a thread.</summary>
+public sealed class ThreadTurnTests
+{
+    private readonly FakeTimeProvider _time = new();
+
+    [Fact]
+    public void A_stream_of_requests_gives_way_once_after_each_turn()
+    {
+        var requests = new BoundMethods<object>.CountedRequests<WatchRequest>(
+            new Endless(),
+            static _ => { },
+            _time,
+            default
+        );
+
+        Assert.False(GivesWay(() => requests.MoveNext(default)));
+        _time.Advance(ThreadTurn.Longest);
+        Assert.True(GivesWay(() => requests.MoveNext(default)));
+        Assert.False(GivesWay(() => requests.MoveNext(default)));
+    }
+
+    [Fact]
+    public void A_Redis_client_that_takes_each_long_answer_at_once_gives_way_too()
+    {
+        var pipe = new Pipe(new(pauseWriterThreshold: 0));
+        var outbox = new Outbox(pipe.Reader, pipe.Writer, _time);
+
+        Assert.False(GivesWay(AnswerAsync));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(GivesWay(AnswerAsync));
+        Assert.Equal(0, pipe.Writer.UnflushedBytes);
+
+        Task AnswerAsync()
+        {
+            pipe.Writer.WriteInOnePiece(new byte[Outbox.UnflushedMax]);
+            return outbox.MakeRoomAsync().AsTask();
+        }
+    }
+
+    private static bool GivesWay(Func<Task> step)
+    {
+        var (before, queue) = (SynchronizationContext.Current, new WaitingWork());
+        SynchronizationContext.SetSynchronizationContext(queue);
+        try
+        {
+            _ = step();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(before);
+        }
+
+        queue.Next?.Invoke();
+        return queue.Next is not null;
+    }
+
+    private sealed class WaitingWork : SynchronizationContext
+    {
+        public Action? Next { get; private set; }
+
+        public override void Post(SendOrPostCallback d, object? state) => Next = () => d(state);
+    }
+
+    private sealed class Endless : IAsyncStreamReader<WatchRequest>
+    {
+        public WatchRequest Current { get; } = new();
+
+        public Task<bool> MoveNext(CancellationToken cancellationToken) => Task.FromResult(true);
+    }
+}
