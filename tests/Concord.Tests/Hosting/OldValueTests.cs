@@ -50,16 +50,18 @@ public sealed class OldValueTests
     }
 
     [Theory]
-    [InlineData("Range")]
-    [InlineData("RangeStream")]
-    public async Task A_range_counts_the_values_that_the_store_has_dropped(string method)
+    [InlineData("Range", 1)]
+    [InlineData("RangeStream", 4)]
+    public async Task A_range_counts_the_values_that_the_store_has_dropped(string method, int valuesInFirstPart)
     {
         await using var server = await StartAsync();
         var memory = server.Server.Services.GetRequiredService<CallMemory>();
         var request = new RangeRequest { Key = Bytes("k"), RangeEnd = Bytes("l") }.ToByteArray();
         using var client = await RawHttp2Client.ConnectAsync(server.Server.ClientUrls[0], window: 0);
         var stream = await client.CallAsync($"/etcdserverpb.KV/{method}", request, request.Length);
-        await Wait.UntilAsync(() => memory.Taken >= ValueBytes, "the answer waits");
+
+        // The count grows while the first part is written, so an earlier count would be too low to compare with.
+        await Wait.UntilAsync(() => memory.Taken >= valuesInFirstPart * ValueBytes, "the answer waits");
         var waiting = memory.Taken;
 
         await ReplaceAsync(server, Keys / 2);
