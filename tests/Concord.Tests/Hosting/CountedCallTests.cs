@@ -324,6 +324,10 @@ public sealed class CountedCallTests
         };
         await FillAsync(server, 100_000);
 
+        // A watch that begins before the deletion is handed out would get it as a new event.
+        var watches = server.Server.Replica.Watches;
+        await Wait.UntilAsync(() => watches.Position >= request.StartRevision, "the deletion is history");
+
         using var watch = new Watch.WatchClient(server.Anonymous).Watch(cancellationToken: _cancellation);
         await watch.RequestStream.WriteAsync(new() { CreateRequest = request }, _cancellation);
         var error = await Record.ExceptionAsync(async () =>
@@ -574,6 +578,10 @@ public sealed class CountedCallTests
         await server
             .Kv(isAccessChecked ? await server.AsAsync("root") : server.Anonymous)
             .PutAsync(new() { Key = Key, Value = ByteString.CopyFrom(new byte[ValueBytes]) });
+
+        // A call counts for a moment after its answer. A test must not take that for the count of its own call.
+        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
 
         // The web server disconnects a client that reads nothing for some seconds. A busy machine may need longer for
         // the calls of a test.
