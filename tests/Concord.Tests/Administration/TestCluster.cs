@@ -1,8 +1,8 @@
-using System.Net;
 using System.Net.Sockets;
 using Concord.Protocol.Etcd;
 using Concord.Server.Hosting;
 using Concord.Server.Settings;
+using Concord.Tests.Mirrors;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 
@@ -71,12 +71,10 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Adds a member without starting it.</summary>
     public int Add()
     {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _nodes.Add(
             new(
                 $"n{_nodes.Count}",
-                $"http://127.0.0.1:{((IPEndPoint)socket.LocalEndPoint!).Port}",
+                $"http://127.0.0.1:{ReservedPorts.Next()}",
                 Directory.CreateTempSubdirectory("concord-test-").FullName
             )
         );

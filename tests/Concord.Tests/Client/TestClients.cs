@@ -1,5 +1,6 @@
 using Concord.Client;
 using Concord.Client.Configs;
+using Concord.Tests.Mirrors;
 
 namespace Concord.Tests.Client;
 
@@ -17,11 +18,6 @@ internal static class TestClients
             BackoffMax = TimeSpan.FromMilliseconds(50),
         };
 
-    /// <summary>An address that refuses connections: a port that was free a moment ago.</summary>
-    public static Uri Dead()
-    {
-        using var listener = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
-        listener.Start();
-        return new Uri($"http://127.0.0.1:{((System.Net.IPEndPoint)listener.LocalEndpoint).Port}");
-    }
+    /// <summary>An address that refuses connections. The server of another test cannot get its port.</summary>
+    public static Uri Dead() => new($"http://127.0.0.1:{ReservedPorts.Next()}");
 }
