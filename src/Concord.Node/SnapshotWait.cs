@@ -58,7 +58,7 @@ internal sealed class SnapshotWait(
         if (_ticksAsLeader >= handOverTicks && raft.TransferTarget.IsNone && !raft.BestSuccessor.IsNone)
         {
             _ticksAsLeader = 0;
-            _ = raft.TransferLeadership(raft.BestSuccessor);
+            _ = raft.TransferLeadership(NextInTurn());
         }
     }
 
@@ -86,5 +86,19 @@ internal sealed class SnapshotWait(
         }
 
         return taken == 0 ? null : append with { Entries = append.Entries[..taken] };
+    }
+
+    /// <summary>
+    /// Of the best successors, the first one after this replica in the order of ids. A successor may wait too, and it
+    /// has all entries because nothing is written. Two such members must not pass the leadership back and forth.
+    /// </summary>
+    private MemberId NextInTurn()
+    {
+        var (followers, first) = (raft.Followers, raft.BestSuccessor);
+        var best = followers.First(follower => follower.Member == first);
+        return followers
+            .Where(one => (one.Mode, one.Match, one.Active) == (best.Mode, best.Match, best.Active))
+            .Select(static one => one.Member)
+            .FirstOrDefault(member => member.CompareTo(raft.Id) > 0 && raft.Membership.MaySucceed(member), first);
     }
 }

@@ -24,6 +24,9 @@ internal sealed class Progress(MemberId id, LogIndex next)
 {
     private readonly Queue<(LogIndex Last, long Bytes)> _inflight = [];
 
+    /// <summary>The last probe was sent after the last regular heartbeat.</summary>
+    private bool _isProbeRecent;
+
     public MemberId Id { get; } = id;
 
     public ReplicationMode Mode { get; private set; } = ReplicationMode.Probe;
@@ -65,7 +68,7 @@ internal sealed class Progress(MemberId id, LogIndex next)
         SentCommit = RaftLog.Max(SentCommit, commit);
         if (Mode == ReplicationMode.Probe)
         {
-            ProbeSent = true;
+            ProbeSent = _isProbeRecent = true;
         }
         else if (!entries.IsEmpty)
         {
@@ -162,12 +165,19 @@ internal sealed class Progress(MemberId id, LogIndex next)
     /// <summary>Wait for an answer or a heartbeat before the next probe.</summary>
     public void HoldProbe() => ProbeSent = true;
 
-    public void AllowProbe() => ProbeSent = false;
+    /// <summary>
+    /// The follower has answered a heartbeat. Each read round has one too, so an unanswered probe is repeated only once
+    /// per heartbeat interval. Otherwise each read would send a full message to a follower that takes no entries.
+    /// </summary>
+    public void AllowProbe() => ProbeSent &= _isProbeRecent;
+
+    /// <summary>A heartbeat interval has ended.</summary>
+    public void AgeProbe() => _isProbeRecent = false;
 
     private void Enter(ReplicationMode mode)
     {
         Mode = mode;
-        ProbeSent = false;
+        ProbeSent = _isProbeRecent = false;
         PendingSnapshot = LogIndex.Zero;
         _inflight.Clear();
         InflightBytes = 0;

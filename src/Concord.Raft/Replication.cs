@@ -222,6 +222,9 @@ internal sealed class Replication
         follower.HoldProbe();
     }
 
+    /// <inheritdoc cref="Progress.AgeProbe"/>
+    public void AgeProbes() => _followers.ForEach(static follower => follower.AgeProbe());
+
     /// <summary>A heartbeat to each member, carrying what it may commit and the newest read round.</summary>
     public void SendHeartbeats(ulong readRound)
     {

@@ -339,6 +339,7 @@ internal sealed class Roles
         if (++_heartbeatElapsed >= _state.Options.HeartbeatTicks)
         {
             _heartbeatElapsed = 0;
+            _replication.AgeProbes();
             _reads.SendHeartbeats();
         }
     }

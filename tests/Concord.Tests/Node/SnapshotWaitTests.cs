@@ -52,6 +52,62 @@ public sealed class SnapshotWaitTests
         Assert.Equal(RequestOutcome.Done, Do(NodeDriver.Put("k", "v"), next));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Two_members_that_wait_do_not_keep_the_leadership_between_them(bool hasStore)
+    {
+        NodeGroup group = new(
+            hasStore ? [1, 2, 3] : [1, 2, 3, 4, 5],
+            _ => new() { UntrimmedBytesMax = 5_000 },
+            hasStore
+        );
+        group.Elect(1);
+        group.TickAll();
+        group[1].FailSnapshot(group[1].BeginSnapshot().Metadata);
+        group[2].FailSnapshot(group[2].BeginSnapshot().Metadata);
+        for (var i = 0; i < 10; i++)
+        {
+            group.Propose(1, NodeDriver.Put("k", Value, lease: new(7)));
+            group.Settle();
+        }
+
+        group.TickAll(3 * new RaftOptions { Id = new(1), Seed = 1 }.SlowFlushTicks);
+
+        var token = group.Propose(3, NodeDriver.Put("k", "v"));
+        group.Settle();
+        Assert.Equal(RequestOutcome.Done, group.MemberOf(3).Commands.Single(answer => answer.Token == token).Outcome);
+    }
+
+    [Fact]
+    public void Reads_do_not_repeat_the_entries_for_a_member_that_waits()
+    {
+        _group[2].BeginSnapshot();
+        for (var i = 0; i < 10; i++)
+        {
+            Do(NodeDriver.Put("k", Value, lease: new(7)));
+        }
+
+        _group.TickAll(5);
+        var repeated = 0;
+        _group.Loses = message =>
+        {
+            repeated += message is RaftMessage.AppendEntries { To.Value: 2, Entries.IsEmpty: false } ? 1 : 0;
+            return false;
+        };
+        for (var i = 0; i < 100; i++)
+        {
+            _group[1].Read(_group.NextToken());
+            _group.Settle();
+        }
+
+        Assert.Equal(100, _group.MemberOf(1).Reads.Count);
+        Assert.Equal(0, repeated);
+
+        _group.TickAll();
+        Assert.Equal(1, repeated);
+    }
+
     [Fact]
     public void A_member_that_waits_for_long_is_stalled()
     {
