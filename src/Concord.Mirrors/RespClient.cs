@@ -6,8 +6,10 @@ namespace Concord.Mirrors;
 /// <summary>One connection to a Redis. It runs one command at a time.</summary>
 internal sealed class RespClient : IAsyncDisposable
 {
+    private const int BufferBytesMin = 16 << 10;
+
     private readonly Stream _stream;
-    private byte[] _buffer = new byte[16 * 1024];
+    private byte[] _buffer = new byte[BufferBytesMin];
     private int _length;
 
     public RespClient(Stream stream) => _stream = stream;
@@ -94,6 +96,12 @@ internal sealed class RespClient : IAsyncDisposable
         var answer = ReplyReader.Read(_buffer.AsSpan(0, taken).ToArray());
         _buffer.AsSpan(taken, _length - taken).CopyTo(_buffer);
         _length -= taken;
+        if (taken + _length <= BufferBytesMin)
+        {
+            // A connection lives as long as the server, and a catch-up can leave a buffer of 64 MiB.
+            Array.Resize(ref _buffer, BufferBytesMin);
+        }
+
         return answer;
     }
 }
