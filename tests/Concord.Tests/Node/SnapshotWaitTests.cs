@@ -79,6 +79,36 @@ public sealed class SnapshotWaitTests
         Assert.Equal(RequestOutcome.Done, group.MemberOf(3).Commands.Single(answer => answer.Token == token).Outcome);
     }
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    [InlineData(2, 4)]
+    [InlineData(4, 5)]
+    [InlineData(5, 4)]
+    public void The_leadership_passes_a_dead_member_and_reaches_the_only_healthy_one(ulong healthy, ulong dead)
+    {
+        ulong[] all = [1, 2, 3, 4, 5];
+        NodeGroup group = new(all, _ => new() { UntrimmedBytesMax = 5_000 }, hasStore: true);
+        group.Elect(3);
+        group.TickAll();
+        foreach (var id in all.Except([healthy, dead]))
+        {
+            group[id].FailSnapshot(group[id].BeginSnapshot().Metadata);
+        }
+
+        for (var i = 0; i < 10; i++)
+        {
+            group.Propose(3, NodeDriver.Put("k", Value, lease: new(7)));
+            group.Settle();
+        }
+
+        group.CutOff.Add(dead);
+        group[3].ReportUnreachable(new(dead));
+        group.TickAll(4 * new RaftOptions { Id = new(1), Seed = 1 }.SlowFlushTicks);
+
+        Assert.True(group[healthy].IsLeading);
+    }
+
     [Fact]
     public void Reads_do_not_repeat_the_entries_for_a_member_that_waits()
     {
