@@ -22,7 +22,7 @@ internal static class InlineSockets
     public static ConnectionDelegate TakeTurns(ConnectionDelegate next) =>
         connection =>
         {
-            var reader = new Reader(connection.Transport.Input);
+            var reader = new Reader(connection.Transport.Input, TimeProvider.System);
             connection.Features.Set(reader);
             connection.Transport = new Transport(reader, connection.Transport.Output);
             return next(connection);
@@ -55,7 +55,7 @@ internal static class InlineSockets
 
     private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
-    private sealed class Reader(PipeReader inner) : PipeReader
+    internal sealed class Reader(PipeReader inner, TimeProvider time) : PipeReader
     {
         private static int _readers;
 
@@ -63,6 +63,7 @@ internal static class InlineSockets
         private static int _last;
 
         private readonly int _number = Interlocked.Increment(ref _readers);
+        private readonly ThreadTurn _turn = new(time);
         private uint _reads;
         private bool _wasAlone;
 
@@ -78,8 +79,17 @@ internal static class InlineSockets
             var yields = true;
             try
             {
-                var result = await inner.ReadAsync(cancellationToken).ConfigureAwait(false);
-                yields = result.IsCanceled || result.IsCompleted || ++_reads % ReadsPerTurn == 0;
+                var read = inner.ReadAsync(cancellationToken);
+                var hasWaited = !read.IsCompleted;
+                var result = await read.ConfigureAwait(false);
+                if (hasWaited)
+                {
+                    _turn.Begin();
+                }
+
+                // A read that has not waited can bring a full buffer, with thousands of short TLS records or lines.
+                var isOver = ++_reads % ReadsPerTurn == 0 || (!hasWaited && _turn.IsOver);
+                yields = result.IsCanceled || result.IsCompleted || isOver;
                 ChooseThread();
                 return result;
             }
@@ -88,6 +98,7 @@ internal static class InlineSockets
                 if (yields)
                 {
                     await Task.Yield();
+                    _turn.Begin();
                 }
             }
         }

@@ -11,13 +11,15 @@ internal sealed class ThreadTurn(TimeProvider time)
 
     private long _began = time.GetTimestamp();
 
+    public bool IsOver => time.GetElapsedTime(_began) >= Longest;
+
     /// <summary>Call this after a wait, because others have had the thread meanwhile.</summary>
     public void Begin() => _began = time.GetTimestamp();
 
     /// <summary>Call this for each request. After a turn, it continues behind the waiting work.</summary>
     public async ValueTask GiveWayAsync()
     {
-        if (time.GetElapsedTime(_began) >= Longest)
+        if (IsOver)
         {
             await Task.Yield();
             Begin();

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Concord.Resp;
 using Concord.Server.Calls;
+using Concord.Server.Http;
 
 namespace Concord.Server.Redis;
 
@@ -29,9 +30,10 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
 
     /// <summary>
     /// How long one client may keep a thread. A client can send thousands of commands at once that each look through
-    /// all keys, and there are only as many threads as processors.
+    /// all keys, and there are only as many threads as processors. The turn is short, because the thread pool may take
+    /// only one newly readable socket in each round of all busy connections.
     /// </summary>
-    private static readonly TimeSpan TurnMax = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan TurnMax = ThreadTurn.Longest;
 
     private readonly Lock _lock = new();
     private long _turnBegan = time.GetTimestamp();

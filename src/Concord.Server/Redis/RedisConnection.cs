@@ -23,8 +23,8 @@ internal sealed class RedisConnection : IDisposable
     /// </summary>
     private static readonly TimeSpan SignInTimeMax = TimeSpan.FromSeconds(130);
 
-    /// <summary>Bytes that are read together: a few hundred commands of a pipeline.</summary>
-    private const int PieceBytes = 16 * 1024;
+    /// <summary>Bytes that are read together: about a hundred commands of a pipeline.</summary>
+    private const int PieceBytes = 4 * 1024;
 
     /// <summary>A command with more arguments is counted before it runs. Others need too little memory.</summary>
     private const int FewArguments = 256;
@@ -167,6 +167,9 @@ internal sealed class RedisConnection : IDisposable
                 {
                     return false;
                 }
+
+                // Empty lines take time too, although they are no commands.
+                await _outbox.MakeRoomAsync().ConfigureAwait(false);
             }
 
             return true;

@@ -30,6 +30,19 @@ public sealed class ThreadTurnTests
     }
 
     [Fact]
+    public void A_connection_whose_reads_do_not_wait_gives_way_once_after_each_turn()
+    {
+        var reader = new InlineSockets.Reader(new EndlessBytes(), _time);
+
+        Assert.False(GivesWay(ReadAsync));
+        _time.Advance(ThreadTurn.Longest);
+        Assert.True(GivesWay(ReadAsync));
+        Assert.False(GivesWay(ReadAsync));
+
+        Task ReadAsync() => reader.ReadAsync().AsTask();
+    }
+
+    [Fact]
     public void A_Redis_client_that_takes_each_long_answer_at_once_gives_way_too()
     {
         var pipe = new Pipe(new(pauseWriterThreshold: 0));
@@ -69,6 +82,22 @@ public sealed class ThreadTurnTests
         public Action? Next { get; private set; }
 
         public override void Post(SendOrPostCallback d, object? state) => Next = () => d(state);
+    }
+
+    private sealed class EndlessBytes : PipeReader
+    {
+        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
+            new(new ReadResult(new(new byte[1]), isCanceled: false, isCompleted: false));
+
+        public override bool TryRead(out ReadResult result) => throw new NotSupportedException();
+
+        public override void AdvanceTo(SequencePosition consumed) => throw new NotSupportedException();
+
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => AdvanceTo(consumed);
+
+        public override void CancelPendingRead() => throw new NotSupportedException();
+
+        public override void Complete(Exception? exception = null) => throw new NotSupportedException();
     }
 
     private sealed class Endless : IAsyncStreamReader<WatchRequest>

@@ -371,6 +371,32 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         Assert.Equal([32L, 32, 32, 4], turns);
     }
 
+    [Theory]
+    [InlineData((int)FrameType.Ping, 0, 8, 128)]
+    [InlineData((int)FrameType.Data, 1, 0, 128)]
+    [InlineData((int)FrameType.Settings, 0, 6, 8)]
+    public void Kestrel_gets_a_burst_of_frames_without_calls_in_turns(int type, int stream, int bytes, long perTurn)
+    {
+        var wire = new Wire();
+        var frames = new PooledBytes();
+        for (var i = 0; i <= 2 * perTurn; i++)
+        {
+            Frame.Write(frames, (FrameType)type, FrameOptions.None, stream, new byte[bytes]);
+        }
+
+        wire.Send(frames);
+
+        var turns = new List<long>();
+        while (wire.Bypass.TryRead(out var read))
+        {
+            var preface = turns.Count == 0 ? Frame.PrefaceBytes : 0;
+            turns.Add((read.Buffer.Length - preface) / (Frame.HeaderBytes + bytes));
+            wire.Bypass.AdvanceTo(read.Buffer.End);
+        }
+
+        Assert.Equal([perTurn, perTurn, 1], turns);
+    }
+
     /// <summary>Kestrel closes a connection on which it sees no requests.</summary>
     [Fact]
     public async Task Kestrel_gets_a_call_every_ten_seconds()

@@ -43,6 +43,12 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     /// <summary>The maximum number of calls whose headers have arrived, but not their end.</summary>
     private const int BegunMax = 64;
 
+    /// <summary>
+    /// The connection gives its thread back after so many steps. A limit on its reads is not enough, because one read
+    /// can bring thousands of short frames.
+    /// </summary>
+    private const int StepsPerTurn = 1024;
+
     private const ushort HeaderTableSize = 1;
     private const ushort InitialWindowSize = 4;
     private const int SettingBytes = 6;
@@ -76,6 +82,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
 
     /// <summary>Frames wait for the next turn. Nothing more is read until they are sorted.</summary>
     private bool _isPaused;
+    private int _steps;
 
     public HeldStreams Streams => output.Streams;
 
@@ -181,7 +188,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     {
         if (_isPaused)
         {
-            _isPaused = false;
+            (_isPaused, _steps) = (false, 0);
             Streams.BeginTurn();
         }
 
@@ -208,7 +215,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
                 return bytes.Length;
             }
 
-            if (Streams.IsTurnOver)
+            if (Streams.IsTurnOver || _steps >= StepsPerTurn)
             {
                 _isPaused = true;
                 break;
@@ -236,7 +243,9 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
                 break;
             }
 
-            if (!Keeps(frame, rest[Frame.HeaderBytes..frame.Size]))
+            var isKept = Keeps(frame, rest[Frame.HeaderBytes..frame.Size]);
+            _steps += StepsOf(frame, isKept);
+            if (!isKept)
             {
                 _passed.Add(rest[..frame.Size]);
                 Streams.Received(frame);
@@ -247,6 +256,18 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
 
         return bytes.Length - rest.Length;
     }
+
+    /// <summary>
+    /// The frames of bypassed calls count least, so that hundreds of them can share a batch. Settings count most,
+    /// because Kestrel applies a new window to each open stream.
+    /// </summary>
+    private static int StepsOf(Frame frame, bool isKept) =>
+        frame.Type switch
+        {
+            FrameType.Headers or FrameType.Data when isKept => 1,
+            FrameType.Settings => 128,
+            _ => 8,
+        };
 
     /// <summary>False if Kestrel gets the frame.</summary>
     private bool Keeps(Frame frame, ReadOnlySpan<byte> payload)
