@@ -19,6 +19,9 @@ public sealed class AuthorityRepairTests
     [Fact]
     public void Huffman_text_is_decoded()
     {
+        // RFC 7541, appendix B: the longest printable code, and the one after the code of NUL.
+        Assert.Equal("\\$", HpackHuffman.Decode(Convert.FromHexString("fffe1ff9")));
+
         // RFC 7541, C.4.1 and C.6.1.
         Assert.Equal("www.example.com", HpackHuffman.Decode(Convert.FromHexString("f1e3c2e5f23a6ba0ab90f4ff")));
         Assert.Equal(
@@ -99,6 +102,34 @@ public sealed class AuthorityRepairTests
 
         var (input, expected) = (Stream(wrong), Stream(right));
         Gen.Int[1, 60].Array[1, 30].Sample(cuts => Assert.Equal(expected, Pass(input, cuts)), iter: 300);
+    }
+
+    [Fact]
+    public async Task A_burst_of_header_blocks_is_repaired_in_several_reads_that_do_not_wait()
+    {
+        byte[] wrong = [.. Block(UrlInHuffman, isHuffman: true), .. new byte[9000]];
+        var right = (byte[])wrong.Clone();
+        Assert.True(AuthorityField.Repair(right));
+        var pipe = new Pipe();
+        var reader = new AuthorityRepair(pipe.Reader);
+        byte[] input = [.. Preface(), .. Frame(1, 4, wrong), .. Frame(1, 4, wrong), .. Frame(1, 4, wrong)];
+        await pipe.Writer.WriteAsync(input, TestContext.Current.CancellationToken);
+
+        var reads = new List<byte[]>();
+        while (reader.TryRead(out var read))
+        {
+            reads.Add(read.Buffer.ToArray());
+            reader.AdvanceTo(read.Buffer.End);
+        }
+
+        Assert.Equal(
+            [
+                [.. Preface(), .. Frame(1, 4, right)],
+                Frame(1, 4, right),
+                Frame(1, 4, right),
+            ],
+            reads
+        );
     }
 
     [Fact]

@@ -16,6 +16,14 @@ internal sealed class AuthorityRepair(PipeReader input) : PipeReader
 {
     private const int PriorityBytes = 5;
 
+    /// <summary>
+    /// A read ends after so many bytes of header blocks. They take long to check, and the connection can give its
+    /// thread back only between two reads.
+    /// </summary>
+    private const int BlockBytesPerRead = 8 << 10;
+
+    /// <summary>The last read has left frames for the next one, so that one must not wait for more bytes.</summary>
+    private bool _isCut;
     private bool _hasRepaired;
     private bool _isDone;
 
@@ -60,7 +68,7 @@ internal sealed class AuthorityRepair(PipeReader input) : PipeReader
         }
 
         // A reader that has examined all visible bytes waits for new bytes after those that are held back.
-        var isAllExamined = examined.Equals(_shownEnd);
+        var isAllExamined = !_isCut && examined.Equals(_shownEnd);
         _seen -= _buffer.Slice(0, consumed).Length;
         input.AdvanceTo(consumed, isAllExamined ? _buffer.End : examined);
     }
@@ -90,7 +98,7 @@ internal sealed class AuthorityRepair(PipeReader input) : PipeReader
             return result;
         }
 
-        _buffer = result.Buffer;
+        (_buffer, _isCut) = (result.Buffer, false);
         // The rest at the end of a connection is never a complete frame.
         _seen = result.IsCompleted ? _buffer.Length : Look(_buffer);
         var shown = _buffer.Slice(0, _seen);
@@ -102,9 +110,15 @@ internal sealed class AuthorityRepair(PipeReader input) : PipeReader
     private long Look(ReadOnlySequence<byte> buffer)
     {
         Span<byte> header = stackalloc byte[Frame.HeaderBytes];
-        var position = _seen;
+        var (position, blockBytes) = (_seen, 0);
         while (!_isDone && position < buffer.Length)
         {
+            if (blockBytes >= BlockBytesPerRead)
+            {
+                _isCut = true;
+                return position;
+            }
+
             var here = Math.Min(_skip, buffer.Length - position);
             position += here;
             _skip -= here;
@@ -132,6 +146,7 @@ internal sealed class AuthorityRepair(PipeReader input) : PipeReader
 
             OnHeaders(buffer.Slice(position + Frame.HeaderBytes, length), flags);
             position += Frame.HeaderBytes + length;
+            blockBytes += Frame.HeaderBytes + length;
         }
 
         return _isDone ? buffer.Length : position;

@@ -23,7 +23,8 @@ internal static class HpackHuffman
     /// <summary>The shortest length that other characters have too, and the number of these characters.</summary>
     private const int NulLength = 13;
 
-    private static readonly Dictionary<(int Length, int Code), char> Characters = Build();
+    /// <summary>The characters of each length have consecutive codes. So no bit needs a search.</summary>
+    private static readonly (int FirstCode, string Characters)[] OfLength = Build();
 
     /// <exception cref="InvalidDataException">A character is not printable ASCII.</exception>
     public static string Decode(ReadOnlySpan<byte> data)
@@ -35,15 +36,16 @@ internal static class HpackHuffman
             for (var bit = 7; bit >= 0; bit--)
             {
                 code = (code << 1) | ((octet >> bit) & 1);
-                length++;
-                if (Characters.TryGetValue((length, code), out var character))
-                {
-                    text.Append(character);
-                    (code, length) = (0, 0);
-                }
-                else if (length > LongestPrintable)
+                if (++length > LongestPrintable)
                 {
                     throw new InvalidDataException("A header has characters that are not printable.");
+                }
+
+                var (first, characters) = OfLength[length];
+                if (code >= first && code - first < characters.Length)
+                {
+                    text.Append(characters[code - first]);
+                    (code, length) = (0, 0);
                 }
             }
         }
@@ -52,9 +54,9 @@ internal static class HpackHuffman
         return text.ToString();
     }
 
-    private static Dictionary<(int Length, int Code), char> Build()
+    private static (int FirstCode, string Characters)[] Build()
     {
-        var characters = new Dictionary<(int Length, int Code), char>();
+        var ofLength = new (int, string)[LongestPrintable + 1];
         var code = 0;
         // Control characters and bytes above 127 have long codes too, and their order is not needed here. The only
         // printable character among them is '\' with 19 bits, and it is the first of its length.
@@ -62,16 +64,20 @@ internal static class HpackHuffman
         {
             code <<= 1;
             code += length == NulLength ? 1 : 0;
+            var characters = new StringBuilder();
             for (var i = 0; i < Lengths.Length; i++)
             {
                 var digit = Lengths[i];
                 if (length == (digit <= '9' ? digit - '0' : digit - 'a' + 10))
                 {
-                    characters.Add((length, code++), (char)(FirstCharacter + i));
+                    characters.Append((char)(FirstCharacter + i));
                 }
             }
+
+            ofLength[length] = (code, characters.ToString());
+            code += characters.Length;
         }
 
-        return characters;
+        return ofLength;
     }
 }
