@@ -13,23 +13,35 @@ namespace Concord.Node;
 /// then.</param>
 internal sealed class LateResults(int ticksKept)
 {
-    /// <summary>
-    /// The most results that are kept. This is more than the entries in flight when the leader changes. A result can be
-    /// as large as the key space, so the results of a long log must not add up.
-    /// </summary>
+    /// <summary>The most results. This is more than the entries in flight when the leader changes.</summary>
     private const int CountMax = 4096;
 
+    /// <summary>
+    /// The most memory for several results. A short command can list the whole key space, and a member that catches up
+    /// applies thousands of commands of an earlier leader.
+    /// </summary>
+    private const long BytesMax = 8 << 20;
+
+    /// <summary>The memory of an operation's result without its keys.</summary>
+    private const int OperationBytes = 128;
+
+    /// <summary>The memory of a place in a list, which may be half empty.</summary>
+    private const int ItemBytes = 16;
+
     private readonly Dictionary<LogIndex, (Term Term, CommandResult Result)> _results = [];
+    private long _bytes;
     private int _ticksLeft;
 
     public void Add(in LogEntry entry, CommandResult result)
     {
-        if (_results.Count >= CountMax)
+        var bytes = SizeOf(result.Result);
+        if (_results.Count >= CountMax || _bytes + bytes > BytesMax)
         {
-            _results.Clear();
+            Clear();
         }
 
         _results[entry.Index] = (entry.Term, result);
+        _bytes += bytes;
         _ticksLeft = ticksKept;
     }
 
@@ -41,9 +53,29 @@ internal sealed class LateResults(int ticksKept)
 
     public void Tick()
     {
-        if (_results.Count > 0 && --_ticksLeft <= 0)
+        if (_ticksLeft > 0 && --_ticksLeft == 0)
         {
-            _results.Clear();
+            Clear();
         }
+    }
+
+    private static long SizeOf(OperationResult? result) =>
+        OperationBytes
+        + result switch
+        {
+            RangeResult range => range.Items.Sum(SizeOf),
+            DeleteResult delete => delete.Previous.Sum(SizeOf),
+            PutResult { Previous: { } previous } => SizeOf(previous),
+            TransactionResult transaction => transaction.Results.Sum(SizeOf),
+            _ => 0,
+        };
+
+    /// <summary>Key and value count too, because a result keeps them after a compaction.</summary>
+    private static long SizeOf(KeyVersion item) => ItemBytes + item.KeySpan.Length + item.ValueSpan.Length;
+
+    private void Clear()
+    {
+        _results.Clear();
+        _bytes = 0;
     }
 }

@@ -44,6 +44,36 @@ public sealed class SnapshotAndLimitTests
     }
 
     [Fact]
+    public void A_new_entry_does_not_keep_the_bytes_of_a_repeated_message()
+    {
+        var core = Of(3).BecomeFollower(1, 2);
+        core.Receive(core.Append(2, 1, 0, 0, 0, Entry(1, 1)));
+
+        var message = "xy"u8.ToArray().AsMemory();
+        core.Receive(
+            core.Append(
+                2,
+                1,
+                0,
+                0,
+                0,
+                Entry(1, 1) with
+                {
+                    Data = message[..1],
+                },
+                Entry(2, 1) with
+                {
+                    Data = message[1..],
+                }
+            )
+        );
+
+        var kept = core.Core.EntryAt(new LogIndex(2)).Data;
+        Assert.Equal("y"u8, kept.Span);
+        Assert.False(kept.Span.Overlaps(message.Span));
+    }
+
+    [Fact]
     public void A_snapshot_is_loaded_only_when_it_is_durable()
     {
         var core = Of(3).BecomeFollower(3, 2).Core;
