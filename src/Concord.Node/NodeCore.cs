@@ -200,6 +200,12 @@ public sealed class NodeCore
     public int CommandBytesMax { get; set; } = int.MaxValue;
 
     /// <summary>
+    /// Returns false for a command whose caller has given up. Its result is dropped at once. After a disk has hung,
+    /// thousands of such commands are applied in one step, and each may list the whole key space.
+    /// </summary>
+    public Func<RequestToken, bool> WantsResult { get; set; } = static _ => true;
+
+    /// <summary>
     /// Appends a command to the log. The answer comes when the command is applied, or at once if it is refused.
     /// </summary>
     /// <param name="command">The encoded command. It is not copied, so it must not change.</param>
@@ -496,11 +502,11 @@ public sealed class NodeCore
             if (entry.Kind == EntryKind.Command)
             {
                 var result = Apply(entry, effects);
-                if (token is { } waiting)
+                if (token is { } waiting && WantsResult(waiting))
                 {
                     effects.Commands.Add(new(waiting, RequestOutcome.Done, result));
                 }
-                else if (entry.Term < _raft.Term && PositionOf(entry).CompareTo(_recovered) > 0)
+                else if (token is null && entry.Term < _raft.Term && PositionOf(entry).CompareTo(_recovered) > 0)
                 {
                     _late.Add(entry, result);
                 }

@@ -109,6 +109,7 @@ internal sealed class ReplicaLoop
         _network = parts.Network;
         _events = events;
         _calls = new(shared, options);
+        node.WantsResult = token => _calls.Find(token.Value) is not null;
         _leader = new(node, _calls, parts.Network, options.ElectionTicks, options.PendingBytesMax);
         if (parts.Network is { } network)
         {

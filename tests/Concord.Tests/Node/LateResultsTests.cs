@@ -48,6 +48,21 @@ public sealed class LateResultsTests
         Assert.False(_late.TryTake(new(2), Earlier, out _));
     }
 
+    [Fact]
+    public void The_result_for_a_caller_that_has_given_up_is_dropped()
+    {
+        var group = new NodeGroup(1);
+        group.Elect(1);
+        group.Propose(1, NodeDriver.Put("a", "1"));
+        var wanted = group.Propose(1, NodeDriver.Put("b", "2"));
+        group[1].WantsResult = token => token == wanted;
+
+        group.Settle();
+
+        Assert.Equal(wanted, Assert.Single(group.MemberOf(1).Commands).Token);
+        Assert.Equal(3, group[1].View.Revision);
+    }
+
     private void Add(int count, OperationResult result)
     {
         for (var i = 1; i <= count; i++)
