@@ -45,5 +45,8 @@ internal sealed record AgentOptions
     /// <summary>Hosts that an HTTP check may be redirected to.</summary>
     public IReadOnlyList<string> CheckRedirectHosts { get; init; } = [];
 
+    /// <summary>The memory that the open calls of all processes may take.</summary>
+    public long CallBytesMax { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2;
+
     public LogLevel LogLevel { get; init; } = LogLevel.Information;
 }

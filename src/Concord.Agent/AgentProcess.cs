@@ -109,6 +109,7 @@ internal sealed class AgentProcess : IAsyncDisposable
             // Creates the data directory, which other parts use too, and fails early if it cannot.
             _ = app.Services.GetRequiredService<AnswerStore>();
             ServerCalls.Refuse(app);
+            app.Use(new CallRoom(options.CallBytesMax).ServeAsync);
             app.MapGrpcService<AgentRegistryService>();
             app.MapGrpcService<AgentConfigsService>();
             app.MapGrpcHealthChecksService();

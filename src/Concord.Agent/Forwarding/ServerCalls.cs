@@ -30,18 +30,16 @@ internal static class ServerCalls
             static (http, next) =>
                 Array.Exists(Served, service => http.Request.Path.Value!.StartsWith(service, StringComparison.Ordinal))
                     ? next(http)
-                    : AnswerAsync(http.Response)
+                    : AnswerAsync(http.Response, StatusCode.Unimplemented, Refusal)
         );
 
     /// <summary>A "trailers-only" answer of gRPC.</summary>
-    private static Task AnswerAsync(HttpResponse response)
+    public static Task AnswerAsync(HttpResponse response, StatusCode status, ErrorDetail refusal)
     {
         response.ContentType = "application/grpc";
-        response.Headers["grpc-status"] = ((int)StatusCode.Unimplemented).ToString(
-            System.Globalization.CultureInfo.InvariantCulture
-        );
-        response.Headers["grpc-message"] = $"{Refusal.Message} {Refusal.Remedy}";
-        response.Headers[ConcordHeaders.Error] = Convert.ToBase64String(Refusal.ToByteArray());
+        response.Headers["grpc-status"] = ((int)status).ToString(System.Globalization.CultureInfo.InvariantCulture);
+        response.Headers["grpc-message"] = $"{refusal.Message} {refusal.Remedy}";
+        response.Headers[ConcordHeaders.Error] = Convert.ToBase64String(refusal.ToByteArray());
         return response.CompleteAsync();
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using Concord.Agent;
+using Concord.Agent.Forwarding;
 using Concord.Client;
 using Concord.Client.Connection;
 using Concord.Server.Configs;
@@ -75,6 +76,59 @@ public sealed class ServerCallsTests
         folder.Delete(recursive: true);
     }
 
+    [Fact]
+    public async Task A_process_with_too_many_watches_is_refused_and_leaves_room_for_others()
+    {
+        var folder = Directory.CreateTempSubdirectory("concord-agent-");
+        await using var server = await AuthServer.StartAsync();
+        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 4 * CallRoom.CallBytes))
+        {
+            using var greedy = GrpcChannel.ForAddress($"http://{agent.Address}");
+            using var other = GrpcChannel.ForAddress($"http://{agent.Address}");
+            using var first = Watch(greedy, "orders");
+            Assert.True(await first.ResponseStream.MoveNext(Stop));
+            using var second = Watch(greedy, "orders");
+            Assert.True(await second.ResponseStream.MoveNext(Stop));
+
+            using var third = Watch(greedy, "orders");
+            var error = await Assert.ThrowsAsync<RpcException>(() => third.ResponseStream.MoveNext(Stop));
+            Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+
+            using var ofOther = Watch(other, "orders");
+            Assert.True(await ofOther.ResponseStream.MoveNext(Stop));
+        }
+
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task A_long_request_counts_until_its_call_ends()
+    {
+        var room = new CallRoom(4 * CallRoom.CallBytes);
+        const int Longest = 2 * CallRoom.CallBytes / CallRoom.RequestCopies;
+
+        await ReadAsync(Longest);
+        await Assert.ThrowsAsync<RpcException>(() => ReadAsync(Longest + 1));
+        await ReadAsync(Longest);
+
+        async Task ReadAsync(int bytes)
+        {
+            var http = new Microsoft.AspNetCore.Http.DefaultHttpContext();
+            (http.Connection.Id, http.Request.Body) = ("one", new MemoryStream(new byte[bytes]));
+            await room.ServeAsync(http, async call => await call.Request.BodyReader.ReadAtLeastAsync(bytes, Stop));
+            Assert.False(http.Response.Headers.ContainsKey("grpc-status"));
+        }
+    }
+
+    private static AsyncServerStreamingCall<Concord.Protocol.V1.WatchServicesResponse> Watch(
+        GrpcChannel channel,
+        string service
+    ) =>
+        new Concord.Protocol.V1.Registry.RegistryClient(channel).Watch(
+            new() { Filter = new() { Service = service } },
+            cancellationToken: Stop
+        );
+
     private static async Task<string> RefusalOfMissingViewAsync(GrpcChannel channel)
     {
         using var call = new Concord.Protocol.V1.Configs.ConfigsClient(channel).Watch(cancellationToken: Stop);
@@ -97,7 +151,11 @@ public sealed class ServerCallsTests
         }
     }
 
-    private static Task<AgentProcess> StartAgentAsync(AuthServer server, DirectoryInfo folder) =>
+    private static Task<AgentProcess> StartAgentAsync(
+        AuthServer server,
+        DirectoryInfo folder,
+        long callBytesMax = 1 << 30
+    ) =>
         AgentProcess.StartAsync(
             new()
             {
@@ -106,6 +164,7 @@ public sealed class ServerCallsTests
                 Listen = new(IPAddress.Loopback, 0),
                 GossipListen = new(IPAddress.Loopback, 0),
                 DataDir = folder.FullName,
+                CallBytesMax = callBytesMax,
             },
             NullLoggerFactory.Instance,
             Stop
