@@ -149,11 +149,11 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
     public void The_head_of_a_long_queue_is_found_without_a_list()
     {
         var store = server.Services.GetRequiredService<EtcdStore>();
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var head = LeaseQueue.Head(new LeaseQueue(store, "many"u8.ToArray()).Range);
 
-        var found = store.Range(store.View, LeaseQueue.Head(new LeaseQueue(store, "many"u8.ToArray()).Range));
+        var found = store.Range(store.View, head);
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, LongReads.FewKeys);
+        Assert.InRange(Allocations.Of(() => store.Range(store.View, head)), 0, LongReads.FewKeys);
         Assert.Equal(
             ("many/0", true),
             (System.Text.Encoding.UTF8.GetString(Assert.Single(found.Items).KeySpan), found.More)

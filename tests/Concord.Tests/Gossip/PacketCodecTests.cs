@@ -175,9 +175,8 @@ public sealed class PacketCodecTests
     {
         byte[] bytes = WithChecksum(content);
         List<GossipMessage> messages = [];
-        long before = GC.GetAllocatedBytesForCurrentThread();
         var refusal = PacketCodec.Decode(bytes, Cluster, PacketCodec.DatagramBytesMax, messages);
-        long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+        long allocated = Allocations.Of(() => PacketCodec.Decode(bytes, Cluster, PacketCodec.DatagramBytesMax, []));
 
         // Two bytes of an ack become an object of 24 bytes and a place in a list that doubles its size.
         Assert.True(allocated <= 2_000 + (40 * bytes.Length), $"{allocated} bytes for {bytes.Length}");

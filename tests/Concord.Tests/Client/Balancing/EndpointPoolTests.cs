@@ -784,9 +784,8 @@ public sealed class EndpointPoolTests : IDisposable
             );
             pool.Update(Fleet.View(Fleet.Instances(10).Select((one, i) => one with { Zone = i < 3 ? "a" : "b" })));
             Run(1000);
-            var before = GC.GetAllocatedBytesForCurrentThread();
-            Run(1000);
-            Assert.True(GC.GetAllocatedBytesForCurrentThread() - before < 1000, name);
+            var bytes = Allocations.Of(() => Run(1000));
+            Assert.True(bytes < 1000, $"{name} allocated {bytes} bytes");
 
             void Run(int picks)
             {
