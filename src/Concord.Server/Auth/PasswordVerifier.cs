@@ -75,8 +75,10 @@ internal sealed class PasswordVerifier(int cost, TimeProvider time) : IDisposabl
             return true;
         }
 
-        // Many callers with the same password wait for one check.
-        var check = _running.GetOrAdd(digest, _ => new(() => CheckAsync(name, hash, password, address)));
+        // Many callers with the same password wait for one check. That check may have ended since the look above.
+        var check = _running.GetOrAdd(digest, key =>
+            new(() => _good.TryGet(key, out _) ? Task.FromResult(true) : CheckAsync(name, hash, password, address))
+        );
         try
         {
             var isGood = await check.Value.ConfigureAwait(false);
