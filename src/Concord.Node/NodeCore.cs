@@ -24,6 +24,12 @@ public sealed class NodeCore
     /// </summary>
     internal const int WaitingReadsMax = 20_000;
 
+    /// <summary>
+    /// A step ends after this many views from before compactions. A view keeps its own copy of each changed part of the
+    /// tree, and the quota does not count these copies. A long log can have thousands of compactions.
+    /// </summary>
+    internal const int ViewsPerStep = 4;
+
     private readonly NodeOptions _options;
     private readonly RaftCore _raft;
     private readonly PendingCommands _pending;
@@ -38,7 +44,9 @@ public sealed class NodeCore
     private readonly Func<IReadOnlySet<LeaseId>> _revokedUnderWay;
     private NodeEffects _next = new();
     private NodeEffects _taken = new();
-    private ReadOnlyMemory<LogEntry> _afterInstall;
+
+    /// <summary>Entries that Raft has handed out and that the next step applies.</summary>
+    private ReadOnlyMemory<LogEntry> _rest;
 
     /// <summary>
     /// The term of the entry at <see cref="AppliedIndex"/>. The log may no longer have that entry while a snapshot is
@@ -402,7 +410,7 @@ public sealed class NodeCore
         (_next, _taken) = (_taken, _next);
         _next.Clear();
 
-        var step = _raft.TakeEffects(_wait.ApplyBytesMax);
+        var step = _raft.TakeEffects(_rest.IsEmpty ? _wait.ApplyBytesMax : 0);
         effects.SendNow.AddRange(step.SendNow);
         if (step.Write is { } write)
         {
@@ -419,14 +427,16 @@ public sealed class NodeCore
         effects.Install = step.Install;
         if (step.Install is null)
         {
-            Apply(_afterInstall.Span, effects);
-            _afterInstall = default;
-            Apply(step.Apply.Span, effects);
+            var entries = _rest.IsEmpty ? step.Apply : _rest;
+            var applied = Apply(entries.Span, effects);
+
+            // Even an empty slice would keep the array of the log.
+            _rest = applied < entries.Length ? entries[applied..] : default;
         }
         else
         {
             // These entries follow the snapshot. They are applied when the host has loaded its state.
-            _afterInstall = step.Apply;
+            _rest = step.Apply;
         }
 
         AnswerSuperseded(effects);
@@ -489,13 +499,15 @@ public sealed class NodeCore
     /// <inheritdoc cref="StateMachine.Trim"/>
     public bool Trim(int versionsMax) => _state.Trim(versionsMax, _next);
 
-    private void Apply(ReadOnlySpan<LogEntry> entries, NodeEffects effects)
+    /// <summary>Returns how many of the entries were applied.</summary>
+    private int Apply(ReadOnlySpan<LogEntry> entries, NodeEffects effects)
     {
         if (entries.IsEmpty)
         {
-            return;
+            return 0;
         }
 
+        var count = 0;
         foreach (ref readonly var entry in entries)
         {
             var token = _pending.Take(entry);
@@ -525,11 +537,17 @@ public sealed class NodeCore
 
             Snapshots.Count(entry);
             _isStateComplete |= !IsLeading && _raft.Role == RaftRole.Leader && entry.Term == _raft.Term;
+            count++;
+            if (effects.Views.Count >= ViewsPerStep)
+            {
+                break;
+            }
         }
 
-        effects.AppliedEntries += entries.Length;
-        _appliedTerm = entries[^1].Term;
-        _raft.Applied(entries[^1].Index);
+        effects.AppliedEntries += count;
+        _appliedTerm = entries[count - 1].Term;
+        _raft.Applied(entries[count - 1].Index);
+        return count;
     }
 
     /// <summary>A later position is greater, because terms never decrease along the log.</summary>

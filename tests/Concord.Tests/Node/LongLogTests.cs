@@ -33,6 +33,34 @@ public sealed class LongLogTests
     }
 
     [Fact]
+    public void The_views_from_before_compactions_do_not_add_up()
+    {
+        var driver = NodeDriver.Leading();
+        for (var i = 0; i < 100; i++)
+        {
+            driver.Propose(NodeDriver.Put("k", "v"));
+            driver.Propose(new CompactCommand(i + 2));
+        }
+
+        driver.Take();
+        driver.Flush();
+
+        List<(long Revision, long Compacted)> views = [];
+        var answers = 0;
+        for (var effects = driver.Core.TakeEffects(); !effects.IsEmpty; effects = driver.Core.TakeEffects())
+        {
+            Assert.InRange(effects.Views.Count, 0, NodeCore.ViewsPerStep + 1);
+            views.AddRange(effects.Views.Select(static view => (view.Revision, view.CompactedRevision)));
+            answers += effects.Commands.Count(static answer => answer.Result?.Error == StoreError.None);
+        }
+
+        // Watchers still get each change from a view that has it.
+        Assert.Equal(100, views.Count(static view => view.Compacted < view.Revision));
+        Assert.Equal((101, 101), views[^1]);
+        Assert.Equal(200, answers);
+    }
+
+    [Fact]
     public void A_state_above_the_quota_keeps_its_history_for_watchers_after_a_compaction()
     {
         Put(1000);
