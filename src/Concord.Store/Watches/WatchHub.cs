@@ -47,6 +47,9 @@ public sealed class WatchHub : IDisposable
     /// </summary>
     private const int KeptChangesMax = 4096;
 
+    /// <summary>A copy of so many bytes of users and roles counts as one change.</summary>
+    private const int AuthBytesPerChange = 2048;
+
     private readonly Lock _lock = new();
     private readonly WatchGroups _groups = new();
     private readonly HashSet<WatchStream> _streams = [];
@@ -433,10 +436,21 @@ public sealed class WatchHub : IDisposable
     /// False if the hub is too far behind. The watches then learn that their next events were compacted. Requires the
     /// inbox's lock.
     /// </summary>
-    private bool MayKeep(KeySpaceView view) =>
-        _beforeCompaction.Count < FewViews
-        || _beforeCompaction.Count + view.CountChanges(_beforeCompaction.Peek().Revision + 1, view.Revision + 1)
-            < KeptChangesMax;
+    private bool MayKeep(KeySpaceView view)
+    {
+        var views = _beforeCompaction.Count;
+        if (views < FewViews)
+        {
+            return true;
+        }
+
+        // One change of a role copies its permissions and all its users.
+        var oldest = _beforeCompaction.Peek();
+        var authCopies = Math.Clamp(view.Auth.Changes - oldest.Auth.Changes, 0, views);
+        var authBytes = authCopies * Math.Max(view.Auth.SizeBytes, oldest.Auth.SizeBytes);
+        var changes = view.CountChanges(oldest.Revision + 1, view.Revision + 1);
+        return views + changes + (authBytes / AuthBytesPerChange) < KeptChangesMax;
+    }
 
     private KeySpaceView CountWatch()
     {

@@ -1,4 +1,5 @@
 using Concord.Mvcc;
+using Concord.Mvcc.Auth;
 using Concord.Store;
 using Microsoft.Extensions.Time.Testing;
 
@@ -72,6 +73,35 @@ public sealed class WatchHubLagTests : IDisposable
         Assert.Equal(_space.View.Revision, Assert.IsType<WatchNotice.Canceled>(notices[^1]).CompactedRevision);
         var revisions = notices.OfType<WatchNotice.Events>().Select(static one => (int)one.Revision).ToList();
         Assert.Equal(Enumerable.Range(2, revisions.Count), revisions);
+    }
+
+    [Theory]
+    [InlineData(1, 101, 101)]
+    [InlineData(1000, 5, 30)]
+    public void The_copies_of_a_role_count_for_the_views_that_the_hub_keeps(int permissions, int least, int most)
+    {
+        Apply(new AuthCommand(new AddRole("r")));
+        for (var i = 0; i < permissions; i++)
+        {
+            Grant(i);
+        }
+
+        _stream.Create(new(KeyRange.All));
+        for (var i = 0; i < 100; i++)
+        {
+            Grant(0);
+            PutAndCompact(times: 1);
+        }
+
+        var views = 0;
+        for (; _hub.Step(); views++) { }
+
+        Assert.InRange(views, least, most);
+
+        void Grant(int key) =>
+            Apply(
+                new AuthCommand(new GrantPermission("r", new(Access.Read, KeyRange.Prefix(BitConverter.GetBytes(key)))))
+            );
     }
 
     private void PutAndCompact(int times)
