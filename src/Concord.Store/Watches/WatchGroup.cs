@@ -38,12 +38,14 @@ internal sealed class WatchGroup(WatchFilter filter)
     private readonly List<WatchShare> _shares = [];
     private readonly Dictionary<WatchStream, WatchShare> _shareOf = [];
     private List<KeyVersion>? _changes;
-    private bool _hasDropped;
 
     public WatchFilter Filter { get; } = filter;
 
     /// <summary>The watches of the group. Those of one stream are together.</summary>
     public IReadOnlyList<WatchShare> Shares => _shares;
+
+    /// <summary>There was no room for its changes of the revision that is being delivered.</summary>
+    public bool HasDropped { get; private set; }
 
     public void Add(Watch watch)
     {
@@ -79,11 +81,6 @@ internal sealed class WatchGroup(WatchFilter filter)
     /// <param name="room">How many more changes all groups may collect. Without room, this group drops its own.</param>
     public bool Collect(KeyVersion change, ref long room)
     {
-        if (_hasDropped)
-        {
-            return false;
-        }
-
         var isFirst = _changes is null;
         if (room > 0)
         {
@@ -93,7 +90,7 @@ internal sealed class WatchGroup(WatchFilter filter)
         else
         {
             room += _changes?.Count ?? 0;
-            (_changes, _hasDropped) = (null, true);
+            (_changes, HasDropped) = (null, true);
         }
 
         return isFirst;
@@ -103,7 +100,7 @@ internal sealed class WatchGroup(WatchFilter filter)
     public List<KeyVersion>? TakeChanges()
     {
         var changes = _changes;
-        (_changes, _hasDropped) = (null, false);
+        (_changes, HasDropped) = (null, false);
         return changes;
     }
 }

@@ -106,6 +106,12 @@ internal sealed class WatchGroups
             {
                 _collected.Add(group);
             }
+
+            if (group.HasDropped)
+            {
+                // Otherwise each further key of a large deletion would find thousands of such groups again.
+                IndexOf(group.Filter)!.Remove(group.Filter.Range, group);
+            }
         }
     }
 
@@ -117,6 +123,11 @@ internal sealed class WatchGroups
     {
         foreach (var group in _collected)
         {
+            if (group.HasDropped)
+            {
+                IndexOf(group.Filter)!.Add(group.Filter.Range, group);
+            }
+
             yield return (group, group.TakeChanges());
         }
 

@@ -104,6 +104,22 @@ public sealed class WatchHubLagTests : IDisposable
             );
     }
 
+    [Fact]
+    public void A_group_without_room_is_no_work_for_the_rest_of_a_revision()
+    {
+        Put();
+        var change = _space.View.Get("a"u8)!;
+        var groups = new WatchGroups();
+        groups.Join(new(_stream, 1, new(KeyRange.All), next: 2), position: 1);
+
+        var room = 0L;
+        groups.Collect(change, ref room);
+        Assert.False(groups.WantAny([change]));
+
+        Assert.Null(Assert.Single(groups.TakeCollected().ToList()).Changes);
+        Assert.True(groups.WantAny([change]));
+    }
+
     private void PutAndCompact(int times)
     {
         for (var i = 0; i < times; i++)
