@@ -48,5 +48,8 @@ internal sealed record AgentOptions
     /// <summary>The memory that the open calls of all processes may take.</summary>
     public long CallBytesMax { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2;
 
+    /// <summary>The connections that all processes may have together.</summary>
+    public long ConnectionsMax { get; init; } = ConnectionShare.OfProcess();
+
     public LogLevel LogLevel { get; init; } = LogLevel.Information;
 }

@@ -25,7 +25,7 @@ internal sealed class AgentProcess : IAsyncDisposable
     /// Larger than the limit of any server, because the agent does not know their limits. Without a limit, one endless
     /// message could make the agent unavailable for all processes of the host.
     /// </summary>
-    private const int MessageBytesMax = 64 << 20;
+    internal const int MessageBytesMax = 64 << 20;
 
     private readonly WebApplication _app;
 
@@ -67,15 +67,18 @@ internal sealed class AgentProcess : IAsyncDisposable
             services.AddSingleton(provider => new AgentLog(
                 provider.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Agent")
             ));
-            services.AddSingleton(_ => new ConcordClient(
+            services.AddSingleton<LongAnswers>();
+            services.AddSingleton(provider => new ConcordClient(
                 new ConcordClientOptions
                 {
                     Endpoints = options.Endpoints,
                     Credentials = options.Credentials,
                     Tls = options.Tls,
                     LoggerFactory = logging,
+                    WrapHandler = provider.GetRequiredService<LongAnswers>().Wrap,
                 }
             ));
+            services.AddSingleton<CountedAnswers>();
             services.AddSingleton<Upstream>();
             services.AddSingleton<AnswerStore>();
             services.AddSingleton<SharedWatches>();
@@ -92,7 +95,15 @@ internal sealed class AgentProcess : IAsyncDisposable
             {
                 grpc.MaxReceiveMessageSize = MessageBytesMax;
                 grpc.MaxSendMessageSize = null;
+                grpc.Interceptors.Add<CountedAnswers>();
             });
+
+            // The library adds its providers only after the options above.
+            services.PostConfigure<Grpc.AspNetCore.Server.GrpcServiceOptions>(static grpc =>
+                grpc.CompressionProviders = [
+                    .. grpc.CompressionProviders.Select(static one => new CountedCompression(one)),
+                ]
+            );
             services
                 .AddGrpcHealthChecks()
                 .AddCheck("", static () => Microsoft.Extensions.Diagnostics.HealthChecks.HealthCheckResult.Healthy());
@@ -101,15 +112,16 @@ internal sealed class AgentProcess : IAsyncDisposable
                 .ConfigureKestrel(kestrel =>
                 {
                     kestrel.AddServerHeader = false;
-                    kestrel.Limits.Http2.MaxStreamsPerConnection = int.MaxValue;
+                    kestrel.Limits.MaxConcurrentConnections = options.ConnectionsMax;
+                    kestrel.Limits.Http2.MaxStreamsPerConnection = CallRoom.StreamsMax(options.CallBytesMax);
                     kestrel.Listen(options.Listen, static listen => listen.Protocols = HttpProtocols.Http2);
                 });
             var app = builder.Build();
 
             // Creates the data directory, which other parts use too, and fails early if it cannot.
             _ = app.Services.GetRequiredService<AnswerStore>();
-            ServerCalls.Refuse(app);
             app.Use(new CallRoom(options.CallBytesMax).ServeAsync);
+            ServerCalls.Refuse(app);
             app.MapGrpcService<AgentRegistryService>();
             app.MapGrpcService<AgentConfigsService>();
             app.MapGrpcHealthChecksService();

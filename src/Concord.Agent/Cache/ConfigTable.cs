@@ -14,6 +14,9 @@ internal sealed class ConfigTable
     private readonly Dictionary<int, ViewId> _views = [];
     private readonly Dictionary<int, EffectiveConfiguration> _contents = [];
 
+    /// <summary>The memory of each content.</summary>
+    private readonly Dictionary<int, long> _bytes = [];
+
     /// <summary>The era of the answer store in which each view was stored.</summary>
     private readonly Dictionary<int, int> _eras = [];
 
@@ -22,6 +25,14 @@ internal sealed class ConfigTable
     /// sent the same number again before the refusal came.
     /// </summary>
     private readonly HashSet<int> _refused = [];
+
+    /// <summary>An estimate of the memory of all views.</summary>
+    public long Bytes =>
+        _bytes.Values.Sum()
+        + _views.Values.Sum(static view => ParsedSize.Of(view, view.Names.Count + view.Labels.Count));
+
+    public static long BytesOf(EffectiveConfiguration content) =>
+        ParsedSize.Of(content, content.Settings.Count + content.Problems.Count);
 
     /// <summary>Notes a request of the process.</summary>
     public void Asked(WatchConfigRequest request)
@@ -57,7 +68,7 @@ internal sealed class ConfigTable
     {
         if (_views.ContainsKey(subscription))
         {
-            (_contents[subscription], _eras[subscription]) = (content, era);
+            Set(subscription, content, era);
         }
     }
 
@@ -72,6 +83,7 @@ internal sealed class ConfigTable
 
         _refused.Add(subscription);
         _contents.Remove(subscription);
+        _bytes.Remove(subscription);
         return view;
     }
 
@@ -108,14 +120,18 @@ internal sealed class ConfigTable
             return null;
         }
 
-        (_contents[response.Subscription], _eras[response.Subscription]) = (content, era);
+        Set(response.Subscription, content, era);
         return (view, content);
     }
+
+    private void Set(int subscription, EffectiveConfiguration content, int era) =>
+        (_contents[subscription], _bytes[subscription], _eras[subscription]) = (content, BytesOf(content), era);
 
     private void Remove(int subscription)
     {
         _views.Remove(subscription);
         _contents.Remove(subscription);
+        _bytes.Remove(subscription);
         _eras.Remove(subscription);
         _refused.Remove(subscription);
     }

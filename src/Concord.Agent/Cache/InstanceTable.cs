@@ -5,6 +5,9 @@ namespace Concord.Agent.Cache;
 /// <summary>A view of instances, built from the messages of a watch. Not thread-safe.</summary>
 internal sealed class InstanceTable
 {
+    /// <summary>An instance has this many objects even without endpoints, tags and metadata.</summary>
+    private const int InstanceParts = 8;
+
     private readonly SortedDictionary<(string Service, string Id), ServiceInstance> _instances = new(
         Comparer<(string Service, string Id)>.Create(
             static (one, other) =>
@@ -18,6 +21,9 @@ internal sealed class InstanceTable
 
     public int Count => _instances.Count;
 
+    /// <summary>An estimate of the memory of the instances.</summary>
+    public long Bytes { get; private set; }
+
     public long Revision { get; private set; }
 
     /// <summary>
@@ -29,9 +35,10 @@ internal sealed class InstanceTable
     {
         _instances.Clear();
         _services.Clear();
+        Bytes = 0;
         foreach (var one in full.Instances)
         {
-            _instances[(one.Service, one.Id)] = one;
+            Put(one);
         }
 
         foreach (var one in full.Services)
@@ -46,12 +53,12 @@ internal sealed class InstanceTable
     {
         foreach (var one in delta.Removed)
         {
-            _instances.Remove((one.Service, one.Id));
+            Remove(one.Service, one.Id);
         }
 
         foreach (var one in delta.Set)
         {
-            _instances[(one.Service, one.Id)] = one;
+            Put(one);
         }
 
         foreach (var one in delta.Services)
@@ -77,4 +84,25 @@ internal sealed class InstanceTable
             Revision = Revision,
             View = View,
         };
+
+    private static long BytesOf(ServiceInstance instance) =>
+        ParsedSize.Of(
+            instance,
+            InstanceParts + instance.Endpoints.Count + instance.Tags.Count + instance.Metadata.Count
+        );
+
+    private void Put(ServiceInstance instance)
+    {
+        Remove(instance.Service, instance.Id);
+        _instances[(instance.Service, instance.Id)] = instance;
+        Bytes += BytesOf(instance);
+    }
+
+    private void Remove(string service, string id)
+    {
+        if (_instances.Remove((service, id), out var old))
+        {
+            Bytes -= BytesOf(old);
+        }
+    }
 }

@@ -151,7 +151,7 @@ internal sealed class AgentConfigsService(
             if (await AreThereAsync(ending.Token))
             {
                 await upstream.LeaveSilentServerAsync(ending.Token);
-                await PassAsync(requestStream, responseStream, ending.Token);
+                await PassAsync(requestStream, responseStream, CallRoom.Of(context), ending.Token);
             }
             else
             {
@@ -177,6 +177,7 @@ internal sealed class AgentConfigsService(
     private async Task PassAsync(
         IAsyncStreamReader<WatchConfigRequest> requests,
         IServerStreamWriter<WatchConfigResponse> responses,
+        CallRoom.Call room,
         CancellationToken stop
     )
     {
@@ -198,7 +199,11 @@ internal sealed class AgentConfigsService(
                 }
 
                 var era = store.Era;
-                if (Recall(asked.View ?? new()) is { } known && known.Version == asked.KnownVersion)
+                if (
+                    Recall(asked.View ?? new()) is { } known
+                    && known.Version == asked.KnownVersion
+                    && room.TryHoldViews(table.Bytes + ConfigTable.BytesOf(known))
+                )
                 {
                     table.Continues(asked.Subscription, known, era);
                 }
@@ -231,6 +236,11 @@ internal sealed class AgentConfigsService(
                 else if (table.Answered(response, Recall, era) is { } changed)
                 {
                     store.Remember(View, changed.View, changed.Content, era);
+                }
+
+                if (!room.TryHoldViews(table.Bytes))
+                {
+                    throw CallRoom.NoRoom();
                 }
             }
         }
@@ -279,7 +289,8 @@ internal sealed class AgentConfigsService(
             await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        throw new RpcException(new Status(StatusCode.Unavailable, "The servers can be reached again."));
+        throw reading.Exception?.InnerException as RpcException
+            ?? new RpcException(new Status(StatusCode.Unavailable, "The servers can be reached again."));
 
         async Task ReadAsync()
         {

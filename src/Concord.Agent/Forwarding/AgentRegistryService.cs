@@ -115,10 +115,13 @@ internal sealed class AgentRegistryService(
             context.CancellationToken,
             lifetime.ApplicationStopping
         );
+        var room = CallRoom.Of(context);
+        var isRefused = false;
         using var reader = watches.Open(
             request.Filter ?? new InstanceFilter(),
             request.KnownRevision,
-            request.KnownView
+            request.KnownView,
+            TryHold
         );
         try
         {
@@ -129,7 +132,21 @@ internal sealed class AgentRegistryService(
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, "The agent is stopping."));
+            throw isRefused
+                ? CallRoom.NoRoom()
+                : new RpcException(new Status(StatusCode.Unavailable, "The agent is stopping."));
+        }
+
+        bool TryHold(long bytes)
+        {
+            if (!isRefused && !room.TryHoldViews(bytes))
+            {
+                // The cancellation also ends a write that waits for the process.
+                isRefused = true;
+                _ = ending.CancelAsync();
+            }
+
+            return !isRefused;
         }
     }
 }

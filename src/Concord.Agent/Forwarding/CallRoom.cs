@@ -1,14 +1,15 @@
 using System.IO.Pipelines;
 using Concord.Protocol.V1;
+using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Concord.Agent.Forwarding;
 
 /// <summary>
-/// Limits the memory of open calls and their requests. Otherwise a process that never closes its watches would end the
-/// agent, and all instances of the host would become critical. A connection can use at most as much as it leaves for
-/// the others. Thread-safe.
+/// Limits the memory of open calls, with their requests, answers and views. Otherwise a process that never closes its
+/// watches would end the agent, and all instances of the host would become critical. A connection can use at most as
+/// much as it leaves for the others. Thread-safe.
 /// </summary>
 internal sealed class CallRoom(long bytesMax)
 {
@@ -25,14 +26,34 @@ internal sealed class CallRoom(long bytesMax)
         Remedy = "Close the watches that are no longer needed, or give the agent more memory.",
     };
 
+    private static readonly AsyncLocal<Call> Running = new();
+
     private readonly Lock _lock = new();
     private readonly Dictionary<string, long> _ofConnection = [];
     private long _used;
 
+    /// <summary>The call whose request is being read.</summary>
+    public static Call? Current => Running.Value;
+
+    /// <summary>
+    /// The streams that a connection may have. Kestrel keeps a refused stream for five seconds if the process has not
+    /// ended its side, and only this number limits them. A client waits silently when it reaches the number, so it is
+    /// above the calls that a connection has room for.
+    /// </summary>
+    public static int StreamsMax(long bytesMax) => (int)Math.Clamp(bytesMax / CallBytes, 1_000, 1_000_000);
+
+    public static Call Of(ServerCallContext context) => context.GetHttpContext().Features.GetRequiredFeature<Call>();
+
+    public static RpcException NoRoom() =>
+        new(
+            new Status(StatusCode.ResourceExhausted, $"{Refusal.Message} {Refusal.Remedy}"),
+            new Metadata { { ConcordHeaders.Error, Refusal.ToByteArray() } }
+        );
+
     public async Task ServeAsync(HttpContext http, RequestDelegate next)
     {
         var call = new Call(this, http);
-        if (!call.TryHold(CallBytes))
+        if (!call.TryHoldRequest(0))
         {
             await ServerCalls.AnswerAsync(http.Response, StatusCode.ResourceExhausted, Refusal);
             return;
@@ -41,11 +62,30 @@ internal sealed class CallRoom(long bytesMax)
         try
         {
             http.Features.Set<IRequestBodyPipeFeature>(call);
+            http.Features.Set(call);
+            Running.Value = call;
             await next(http);
+            if (call.HasAnswer)
+            {
+                await WaitForReaderAsync(http.Response);
+            }
         }
         finally
         {
             call.End();
+        }
+    }
+
+    /// <summary>Kestrel would keep a single answer after its call, until the process reads it.</summary>
+    private static async Task WaitForReaderAsync(HttpResponse response)
+    {
+        try
+        {
+            await response.BodyWriter.FlushAsync();
+        }
+        catch (InvalidOperationException)
+        {
+            // The deadline of the call has ended the answer.
         }
     }
 
@@ -71,29 +111,34 @@ internal sealed class CallRoom(long bytesMax)
         return true;
     }
 
-    /// <summary>The requests of one call. It counts with the most bytes that a read has brought.</summary>
-    private sealed class Call(CallRoom room, HttpContext http) : PipeReader, IRequestBodyPipeFeature
+    /// <summary>The memory of one call. Its requests count with the most bytes that a read has brought.</summary>
+    internal sealed class Call(CallRoom room, HttpContext http) : PipeReader, IRequestBodyPipeFeature
     {
         private readonly PipeReader _body = http.Request.BodyReader;
         private readonly string _connection = http.Connection.Id;
+        private long _requestBytes;
+        private long _viewBytes;
+        private long _answerBytes;
         private long _held;
         private bool _hasEnded;
 
         public PipeReader Reader => this;
 
-        public bool TryHold(long bytes)
-        {
-            lock (room._lock)
-            {
-                if (_hasEnded || bytes <= _held)
-                {
-                    return true;
-                }
+        public bool HasAnswer => _answerBytes > 0;
 
-                var fits = room.TryAdd(_connection, bytes - _held);
-                _held = fits ? bytes : _held;
-                return fits;
-            }
+        public bool TryHoldRequest(long bytes) => TrySet(ref _requestBytes, Math.Max(_requestBytes, bytes));
+
+        /// <summary>Replaces the count for the views that the agent keeps for this call.</summary>
+        public bool TryHoldViews(long bytes) => TrySet(ref _viewBytes, bytes);
+
+        /// <summary>Replaces the count for the answer that is being written.</summary>
+        public bool TryHoldAnswer(long bytes) => TrySet(ref _answerBytes, bytes);
+
+        /// <summary>A forwarded stream goes on when its requests fail, so only a reset tells the process.</summary>
+        public RpcException Reset()
+        {
+            http.Abort();
+            return NoRoom();
         }
 
         public void End()
@@ -124,18 +169,31 @@ internal sealed class CallRoom(long bytesMax)
 
         public override void Complete(Exception? exception = null) => _body.Complete(exception);
 
+        private bool TrySet(ref long part, long bytes)
+        {
+            lock (room._lock)
+            {
+                // The share of a call includes a short request and a small view.
+                var sum = Math.Max(CallBytes, _requestBytes + _viewBytes + _answerBytes - part + bytes);
+                if (!_hasEnded && !room.TryAdd(_connection, sum - _held))
+                {
+                    return false;
+                }
+
+                (part, _held) = (bytes, sum);
+                return true;
+            }
+        }
+
         private ReadResult Count(ReadResult result)
         {
-            // The share of a call includes a short request.
-            if (TryHold(RequestCopies * result.Buffer.Length))
+            if (TryHoldRequest(RequestCopies * result.Buffer.Length))
             {
                 return result;
             }
 
-            // A forwarded stream goes on when its requests fail, so only a reset tells the process.
             _body.AdvanceTo(result.Buffer.End);
-            http.Abort();
-            throw new RpcException(new Status(StatusCode.ResourceExhausted, Refusal.Message));
+            throw Reset();
         }
     }
 }

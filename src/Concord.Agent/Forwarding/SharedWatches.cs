@@ -76,7 +76,13 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
 
     /// <param name="knownRevision">The revision of the view that the process has; 0: none.</param>
     /// <param name="knownView">The fingerprint of that view.</param>
-    public Reader Open(InstanceFilter filter, long knownRevision = 0, ulong knownView = 0)
+    /// <param name="tryHold">Counts the view for the call. If there is no room, it must end the call.</param>
+    public Reader Open(
+        InstanceFilter filter,
+        long knownRevision = 0,
+        ulong knownView = 0,
+        Func<long, bool>? tryHold = null
+    )
     {
         lock (_lock)
         {
@@ -86,8 +92,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                 shared.Running = FollowAsync(shared);
             }
 
-            var reader = new Reader(this, shared, knownRevision, knownView);
+            var reader = new Reader(this, shared, knownRevision, knownView) { TryHold = tryHold };
             shared.Readers.Add(reader);
+            shared.CountView();
             EndIdle(shared);
             if (shared.HasView)
             {
@@ -120,6 +127,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         {
             var shared = reader.Shared;
             shared.Readers.Remove(reader);
+            shared.CountView();
             if (
                 shared is not { Readers.Count: 0, Idle: null, Stop.IsCancellationRequested: false }
                 || _stopping.IsCancellationRequested
@@ -176,6 +184,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             lock (_lock)
             {
                 shared.Table.Set(known);
+                shared.CountView();
             }
         }
 
@@ -227,6 +236,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                         if (shared.Table.View == 0)
                         {
                             shared.Table.Set(known);
+                            shared.CountView();
                         }
 
                         (shared.HasView, shared.IsFromDisk) = (true, true);
@@ -287,11 +297,13 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             {
                 case WatchServicesResponse.EventOneofCase.Full:
                     shared.Table.Set(message.Full);
+                    shared.CountView();
                     shared.Note();
                     shared.Readers.ForEach(static reader => reader.SendWhole());
                     break;
                 case WatchServicesResponse.EventOneofCase.Delta:
                     shared.Table.Apply(message.Delta);
+                    shared.CountView();
                     shared.Note();
                     shared.Readers.ForEach(reader => reader.Send(message));
                     break;
@@ -382,6 +394,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         public Channel<bool> News { get; } =
             Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
+        /// <summary>The view counts once, for the oldest follower that has room for it.</summary>
+        public void CountView() => _ = Readers.Exists(reader => reader.TryHold?.Invoke(Table.Bytes) ?? true);
+
         public void Note()
         {
             IsNews = true;
@@ -400,6 +415,8 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         private RpcException? _refusal;
 
         public Shared Shared => shared;
+
+        public Func<long, bool>? TryHold { get; init; }
 
         /// <summary>The next message is the whole view, which includes the waiting changes.</summary>
         public bool Whole { get; set; }
@@ -446,6 +463,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             {
                 lock (all._lock)
                 {
+                    cancellation.ThrowIfCancellationRequested();
                     if (_refusal is not null)
                     {
                         throw _refusal;

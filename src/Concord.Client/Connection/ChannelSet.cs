@@ -61,7 +61,7 @@ internal sealed class ChannelSet : IDisposable
     private GrpcChannelOptions ChannelOptions(ConcordClientOptions options) =>
         new()
         {
-            HttpHandler = _handler,
+            HttpHandler = options.WrapHandler?.Invoke(_handler) ?? _handler,
             DisposeHttpClient = false,
             MaxReceiveMessageSize = options.MaxReceiveBytes,
             MaxSendMessageSize = null,

@@ -120,6 +120,58 @@ public sealed class ServerCallsTests
         }
     }
 
+    [Fact]
+    public async Task Views_and_answers_count_for_their_calls()
+    {
+        var folder = Directory.CreateTempSubdirectory("concord-agent-");
+        await using var server = await AuthServer.StartAsync();
+        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 5 * CallRoom.CallBytes))
+        {
+            // A call that has ended may still count for a moment, so these use the agent's own client.
+            var servers = agent.Services.GetRequiredService<ConcordClient>().Invoker;
+            for (var i = 0; i < 100; i++)
+            {
+                var instance = new Concord.Protocol.V1.InstanceRegistration
+                {
+                    Service = "orders",
+                    Id = $"i{i}",
+                    Persistent = true,
+                    Endpoints =
+                    {
+                        new Concord.Protocol.V1.ServiceEndpoint
+                        {
+                            Scheme = "http",
+                            Host = "host",
+                            Port = 80,
+                        },
+                    },
+                    Metadata = { ["text"] = new string('x', 400) },
+                };
+                await new Concord.Protocol.V1.Registry.RegistryClient(servers).RegisterInstanceAsync(
+                    new() { Instance = instance },
+                    cancellationToken: Stop
+                );
+            }
+
+            using var channel = GrpcChannel.ForAddress($"http://{agent.Address}");
+            using var watch = Watch(channel, "orders");
+            var error = await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext(Stop));
+            Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+
+            using var list = new Concord.Protocol.V1.Registry.RegistryClient(channel).ListServiceInstancesAsync(
+                new() { Filter = new() { Service = "orders" } },
+                cancellationToken: Stop
+            );
+            error = await Assert.ThrowsAsync<RpcException>(() => list.ResponseAsync);
+            Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+
+            using var small = Watch(channel, "billing");
+            Assert.True(await small.ResponseStream.MoveNext(Stop));
+        }
+
+        folder.Delete(recursive: true);
+    }
+
     private static AsyncServerStreamingCall<Concord.Protocol.V1.WatchServicesResponse> Watch(
         GrpcChannel channel,
         string service

@@ -1,0 +1,151 @@
+using System.Buffers.Binary;
+using System.Threading.Channels;
+
+namespace Concord.Agent.Forwarding;
+
+/// <summary>
+/// Lets the agent receive only a few long messages of the servers at the same time. A message counts for its call only
+/// when it is complete, and all processes of a host may ask for their views at once. Thread-safe.
+/// </summary>
+internal sealed class LongAnswers(TimeProvider time)
+{
+    internal const int Places = 4;
+
+    /// <summary>The window of a stream. A shorter message arrives even if nobody reads it.</summary>
+    internal const int ShortBytes = 64 << 10;
+
+    /// <summary>A server that freezes within a message must not delay the messages of the other servers.</summary>
+    internal static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(2);
+
+    /// <summary>Has one item for each taken place.</summary>
+    private readonly Channel<bool> _taken = Channel.CreateBounded<bool>(Places);
+
+    public HttpMessageHandler Wrap(HttpMessageHandler inner) => new Handler(this, inner);
+
+    /// <param name="inner">The messages of one call, each with the prefix of gRPC.</param>
+    internal Stream Wrap(Stream inner) => new Body(this, inner);
+
+    private async ValueTask<Place> EnterAsync(CancellationToken cancellation)
+    {
+        await _taken.Writer.WriteAsync(true, cancellation);
+        return new(_taken.Reader, time);
+    }
+
+    private sealed class Place : IDisposable
+    {
+        private readonly ITimer _timeLimit;
+        private ChannelReader<bool>? _taken;
+
+        public Place(ChannelReader<bool> taken, TimeProvider time)
+        {
+            _taken = taken;
+            _timeLimit = time.CreateTimer(_ => Leave(), null, TurnMax, Timeout.InfiniteTimeSpan);
+        }
+
+        public void Dispose()
+        {
+            _timeLimit.Dispose();
+            Leave();
+        }
+
+        private void Leave() => Interlocked.Exchange(ref _taken, null)?.TryRead(out _);
+    }
+
+    private sealed class Handler(LongAnswers all, HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request,
+            CancellationToken cancellationToken
+        )
+        {
+            var response = await base.SendAsync(request, cancellationToken);
+            var content = new StreamContent(all.Wrap(await response.Content.ReadAsStreamAsync(CancellationToken.None)));
+            foreach (var (name, values) in response.Content.Headers.NonValidated)
+            {
+                content.Headers.TryAddWithoutValidation(name, values);
+            }
+
+            response.Content = content;
+            return response;
+        }
+    }
+
+    private sealed class Body(LongAnswers all, Stream inner) : Stream
+    {
+        /// <summary>A flag, and the length of the message.</summary>
+        private readonly byte[] _prefix = new byte[1 + sizeof(uint)];
+        private int _prefixRead;
+        private long _left;
+        private Place? _place;
+
+        public override bool CanRead => true;
+
+        public override bool CanSeek => false;
+
+        public override bool CanWrite => false;
+
+        public override long Length => throw new NotSupportedException();
+
+        public override long Position
+        {
+            get => throw new NotSupportedException();
+            set => throw new NotSupportedException();
+        }
+
+        public override async ValueTask<int> ReadAsync(
+            Memory<byte> buffer,
+            CancellationToken cancellationToken = default
+        )
+        {
+            var most = _left > 0 ? _left : _prefix.Length - _prefixRead;
+            var read = await inner.ReadAsync(buffer[..(int)Math.Min(buffer.Length, most)], cancellationToken);
+            if (_left > 0)
+            {
+                if ((_left -= read) == 0)
+                {
+                    _place?.Dispose();
+                }
+
+                return read;
+            }
+
+            buffer[..read].CopyTo(_prefix.AsMemory(_prefixRead));
+            if ((_prefixRead += read) == _prefix.Length)
+            {
+                // The gRPC library takes the memory for a message as soon as it has the prefix.
+                (_prefixRead, _left) = (0, BinaryPrimitives.ReadUInt32BigEndian(_prefix.AsSpan(1)));
+                _place = _left > ShortBytes ? await all.EnterAsync(cancellationToken) : null;
+            }
+
+            return read;
+        }
+
+        public override Task<int> ReadAsync(
+            byte[] buffer,
+            int offset,
+            int count,
+            CancellationToken cancellationToken
+        ) => ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+        public override void SetLength(long value) => throw new NotSupportedException();
+
+        public override void Flush() { }
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+            {
+                _place?.Dispose();
+                inner.Dispose();
+            }
+
+            base.Dispose(disposing);
+        }
+    }
+}

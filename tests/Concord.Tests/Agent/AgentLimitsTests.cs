@@ -1,0 +1,91 @@
+using System.Buffers.Binary;
+using System.IO.Compression;
+using Concord.Agent;
+using Concord.Agent.Cache;
+using Concord.Agent.Forwarding;
+using Concord.Protocol.V1;
+using Grpc.Core;
+using Grpc.Net.Compression;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Concord.Tests.Agent;
+
+/// <summary>The parts that limit the memory and the descriptors of an agent.</summary>
+public sealed class AgentLimitsTests
+{
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_long_answer_waits_until_another_one_is_complete_or_overdue()
+    {
+        const int Long = LongAnswers.ShortBytes + 1;
+        var time = new FakeTimeProvider();
+        var answers = new LongAnswers(time);
+        var bodies = Enumerable.Range(0, LongAnswers.Places + 2).Select(_ => Body(Long)).ToList();
+        var prefixes = bodies.ConvertAll(body => body.ReadAsync(new byte[5], Stop).AsTask());
+        Assert.Equal(LongAnswers.Places, prefixes.Count(static prefix => prefix.IsCompleted));
+        await Body(LongAnswers.ShortBytes).CopyToAsync(Stream.Null, Stop);
+
+        await bodies[0].ReadExactlyAsync(new byte[Long], Stop);
+        await prefixes[^2];
+        Assert.False(prefixes[^1].IsCompleted);
+
+        time.Advance(LongAnswers.TurnMax);
+        await prefixes[^1];
+
+        Stream Body(int length)
+        {
+            var bytes = new byte[5 + length];
+            BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), length);
+            return answers.Wrap(new MemoryStream(bytes));
+        }
+    }
+
+    [Fact]
+    public void A_view_counts_until_its_subscription_ends()
+    {
+        var table = new ConfigTable();
+        var view = new EffectiveConfiguration { Settings = { new Setting { Key = new('k', 1000) } } };
+        table.Asked(new() { Subscribe = new() { Subscription = 1 } });
+        table.Answered(new() { Subscription = 1, Full = view }, static _ => null);
+        Assert.InRange(table.Bytes, 2000, 3000);
+
+        table.Asked(new() { Unsubscribe = new() { Subscription = 1 } });
+        Assert.Equal(0, table.Bytes);
+    }
+
+    [Fact]
+    public async Task A_compressed_request_counts_with_its_real_size()
+    {
+        var room = new CallRoom(4 * CallRoom.CallBytes);
+        var gzip = new CountedCompression(new GzipCompressionProvider(CompressionLevel.Fastest));
+        const int Longest = 2 * CallRoom.CallBytes / CallRoom.RequestCopies;
+
+        await ReadAsync(Longest);
+        await Assert.ThrowsAsync<RpcException>(() => ReadAsync(Longest + 1));
+
+        Task ReadAsync(int bytes)
+        {
+            var packed = new MemoryStream();
+            using (var packing = gzip.CreateCompressionStream(packed, null))
+            {
+                packing.Write(new byte[bytes]);
+            }
+
+            packed.Position = 0;
+            return room.ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, _ =>
+            {
+                Assert.Equal(bytes, gzip.CreateDecompressionStream(packed).Length);
+                return Task.CompletedTask;
+            });
+        }
+    }
+
+    [Theory]
+    [InlineData(null, 2048)]
+    [InlineData(1024L, 480)]
+    [InlineData(512L, 128)]
+    public void Connections_leave_memory_and_descriptors(long? descriptors, long connections) =>
+        Assert.Equal(connections, ConnectionShare.Of(256 << 20, descriptors));
+}
