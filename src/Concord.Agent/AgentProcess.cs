@@ -67,7 +67,10 @@ internal sealed class AgentProcess : IAsyncDisposable
             services.AddSingleton(provider => new AgentLog(
                 provider.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Agent")
             ));
-            services.AddSingleton<LongAnswers>();
+            services.AddSingleton(provider => new LongAnswers(
+                options.CallBytesMax,
+                provider.GetRequiredService<TimeProvider>()
+            ));
             services.AddSingleton(provider => new ConcordClient(
                 new ConcordClientOptions
                 {

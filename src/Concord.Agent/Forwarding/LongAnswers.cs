@@ -7,9 +7,16 @@ namespace Concord.Agent.Forwarding;
 /// Lets the agent receive only a few long messages of the servers at the same time. A message counts for its call only
 /// when it is complete, and all processes of a host may ask for their views at once. Thread-safe.
 /// </summary>
-internal sealed class LongAnswers(TimeProvider time)
+/// <param name="callBytesMax">The memory that the open calls of all processes may take.</param>
+internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
 {
-    internal const int Places = 4;
+    internal const int PlacesMin = 4;
+
+    /// <summary>
+    /// More memory gives more places. A message keeps its place for several round trips, so with few places and a
+    /// distant server, the reads of a burst would miss their deadline.
+    /// </summary>
+    internal const long BytesPerPlace = 32 << 20;
 
     /// <summary>The window of a stream. A shorter message arrives even if nobody reads it.</summary>
     internal const int ShortBytes = 64 << 10;
@@ -18,7 +25,9 @@ internal sealed class LongAnswers(TimeProvider time)
     internal static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(2);
 
     /// <summary>Has one item for each taken place.</summary>
-    private readonly Channel<bool> _taken = Channel.CreateBounded<bool>(Places);
+    private readonly Channel<bool> _taken = Channel.CreateBounded<bool>(
+        (int)Math.Clamp(callBytesMax / BytesPerPlace, PlacesMin, int.MaxValue)
+    );
 
     public HttpMessageHandler Wrap(HttpMessageHandler inner) => new Handler(this, inner);
 

@@ -16,15 +16,17 @@ public sealed class AgentLimitsTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task A_long_answer_waits_until_another_one_is_complete_or_overdue()
+    [Theory]
+    [InlineData(0, LongAnswers.PlacesMin)]
+    [InlineData(16 * LongAnswers.BytesPerPlace, 16)]
+    public async Task A_long_answer_waits_until_another_one_is_complete_or_overdue(long callBytesMax, int places)
     {
         const int Long = LongAnswers.ShortBytes + 1;
         var time = new FakeTimeProvider();
-        var answers = new LongAnswers(time);
-        var bodies = Enumerable.Range(0, LongAnswers.Places + 2).Select(_ => Body(Long)).ToList();
+        var answers = new LongAnswers(callBytesMax, time);
+        var bodies = Enumerable.Range(0, places + 2).Select(_ => Body(Long)).ToList();
         var prefixes = bodies.ConvertAll(body => body.ReadAsync(new byte[5], Stop).AsTask());
-        Assert.Equal(LongAnswers.Places, prefixes.Count(static prefix => prefix.IsCompleted));
+        Assert.Equal(places, prefixes.Count(static prefix => prefix.IsCompleted));
         await Body(LongAnswers.ShortBytes).CopyToAsync(Stream.Null, Stop);
 
         await bodies[0].ReadExactlyAsync(new byte[Long], Stop);
