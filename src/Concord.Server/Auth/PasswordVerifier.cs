@@ -75,7 +75,7 @@ internal sealed class PasswordVerifier(int cost, TimeProvider time) : IDisposabl
             return true;
         }
 
-        // Many callers with the same password wait for one check. That check may have ended since the look above.
+        // Many callers with the same password wait for one check. It may have just ended, so look again.
         var check = _running.GetOrAdd(digest, key =>
             new(() => _good.TryGet(key, out _) ? Task.FromResult(true) : CheckAsync(name, hash, password, address))
         );
