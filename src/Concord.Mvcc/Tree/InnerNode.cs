@@ -135,6 +135,12 @@ internal sealed class InnerNode(long edit) : Node(edit)
 
     public byte[] SeparatorAt(int index) => _separators[index]!;
 
+    public void SetSeparator(int index, byte[] separator)
+    {
+        _separators[index] = separator;
+        SlicesChanged();
+    }
+
     [InlineArray(Capacity)]
     private struct SeparatorArray
     {

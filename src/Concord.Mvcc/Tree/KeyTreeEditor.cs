@@ -14,6 +14,9 @@ internal sealed class KeyTreeEditor
 
     private const int MergedMax = Node.Capacity * 3 / 4;
 
+    /// <summary>A separator of about this length may outlive its keys, because it is small beside a leaf.</summary>
+    private const int ShortSeparatorBytes = 128;
+
     private readonly InnerNode[] _path = new InnerNode[KeyTreeCursor.DepthMax];
     private readonly int[] _steps = new int[KeyTreeCursor.DepthMax];
     private int _depth;
@@ -94,10 +97,45 @@ internal sealed class KeyTreeEditor
 
         Own();
         AddLive(_leaf.IsLive(_index) ? -1 : 0);
+        var key = _leaf.KeyAt(_index);
+        var isAtEdge = _index == 0 || _index == _leaf.KeyCount - 1;
         _leaf.RemoveAt(_index);
         _found = false;
         MergeUpwards();
+        if (isAtEdge && key.Length >= ShortSeparatorBytes)
+        {
+            ShortenSeparators(key);
+        }
     }
+
+    /// <summary>
+    /// A separator is a copy of the common beginning of two keys, and the quota does not count it. Without this, each
+    /// leaf could keep a long key that was removed.
+    /// </summary>
+    private void ShortenSeparators(ReadOnlySpan<byte> removed)
+    {
+        Seek(removed);
+        for (var level = 0; level < _depth; level++)
+        {
+            var last = Math.Min(_steps[level], _path[level].KeyCount - 1);
+            for (var index = Math.Max(0, _steps[level] - 1); index <= last; index++)
+            {
+                var below = LastKey(_path[level][index]);
+                var above = FirstKey(_path[level][index + 1]);
+                if (below.CommonPrefixLength(above) + 1 < _path[level].SeparatorAt(index).Length)
+                {
+                    Own();
+                    _path[level].SetSeparator(index, KeyBytes.Separator(below, above));
+                }
+            }
+        }
+    }
+
+    private static ReadOnlySpan<byte> FirstKey(Node node) =>
+        node is InnerNode inner ? FirstKey(inner[0]) : node.KeyAt(0);
+
+    private static ReadOnlySpan<byte> LastKey(Node node) =>
+        node is InnerNode inner ? LastKey(inner[inner.ChildCount - 1]) : node.KeyAt(node.KeyCount - 1);
 
     /// <summary>Copies the nodes on the path that readers may hold.</summary>
     private void Own()
@@ -216,8 +254,9 @@ internal sealed class KeyTreeEditor
 
     private void MergeUpwards()
     {
-        Node node = _leaf;
-        for (var level = _depth - 1; level >= 0 && Size(node) < MergeBelow; level--)
+        var depth = _leaf.KeyCount == 0 && _depth > 0 ? DropLeaf() : _depth;
+        Node node = depth == _depth ? _leaf : _path[depth];
+        for (var level = depth - 1; level >= 0 && Size(node) < MergeBelow; level--)
         {
             var parent = _path[level];
             var step = _steps[level];
@@ -235,6 +274,29 @@ internal sealed class KeyTreeEditor
         }
     }
 
+    /// <summary>
+    /// Removes the empty leaf and its ancestors that have no other child, so each separator has keys on both sides.
+    /// Returns the level of the node that has lost a child.
+    /// </summary>
+    private int DropLeaf()
+    {
+        var level = _depth - 1;
+        while (_path[level].ChildCount == 1)
+        {
+            level--;
+        }
+
+        var parent = _path[level];
+        if (_steps[level] == 0)
+        {
+            parent[0] = parent[1];
+            parent.SetLive(0, parent.LiveAt(1));
+        }
+
+        parent.RemoveAt(Math.Max(1, _steps[level]));
+        return level;
+    }
+
     /// <summary>Merges child <paramref name="index"/> with the one to its right if both are small enough.</summary>
     private bool TryMerge(InnerNode parent, int index)
     {
@@ -245,7 +307,7 @@ internal sealed class KeyTreeEditor
 
         var left = parent[index];
         var right = parent[index + 1];
-        if (Size(left) + Size(right) > MergedMax && Size(left) != 0 && Size(right) != 0)
+        if (Size(left) + Size(right) > MergedMax)
         {
             return false;
         }
