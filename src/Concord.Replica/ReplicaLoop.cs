@@ -350,7 +350,9 @@ internal sealed class ReplicaLoop
         {
             lock (_hasTurn)
             {
+                _calls.TurnBegan = Now;
                 Perform();
+                Measure();
             }
 
             // The port opens only now, because this member has to know which members were removed, to refuse them. If
@@ -420,7 +422,9 @@ internal sealed class ReplicaLoop
 
     private void Measure()
     {
-        if (_appliedInTurn > 0 && _options.Time.GetElapsedTime(_calls.TurnBegan, Now) > SlowApply)
+        var applying = _appliedInTurn > 0 ? _options.Time.GetElapsedTime(_calls.TurnBegan, Now) : TimeSpan.Zero;
+        _upkeep.Applied(applying);
+        if (applying > SlowApply)
         {
             _metrics.SlowApplies.Add(1);
         }

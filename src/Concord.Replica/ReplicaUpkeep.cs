@@ -33,11 +33,31 @@ internal sealed class ReplicaUpkeep(
     /// </summary>
     private static readonly TimeSpan SnapshotRetry = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// A snapshot is due when the entries since the last one took this long to apply, because a restart applies them
+    /// again. Their size does not tell that time: a transaction of a hundred bytes can sort keys for a second.
+    /// </summary>
+    private static readonly TimeSpan ReplayTimeMax = TimeSpan.FromSeconds(3);
+
+    /// <summary>
+    /// So many bytes of the state add a second to <see cref="ReplayTimeMax"/>. A snapshot is written several times
+    /// faster, so these snapshots cost less than the entries.
+    /// </summary>
+    private const double StateBytesPerReplaySecond = 32 << 20;
+
+    private TimeSpan _replayTime;
+    private TimeSpan _replayTimeAtBegin;
     private long _snapshotNotBefore;
     private long _snapshotFailedBytes;
     private int _turnsBeforeSnapshot;
     private bool _isSnapshotUnreadable;
     private bool _isSnapshotCancelled;
+
+    private bool IsReplayLong =>
+        (_replayTime - ReplayTimeMax).TotalSeconds * StateBytesPerReplaySecond > node.SizeBytes;
+
+    /// <summary>Counts the time of a turn that has applied entries.</summary>
+    public void Applied(TimeSpan took) => _replayTime += took;
 
     /// <summary>
     /// The file of the snapshot at this entry is damaged or missing. If it was the newest snapshot, a new one is
@@ -52,6 +72,7 @@ internal sealed class ReplicaUpkeep(
     public void StateReplaced()
     {
         _isSnapshotCancelled = true;
+        _replayTime = _replayTimeAtBegin = TimeSpan.Zero;
         parts.Snapshots.Cancel();
     }
 
@@ -64,6 +85,7 @@ internal sealed class ReplicaUpkeep(
             (
                 node.IsSnapshotDue
                 || node.NeedsSnapshot
+                || (IsReplayLong && node.CanSnapshot)
                 || (_isSnapshotUnreadable && node.CanSnapshotAgain)
                 || ((parts.Writer.IsDiskShort || fullDisks.IsSnapshotWanted || storeWantsSnapshot) && node.CanSnapshot)
             )
@@ -91,6 +113,7 @@ internal sealed class ReplicaUpkeep(
         var (metadata, view) = node.BeginSnapshot();
         var bytes = view.SizeBytes;
         _isSnapshotCancelled = false;
+        _replayTimeAtBegin = _replayTime;
         fullDisks.SnapshotBegins();
         parts.Snapshots.Write(metadata, view, outcome =>
             shared.Inbox.Call(() => EndSnapshot(metadata, bytes, outcome))
@@ -120,6 +143,7 @@ internal sealed class ReplicaUpkeep(
         {
             fullDisks.SnapshotMade(bytes);
             _isSnapshotUnreadable = false;
+            _replayTime -= _replayTimeAtBegin;
         }
 
         if (!succeeded || parts.Writer.IsDiskShort)

@@ -533,6 +533,25 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
+    public async Task A_few_short_entries_that_take_long_to_apply_cause_a_snapshot()
+    {
+        var (disk, time) = (NewDisk(), new FakeTimeProvider());
+        var options = Options with { Time = time, RequestTimeout = TimeSpan.FromDays(10_000) };
+        await using var replica = await StartAsync(disk, options);
+        await WriteSomeAsync(replica, 10);
+        Assert.Empty(disk.List("snapshots"));
+
+        // Each turn seems to take at least this long.
+        time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(500);
+        for (var i = 0; i < 10; i++)
+        {
+            await WriteSomeAsync(replica, 1);
+        }
+
+        await Until(() => disk.List("snapshots").Count > 0);
+    }
+
+    [Fact]
     public async Task A_snapshot_that_finds_no_room_harms_nothing()
     {
         var disk = NewDisk();
