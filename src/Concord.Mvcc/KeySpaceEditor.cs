@@ -159,9 +159,9 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
         foreach (var version in versions)
         {
             tree.Seek(version.KeySpan);
-            var key = version.KeySpan.ToArray();
-            Add(new(key, key.Length, 0, Revision + 1, _changes, 0, LeaseId.None, version));
-            leases.Move(key, version.Lease, LeaseId.None);
+            var (data, padding) = version.Stored;
+            Add(new(data, version.KeyLength, 0, Revision + 1, _changes, 0, LeaseId.None, version, padding));
+            leases.Move(version.KeySpan, version.Lease, LeaseId.None);
         }
 
         return versions;

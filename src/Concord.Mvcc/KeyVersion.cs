@@ -9,8 +9,12 @@ public sealed class KeyVersion
     // Volatile, because readers can follow it while a trim cuts it. TrimHorizon explains why that is safe.
     private volatile KeyVersion? _previous;
 
-    /// <summary>Key and value are in one array, so that a version has two objects instead of three.</summary>
-    private readonly byte[] _data;
+    /// <summary>
+    /// Key and value are in one array, so that a version has two objects instead of three. A tombstone uses the array
+    /// of its previous version, because the quota refuses no deletion. Its array is only replaced by one with the key
+    /// at the same place, so a reader may see either.
+    /// </summary>
+    private volatile byte[] _data;
     private readonly Padding _padding;
 
     internal KeyVersion(
@@ -60,7 +64,7 @@ public sealed class KeyVersion
     public bool IsTombstone => Version == 0;
 
     /// <summary>The bytes of key and value.</summary>
-    internal int Length => _data.Length - _padding.Before - _padding.Between - _padding.After;
+    internal int Length => IsTombstone ? KeyLength : _data.Length - _padding.Before - _padding.Between - _padding.After;
 
     internal int KeyLength { get; }
 
@@ -102,9 +106,24 @@ public sealed class KeyVersion
     internal bool Continues(KeyVersion other) => KeySpan.SequenceEqual(other.KeySpan) && IsNewerThan(other);
 
     /// <summary>Allowed only while a key space is being built, before anyone reads it.</summary>
-    internal void LinkPrevious(KeyVersion previous) => _previous = previous;
+    internal void LinkPrevious(KeyVersion previous)
+    {
+        _previous = previous;
+        if (IsTombstone && _padding == previous._padding)
+        {
+            _data = previous._data;
+        }
+    }
 
-    internal void CutPrevious() => _previous = null;
+    internal void CutPrevious()
+    {
+        _previous = null;
+        if (IsTombstone && _data.Length > ValueStart + _padding.After)
+        {
+            // The deleted value no longer counts, so it must not stay in memory.
+            _data = _data.AsSpan(0, ValueStart).ToArray();
+        }
+    }
 
     /// <summary>
     /// The lengths of the bytes around key and value, if the array is the encoded command that wrote this version.

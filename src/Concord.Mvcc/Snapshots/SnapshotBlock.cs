@@ -94,9 +94,16 @@ internal sealed class SnapshotBlock(byte[] buffer, int length, long revision, lo
         KeyVersion? previous
     )
     {
-        var data = GC.AllocateUninitializedArray<byte>(key.Length + value.Length);
-        key.CopyTo(data);
-        value.CopyTo(data.AsSpan(key.Length));
+        var isTombstone = numbers.Version == 0;
+        Require.That(!isTombstone || value.IsEmpty, "an invalid version");
+        var data = isTombstone ? previous?.Stored.Data : null;
+        if (data is null)
+        {
+            data = GC.AllocateUninitializedArray<byte>(key.Length + value.Length);
+            key.CopyTo(data);
+            value.CopyTo(data.AsSpan(key.Length));
+        }
+
         return new(
             data,
             key.Length,
@@ -146,7 +153,7 @@ internal sealed class SnapshotBlock(byte[] buffer, int length, long revision, lo
         && version.ModRevision <= revision
         && (
             version.IsTombstone
-                ? version.CreateRevision == 0 && version.Lease.IsNone && version.ValueSpan.IsEmpty
+                ? version.CreateRevision == 0 && version.Lease.IsNone
                 : version.CreateRevision >= 1 && version.CreateRevision <= version.ModRevision
         );
 }

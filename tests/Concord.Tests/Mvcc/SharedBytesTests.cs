@@ -49,6 +49,39 @@ public sealed class SharedBytesTests
         Assert.Equal([1, 1], ArrayOf(space.Publish().Get(key)!));
     }
 
+    /// <summary>After a long value, the tombstone is in the next block of a snapshot.</summary>
+    [Theory]
+    [InlineData(1000, false)]
+    [InlineData(1000, true)]
+    [InlineData(200_000, true)]
+    public void A_tombstone_shares_its_key_until_the_deleted_value_is_dropped(int valueBytes, bool isLoaded)
+    {
+        byte[] key = [1, 2, 3];
+        var space = new KeySpace();
+        space.ApplyShared(CommandCodec.Decode(Encode(new PutOperation(key, new byte[valueBytes]))));
+        space.Apply(new WriteCommand(new DeleteOperation(KeyRange.All)));
+        if (isLoaded)
+        {
+            var (bytes, reader) = (new ArrayBufferWriter<byte>(), new KeySpaceSnapshotReader());
+            new KeySpaceSnapshotWriter(space.Publish()).WriteNext(bytes, int.MaxValue);
+            reader.Feed(bytes.WrittenSpan);
+            space = reader.Complete();
+        }
+
+        var changes = new List<KeyVersion>();
+        space.Publish().ReadChanges(KeyRange.All, 1, 10, changes);
+        var tombstone = changes[1];
+        Assert.Same(ArrayOf(changes[0]), ArrayOf(tombstone));
+        Assert.True(tombstone.Value.IsEmpty);
+
+        space.Apply(new CompactCommand(space.Revision));
+        space.Trim(10);
+
+        Assert.True(ArrayOf(tombstone).Length < valueBytes);
+        Assert.Equal(key, tombstone.Key.ToArray());
+        Assert.True(tombstone.Value.IsEmpty);
+    }
+
     private static byte[] Encode(Operation operation)
     {
         var bytes = new ArrayBufferWriter<byte>();
