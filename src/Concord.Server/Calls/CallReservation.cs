@@ -1,9 +1,12 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Concord.Checks;
 using Concord.Server.Errors;
 using Concord.Server.Http.Grpc;
 using Concord.Server.Http.Http2;
 using Concord.Server.Settings;
+using Grpc.AspNetCore.Server;
+using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
@@ -66,6 +69,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     /// <summary>A read may still be running at this time. That read reserves no more memory.</summary>
     public void Dispose()
     {
+        _pipe?.LeavePlace();
         lock (_lock)
         {
             DropShared();
@@ -79,20 +83,25 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     }
 
     /// <summary>From now on the body is counted while it is read.</summary>
+    /// <param name="turns">The places in which compressed messages take turns.</param>
     /// <returns>If it is not null, dispose of it before the call ends.</returns>
-    public IAsyncDisposable? Count(HttpContext http, bool isGrpc)
+    public IAsyncDisposable? Count(HttpContext http, bool isGrpc, FairPlaces? turns = null)
     {
         _streams = http.Features.Get<Bypass>()?.Streams;
         _stream = http.Features.Get<IHttp2StreamIdFeature>()?.StreamId ?? 0;
+        var isSingle =
+            http.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.Type
+            is MethodType.Unary
+                or MethodType.ServerStreaming;
         if (isGrpc && isWithin)
         {
             _ahead = new(http, this);
             http.Request.Body = _ahead.Reader.AsStream();
-            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new CountedPipe(_ahead.Reader, this));
+            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new(_ahead.Reader, this, isSingle, turns));
         }
         else if (isGrpc)
         {
-            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new CountedPipe(http.Request.BodyReader, this));
+            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new(http.Request.BodyReader, this, isSingle, turns));
         }
         else if (http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true)
         {
@@ -245,14 +254,21 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     }
 
     /// <summary>Counts messages that are read one by one. The bytes in the pipe are the bytes in memory.</summary>
-    private sealed class CountedPipe(PipeReader inner, CallReservation share) : PipeReader, IRequestBodyPipeFeature
+    /// <param name="isSingle">The method takes one message.</param>
+    private sealed class CountedPipe(PipeReader inner, CallReservation share, bool isSingle, FairPlaces? turns)
+        : PipeReader,
+            IRequestBodyPipeFeature
     {
         private ReadOnlySequence<byte> _shown;
+        private bool _hasWaitedForEnd;
+        private FairPlaces? _place;
 
         /// <summary>The bytes that the next read shows again.</summary>
         public long LeftBytes { get; private set; }
 
         public PipeReader Reader => this;
+
+        public void LeavePlace() => Interlocked.Exchange(ref _place, null)?.Leave();
 
         public override bool TryRead(out ReadResult result)
         {
@@ -270,10 +286,15 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
             var read = inner.ReadAsync(cancellationToken);
             if (!read.IsCompletedSuccessfully)
             {
-                return WaitAsync(read);
+                return WaitAsync(read, cancellationToken);
             }
 
             var result = read.Result;
+            if (LacksEnd(result) || IsCompressed(result.Buffer))
+            {
+                return WaitAsync(new(result), cancellationToken);
+            }
+
             Hold(result);
             return new(result);
         }
@@ -282,6 +303,10 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
 
         public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
         {
+            LeavePlace();
+
+            // The web server must not be told that less was examined than before.
+            examined = _hasWaitedForEnd ? _shown.End : examined;
             (LeftBytes, _shown) = (_shown.Slice(consumed).Length, default);
             inner.AdvanceTo(consumed, examined);
         }
@@ -292,10 +317,43 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
 
         public override ValueTask CompleteAsync(Exception? exception = null) => inner.CompleteAsync(exception);
 
-        private async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> read)
+        private static bool IsCompressed(ReadOnlySequence<byte> buffer) =>
+            LeanCall.FirstMessage(buffer) is { IsCompressed: true };
+
+        /// <summary>
+        /// The framework would parse a single message at once, and keep it until the client ends the request. It can
+        /// be a thousand times as large then, and it counts with that size only when its method begins.
+        /// </summary>
+        private bool LacksEnd(in ReadResult result) =>
+            isSingle && !result.IsCompleted && !result.IsCanceled && LeanCall.FirstMessage(result.Buffer) is not null;
+
+        private async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> read, CancellationToken cancellation)
         {
             var result = await read.ConfigureAwait(false);
             Hold(result);
+            while (LacksEnd(result))
+            {
+                var hasMore = LeanCall.FirstMessage(result.Buffer) is { HasMore: true };
+                _hasWaitedForEnd = true;
+                AdvanceTo(result.Buffer.Start);
+                if (hasMore)
+                {
+                    // The framework has the same error.
+                    throw new RpcException(new(StatusCode.Internal, "Additional data after the message received."));
+                }
+
+                result = await inner.ReadAsync(cancellation).ConfigureAwait(false);
+                Hold(result);
+            }
+
+            if (turns is not null && IsCompressed(result.Buffer))
+            {
+                // A few hundred bytes can take long to parse, and megabytes that do not count yet. The reader advances
+                // as soon as it has parsed the message, so no client can keep the place.
+                await turns.EnterToWorkAsync(share.Address, CancellationToken.None).ConfigureAwait(false);
+                _place = turns;
+            }
+
             return result;
         }
 
