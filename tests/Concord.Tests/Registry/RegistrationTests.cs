@@ -12,6 +12,22 @@ public sealed class RegistrationTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
 
+    [Theory]
+    [InlineData('a', 16_000, 1_000_000)]
+    [InlineData('€', 2_000, 2_100)]
+    public void The_path_of_a_check_is_limited_as_it_is_sent(char letter, int accepted, int refused)
+    {
+        InstanceEndpoint[] endpoints = [new("default", "http", "127.0.0.1", 80)];
+
+        Check(accepted);
+        var error = Assert.Throws<RegistryException>(() => Check(refused)).Error;
+
+        Assert.Equal((RegistryErrorCode.TooLarge, "check.http.path"), (error.Code, error.Field));
+
+        void Check(int length) =>
+            HealthCheck.From(HealthCheckKind.Http, "", new(letter, length), "", 0, 0, 0, 0, 0, endpoints, "check");
+    }
+
     [Fact]
     public async Task An_instance_is_there_as_it_was_registered()
     {

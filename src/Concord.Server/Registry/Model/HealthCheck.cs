@@ -154,6 +154,7 @@ internal sealed record HealthCheck(
         var text = target;
         if (text.Length == 0)
         {
+            RequireShort(path, field);
             var endpoint = First(
                 endpoints,
                 kind == HealthCheckKind.Http ? static one => one.Scheme is "http" or "https" : static _ => true,
@@ -168,7 +169,7 @@ internal sealed record HealthCheck(
             Uri.TryCreate(text, UriKind.Absolute, out var url)
             && url.Scheme is "http" or "https"
             && url.UserInfo.Length == 0
-            ? url.AbsoluteUri
+            ? RequireShort(url.AbsoluteUri, field)
             : throw new RegistryException(
                 RegistryErrorCode.InvalidRequest,
                 $"'{text}' is not a valid URL for a check.",
@@ -176,6 +177,16 @@ internal sealed record HealthCheck(
                 "Write it as http://host:port/path, without a user."
             );
     }
+
+    private static string RequireShort(string url, string field) =>
+        url.Length <= RegistryLimits.EscapedUrlCharacters
+            ? url
+            : throw new RegistryException(
+                RegistryErrorCode.TooLarge,
+                $"The URL of the check has more than {RegistryLimits.EscapedUrlCharacters} characters.",
+                $"{field}.http.path",
+                "Shorten the path."
+            );
 
     private static InstanceEndpoint First(
         IReadOnlyList<InstanceEndpoint> endpoints,

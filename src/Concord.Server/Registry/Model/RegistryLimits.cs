@@ -41,6 +41,12 @@ internal static class RegistryLimits
 
     public const int UrlCharacters = 2048;
 
+    /// <summary>
+    /// The URL of a check as it is sent, also if it is made from a path. A running check has several copies of it. One
+    /// character can become nine when it is escaped, and usual web servers accept less than half of this.
+    /// </summary>
+    public const int EscapedUrlCharacters = 9 * UrlCharacters;
+
     public const int WeightMax = 10_000;
 
     public const int WeightDefault = 100;
