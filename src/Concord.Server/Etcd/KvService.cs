@@ -27,7 +27,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     {
         var caller = store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
-        if (LongReads.IsLong(store.View, operation))
+        if (LongReads.KeysOf(store.View, operation) > LongReads.KeysWithoutPlace)
         {
             var (found, header) = await FindLongAsync(request, caller, operation, http, cancellation)
                 .ConfigureAwait(false);
@@ -75,9 +75,10 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         if (OnlyReads(request))
         {
             await store.ReadAsync(IsSerializable(request), cancellation).ConfigureAwait(false);
-            result = LongReads.IsLong(store.View, transaction)
-                ? await ReadLongAsync(caller, transaction, http, cancellation).ConfigureAwait(false)
-                : Read(store.View, caller, transaction, http);
+            result =
+                LongReads.KeysOf(store.View, transaction) > LongReads.KeysWithoutPlace
+                    ? await ReadLongAsync(caller, transaction, http, cancellation).ConfigureAwait(false)
+                    : Read(store.View, caller, transaction, http);
         }
         else
         {
@@ -233,7 +234,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     {
         await store.ReadAsync(request.Serializable, cancellation).ConfigureAwait(false);
         return await store
-            .LongReads.RunAsync(LongReads.IsLong(store.View, operation), http, FindNow, cancellation)
+            .LongReads.RunAsync(() => LongReads.KeysOf(store.View, operation), http, FindNow, cancellation)
             .ConfigureAwait(false);
 
         (RangeResult, ResponseHeader) FindNow()
@@ -254,7 +255,13 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         TransactionOperation transaction,
         HttpContext? http,
         CancellationToken cancellation
-    ) => store.LongReads.RunAsync(http, () => Read(store.View, caller, transaction, http), cancellation);
+    ) =>
+        store.LongReads.RunAsync(
+            () => LongReads.KeysOf(store.View, transaction),
+            http,
+            () => Read(store.View, caller, transaction, http),
+            cancellation
+        );
 
     private CommandResult Read(KeySpaceView view, Caller? caller, TransactionOperation transaction, HttpContext? http)
     {
@@ -319,9 +326,11 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             .RequireAsync(view => view.CheckAccess(write.Caller, transaction), cancellation)
             .ConfigureAwait(false);
 
+        // A short page of many keys keeps no list, but all later writes wait while the replica sorts them.
+        var keys = LongReads.KeysOf(store.View, transaction);
         var proposal =
-            LongReads.IsLong(store.View, transaction) ? ProposeAsLongAsync()
-            : UnseenWrites.KeptLists(transaction) is > 0 and var lists
+            keys > LongReads.FewKeys ? ProposeAsLongAsync()
+            : UnseenWrites.KeptLists(transaction) is var lists && (lists > 0 || keys > LongReads.KeysWithoutPlace)
                 ? store.ListingWrites.WriteAsync(lists, http, ProposeListingAsync, cancellation)
             : ProposeAsync(cancellation);
         return await proposal.ConfigureAwait(false);

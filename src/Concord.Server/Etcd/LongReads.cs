@@ -12,8 +12,11 @@ namespace Concord.Server.Etcd;
 /// </summary>
 internal sealed class LongReads
 {
-    /// <summary>A list of so many keys needs little memory and time, so it takes no place.</summary>
+    /// <summary>A list of so many keys needs little memory, so it does not wait for longer ones.</summary>
     public const int FewKeys = 10_000;
+
+    /// <summary>A read of so many keys takes no place. It needs about a millisecond with a sort.</summary>
+    public const int KeysWithoutPlace = 256;
 
     /// <summary>A key space of this size is hashed in a few milliseconds.</summary>
     private const long FewBytes = 1 << 20;
@@ -22,27 +25,65 @@ internal sealed class LongReads
 
     public FairPlaces Places { get; } = new(Count);
 
-    /// <summary>A read of the newest revision by its number is as short as one without a number.</summary>
+    /// <summary>Thousands of short lists in the thread pool would delay all other calls for many seconds.</summary>
+    public FairPlaces OfFewKeys { get; } = new(Environment.ProcessorCount);
+
     /// <param name="few">A limit of at most <see cref="FewKeys"/>.</param>
-    public static bool IsLong(KeySpaceView view, RangeOperation range, int few = FewKeys) =>
-        Examined(view, range.Revision >= view.Revision ? range with { Revision = 0 } : range) > few;
+    public static bool IsLong(KeySpaceView view, RangeOperation range, int few = FewKeys) => KeysOf(view, range) > few;
 
     /// <summary>Existing keys do not count, because they can be deleted only once.</summary>
     public static bool IsLong(KeySpaceView view, DeleteOperation delete) =>
         !delete.Range.IsSingle && view.CountHistory(new(delete.Range), FewKeys) > FewKeys;
 
     public static bool IsLong(KeySpaceView view, TransactionOperation transaction) =>
+        KeysOf(view, transaction) > FewKeys;
+
+    /// <summary>A read of the newest revision by its number is as short as one without a number.</summary>
+    public static long KeysOf(KeySpaceView view, RangeOperation range) =>
+        Examined(view, range.Revision >= view.Revision ? range with { Revision = 0 } : range);
+
+    public static long KeysOf(KeySpaceView view, TransactionOperation transaction) =>
         Compared(view, transaction.Comparisons)
-            + Math.Max(Examined(view, transaction.Success), Examined(view, transaction.Failure))
-        > FewKeys;
+        + Math.Max(Examined(view, transaction.Success), Examined(view, transaction.Failure));
 
     /// <summary>True if work that reads the whole key space with its history needs a place.</summary>
     public static bool IsLong(KeySpaceView view) => view.SizeBytes > FewBytes;
 
+    /// <summary>Runs work in the place that its number of keys needs.</summary>
+    /// <param name="keys">Counts the keys in the present state.</param>
+    public async ValueTask<T> RunAsync<T>(
+        Func<long> keys,
+        HttpContext? http,
+        Func<T> work,
+        CancellationToken cancellation
+    )
+    {
+        var count = keys();
+        if (count is > KeysWithoutPlace and <= FewKeys)
+        {
+            await EnterAsync(OfFewKeys, http, cancellation).ConfigureAwait(false);
+            try
+            {
+                // The ranges may have become long during the wait.
+                count = keys();
+                if (count <= FewKeys)
+                {
+                    return work();
+                }
+            }
+            finally
+            {
+                OfFewKeys.Leave();
+            }
+        }
+
+        return await RunAsync(count > FewKeys, http, work, cancellation).ConfigureAwait(false);
+    }
+
     /// <summary>Runs work in a place.</summary>
     public async ValueTask<T> RunAsync<T>(HttpContext? http, Func<T> work, CancellationToken cancellation)
     {
-        await EnterAsync(http, cancellation).ConfigureAwait(false);
+        await EnterAsync(Places, http, cancellation).ConfigureAwait(false);
         try
         {
             return work();
@@ -60,7 +101,7 @@ internal sealed class LongReads
     /// <summary>Keeps a place until a write is applied, because the list is made only then.</summary>
     public async ValueTask<T> WriteAsync<T>(HttpContext? http, Func<ValueTask<T>> write, CancellationToken cancellation)
     {
-        await EnterAsync(http, cancellation).ConfigureAwait(false);
+        await EnterAsync(Places, http, cancellation).ConfigureAwait(false);
         try
         {
             return await write().ConfigureAwait(false);
@@ -72,10 +113,10 @@ internal sealed class LongReads
     }
 
     /// <summary>The frequent calls have no token of their own, so their wait ends with their request.</summary>
-    private Task EnterAsync(HttpContext? http, CancellationToken cancellation) =>
+    private static Task EnterAsync(FairPlaces places, HttpContext? http, CancellationToken cancellation) =>
         http is null
-            ? Places.EnterToWorkAsync("", cancellation)
-            : Places.EnterToWorkAsync(
+            ? places.EnterToWorkAsync("", cancellation)
+            : places.EnterToWorkAsync(
                 ForwardedClient.AddressOf(http),
                 cancellation.CanBeCanceled ? cancellation : http.RequestAborted
             );

@@ -11,8 +11,11 @@ namespace Concord.Server.Registry;
 /// </summary>
 internal sealed class RegistryPlaces
 {
-    /// <summary>A list from so many instances needs little memory, so it takes no place.</summary>
+    /// <summary>A list from so many instances needs little memory, so it does not wait for longer ones.</summary>
     public const int FewInstances = 1_000;
+
+    /// <summary>A list from so many instances takes no place. It needs about a millisecond with all tags.</summary>
+    public const int InstancesWithoutPlace = 32;
 
     public static int Count { get; } = MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes);
 
@@ -20,6 +23,9 @@ internal sealed class RegistryPlaces
     public FairPlaces OfOneService { get; } = new(Count);
 
     public FairPlaces OfManyServices { get; } = new(Count);
+
+    /// <summary>Thousands of short lists in the thread pool would delay all other calls for many seconds.</summary>
+    public FairPlaces OfFewInstances { get; } = new(Environment.ProcessorCount);
 
     /// <summary>Runs work that reads the instances of a query.</summary>
     /// <param name="state">The state that the call has read. The work gets a newer one if it had to wait.</param>
@@ -30,9 +36,9 @@ internal sealed class RegistryPlaces
         Func<RegistryState, T> work,
         CancellationToken cancellation
     ) =>
-        state.CountListedFor(query) <= FewInstances
-            ? new(work(state))
-            : InPlaceAsync(query.Service.Length > 0 ? OfOneService : OfManyServices, store, work, cancellation);
+        PlacesFor(state.CountListedFor(query), query.Service.Length > 0) is { } places
+            ? InPlaceAsync(places, store, work, cancellation)
+            : new(work(state));
 
     /// <summary>Runs work that reads this number of instances, which may belong to any services.</summary>
     public ValueTask<T> RunAsync<T>(
@@ -40,7 +46,18 @@ internal sealed class RegistryPlaces
         int instances,
         Func<RegistryState, T> work,
         CancellationToken cancellation
-    ) => instances <= FewInstances ? new(work(store.State())) : InPlaceAsync(OfManyServices, store, work, cancellation);
+    ) =>
+        PlacesFor(instances, isOneService: false) is { } places
+            ? InPlaceAsync(places, store, work, cancellation)
+            : new(work(store.State()));
+
+    private FairPlaces? PlacesFor(long instances, bool isOneService) =>
+        instances switch
+        {
+            <= InstancesWithoutPlace => null,
+            <= FewInstances => OfFewInstances,
+            _ => isOneService ? OfOneService : OfManyServices,
+        };
 
     private static async ValueTask<T> InPlaceAsync<T>(
         FairPlaces places,

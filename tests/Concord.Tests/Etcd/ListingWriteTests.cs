@@ -20,9 +20,20 @@ public sealed class ListingWriteTests
     [InlineData(2, 1000, ListingWrites.AtOnceMax)]
     [InlineData(16, 0, ListingWrites.OverlappingAtOnceMax)]
     [InlineData(1, 1, Calls)]
-    public async Task Writes_that_list_more_than_a_short_page_wait_for_a_place(int ranges, int limit, int proposed)
+    [InlineData(1, 2, ListingWrites.AtOnceMax, LongReads.KeysWithoutPlace + 1)]
+    public async Task Writes_that_list_more_than_a_short_page_wait_for_a_place(
+        int ranges,
+        int limit,
+        int proposed,
+        int keys = 0
+    )
     {
         using var store = new SlowStore(TimeProvider.System);
+        for (var i = 0; i < keys; i++)
+        {
+            store.Apply(new WriteCommand(new PutOperation(EtcdServer.Bytes($"a/{i}").Memory, default)));
+        }
+
         var kv = new KvService(new(store, new(new())));
         var range = new RangeRequest
         {

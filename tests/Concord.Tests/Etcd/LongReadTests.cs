@@ -67,6 +67,39 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
         await read.WaitAsync(Wait.Bound);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_read_of_a_thousand_keys_takes_turns_and_one_of_a_hundred_does_not(bool isTransaction)
+    {
+        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.OfFewKeys;
+        for (var i = 0; i < Environment.ProcessorCount; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        var range = new RangeRequest(Newest) { Key = EtcdServer.Bytes("many/9") };
+        Task read = isTransaction
+            ? server.Kv.TxnAsync(new() { Success = { new RequestOp { RequestRange = range } } }).ResponseAsync
+            : server.Kv.RangeAsync(range).ResponseAsync;
+        try
+        {
+            await Wait.UntilAsync(() => places.HasWaitingBesides("other") || read.IsCompleted, "the read arrives");
+            await server.ListAsync("many/99").WaitAsync(Wait.Bound);
+
+            Assert.False(read.IsCompleted);
+        }
+        finally
+        {
+            for (var i = 0; i < Environment.ProcessorCount; i++)
+            {
+                places.Leave();
+            }
+        }
+
+        await read.WaitAsync(Wait.Bound);
+    }
+
     [Fact]
     public async Task A_lock_with_a_long_queue_waits_for_a_place_before_it_writes()
     {

@@ -48,6 +48,26 @@ public sealed class RegistryListTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Short_lists_take_turns_in_places_of_their_own()
+    {
+        await _centre.FillAsync("medium", RegistryPlaces.InstancesWithoutPlace + 1);
+        await _centre.FillAsync("small", RegistryPlaces.InstancesWithoutPlace);
+        await TakeAllAsync(_centre.Store.Places.OfOneService);
+        var places = _centre.Store.Places.OfFewInstances;
+        for (var i = 0; i < Environment.ProcessorCount; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        var list = Reader.InstancesAsync(RegistryCentre.Query("medium"), default);
+        await Reader.InstancesAsync(RegistryCentre.Query("small"), default).WaitAsync(Wait.Bound);
+
+        await Wait.UntilAsync(() => places.HasWaitingBesides("other"), "the list waits");
+        places.Leave();
+        await list.WaitAsync(Wait.Bound);
+    }
+
+    [Fact]
     public async Task Only_a_follower_that_needs_the_history_of_a_followed_view_waits()
     {
         await _centre.FillAsync("large", RegistryPlaces.FewInstances + 1);
