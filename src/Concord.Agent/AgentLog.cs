@@ -83,4 +83,11 @@ internal sealed partial class AgentLog(ILogger logger)
         "{File} may contain answers that the agent's user may no longer read, and could not be emptied: {Problem}"
     )]
     public partial void NotForgotten(string file, string problem);
+
+    [LoggerMessage(
+        2116,
+        LogLevel.Warning,
+        "Closed the connection from {Address}, because its streams took too much memory"
+    )]
+    public partial void TooManyStreams(System.Net.EndPoint? address);
 }

@@ -48,6 +48,9 @@ internal sealed record AgentOptions
     /// <summary>The memory that the open calls of all processes may take.</summary>
     public long CallBytesMax { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2;
 
+    /// <summary>The memory that the HTTP/2 streams of all processes may take, with or without a call.</summary>
+    public long StreamBytesMax { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 5;
+
     /// <summary>The connections that all processes may have together.</summary>
     public long ConnectionsMax { get; init; } = ConnectionShare.OfProcess();
 

@@ -4,6 +4,7 @@ using Concord.Agent.Cache;
 using Concord.Agent.Checks;
 using Concord.Agent.Forwarding;
 using Concord.Agent.Gossip;
+using Concord.Agent.Streams;
 using Concord.Client;
 using Concord.Members.Wire;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -20,6 +21,9 @@ internal sealed class AgentProcess : IAsyncDisposable
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
 
     private const int Fault = 5;
+
+    /// <summary>The buffer of a connection in each direction. Nothing counts it, and loopback needs little.</summary>
+    private const int SocketBytes = 16 << 10;
 
     /// <summary>
     /// Larger than the limit of any server, because the agent does not know their limits. Without a limit, one endless
@@ -81,6 +85,11 @@ internal sealed class AgentProcess : IAsyncDisposable
                     WrapHandler = provider.GetRequiredService<LongAnswers>().Wrap,
                 }
             ));
+            services.AddSingleton(provider => new StreamRoom(
+                options.StreamBytesMax,
+                provider.GetRequiredService<TimeProvider>()
+            ));
+            services.AddSingleton<FollowedConnections>();
             services.AddSingleton<CountedAnswers>();
             services.AddSingleton<Upstream>();
             services.AddSingleton<AnswerStore>();
@@ -112,17 +121,26 @@ internal sealed class AgentProcess : IAsyncDisposable
                 .AddCheck("", static () => Microsoft.Extensions.Diagnostics.HealthChecks.HealthCheckResult.Healthy());
             builder
                 .WebHost.UseKestrelCore()
+                .UseSockets(static sockets => sockets.MaxReadBufferSize = sockets.MaxWriteBufferSize = SocketBytes)
                 .ConfigureKestrel(kestrel =>
                 {
                     kestrel.AddServerHeader = false;
                     kestrel.Limits.MaxConcurrentConnections = options.ConnectionsMax;
                     kestrel.Limits.Http2.MaxStreamsPerConnection = CallRoom.StreamsMax(options.CallBytesMax);
-                    kestrel.Listen(options.Listen, static listen => listen.Protocols = HttpProtocols.Http2);
+
+                    // In a burst, a body may wait behind the headers of many other calls. Its call counts meanwhile.
+                    kestrel.Limits.MinRequestBodyDataRate = null;
+                    kestrel.Listen(options.Listen, listen =>
+                    {
+                        listen.Protocols = HttpProtocols.Http2;
+                        listen.Use(kestrel.ApplicationServices.GetRequiredService<FollowedConnections>().Wrap);
+                    });
                 });
             var app = builder.Build();
 
             // Creates the data directory, which other parts use too, and fails early if it cannot.
             _ = app.Services.GetRequiredService<AnswerStore>();
+            app.Use(FollowedConnections.WeighAsync);
             app.Use(new CallRoom(options.CallBytesMax).ServeAsync);
             ServerCalls.Refuse(app);
             app.MapGrpcService<AgentRegistryService>();

@@ -11,7 +11,7 @@ internal sealed class ConfigTable
     /// </summary>
     internal const int SubscriptionsMax = 128;
 
-    private readonly Dictionary<int, ViewId> _views = [];
+    private readonly Dictionary<int, (ViewId Id, long Bytes)> _views = [];
     private readonly Dictionary<int, EffectiveConfiguration> _contents = [];
 
     /// <summary>The memory of each content.</summary>
@@ -27,9 +27,7 @@ internal sealed class ConfigTable
     private readonly HashSet<int> _refused = [];
 
     /// <summary>An estimate of the memory of all views.</summary>
-    public long Bytes =>
-        _bytes.Values.Sum()
-        + _views.Values.Sum(static view => ParsedSize.Of(view, view.Names.Count + view.Labels.Count));
+    public long Bytes => _bytes.Values.Sum() + _views.Values.Sum(static view => view.Bytes);
 
     public static long BytesOf(EffectiveConfiguration content) =>
         ParsedSize.Of(content, content.Settings.Count + content.Problems.Count);
@@ -48,7 +46,8 @@ internal sealed class ConfigTable
 
                 if (_views.Count < SubscriptionsMax)
                 {
-                    _views[request.Subscribe.Subscription] = request.Subscribe.View ?? new ViewId();
+                    var view = request.Subscribe.View ?? new ViewId();
+                    _views[request.Subscribe.Subscription] = (view, ParsedSize.OfRequest(view));
                 }
 
                 break;
@@ -84,7 +83,7 @@ internal sealed class ConfigTable
         _refused.Add(subscription);
         _contents.Remove(subscription);
         _bytes.Remove(subscription);
-        return view;
+        return view.Id;
     }
 
     /// <summary>Notes an answer of the server.</summary>
@@ -109,7 +108,7 @@ internal sealed class ConfigTable
             WatchConfigResponse.EventOneofCase.Full => response.Full,
             WatchConfigResponse.EventOneofCase.Delta => Changed(
                 response.Delta,
-                _contents.GetValueOrDefault(response.Subscription) ?? known(view)
+                _contents.GetValueOrDefault(response.Subscription) ?? known(view.Id)
             ),
             WatchConfigResponse.EventOneofCase.Heartbeat when _eras.GetValueOrDefault(response.Subscription) != era =>
                 _contents.GetValueOrDefault(response.Subscription),
@@ -121,7 +120,7 @@ internal sealed class ConfigTable
         }
 
         Set(response.Subscription, content, era);
-        return (view, content);
+        return (view.Id, content);
     }
 
     private void Set(int subscription, EffectiveConfiguration content, int era) =>

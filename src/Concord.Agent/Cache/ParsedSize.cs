@@ -1,4 +1,7 @@
+using System.Buffers;
+using Concord.Server.Http.Grpc;
 using Google.Protobuf;
+using Google.Protobuf.Reflection;
 
 namespace Concord.Agent.Cache;
 
@@ -6,6 +9,19 @@ namespace Concord.Agent.Cache;
 internal static class ParsedSize
 {
     private const int PartBytes = 100;
+
+    /// <summary>
+    /// An empty message with a map takes this much, and so does an unknown field. The agent keeps unknown fields,
+    /// because the servers may be newer.
+    /// </summary>
+    private const int FieldBytes = 256;
+
+    /// <summary>The objects that the parser will make of a request.</summary>
+    public static long OfFields(ReadOnlySequence<byte> request, MessageDescriptor type) =>
+        FieldBytes * FieldCount.Of(request, type);
+
+    /// <summary>A part of a request. A process may have put any fields into it.</summary>
+    public static long OfRequest(IMessage part) => Of(part, 0) + OfFields(new(part.ToByteArray()), part.Descriptor);
 
     /// <param name="parts">The entries of its lists and maps, which are objects of their own.</param>
     public static long Of(IMessage message, long parts) =>

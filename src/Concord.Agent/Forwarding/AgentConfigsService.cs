@@ -193,6 +193,11 @@ internal sealed class AgentConfigsService(
             lock (gate)
             {
                 table.Asked(request);
+                if (!room.TryHoldViews(table.Bytes))
+                {
+                    throw room.Reset();
+                }
+
                 if (request.Subscribe is not { KnownVersion.Length: > 0 } asked)
                 {
                     return;

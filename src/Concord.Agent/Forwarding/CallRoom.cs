@@ -1,6 +1,10 @@
+using System.Buffers;
 using System.IO.Pipelines;
+using Concord.Agent.Cache;
+using Concord.Agent.Streams;
 using Concord.Protocol.V1;
 using Google.Protobuf;
+using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -16,6 +20,9 @@ internal sealed class CallRoom(long bytesMax)
     /// <summary>The stream from the process, and the stream to the servers.</summary>
     internal const int CallBytes = 32 << 10;
 
+    /// <summary>The part of <see cref="CallBytes"/> that is for a short request and a small view.</summary>
+    internal const int IncludedBytes = 8 << 10;
+
     /// <summary>A request is collected, parsed into strings, and encoded several times.</summary>
     internal const int RequestCopies = 8;
 
@@ -29,16 +36,18 @@ internal sealed class CallRoom(long bytesMax)
     private static readonly AsyncLocal<Call> Running = new();
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, long> _ofConnection = [];
+    private readonly Dictionary<string, Share> _ofConnection = [];
     private long _used;
 
-    /// <summary>The call whose request is being read.</summary>
+    /// <summary>Reads wait when the answers of a connection take this much, so other calls keep room.</summary>
+    private long AnswerBytesMax => bytesMax / 4;
+
+    /// <summary>The call that has started the running code. It may have ended.</summary>
     public static Call? Current => Running.Value;
 
     /// <summary>
-    /// The streams that a connection may have. Kestrel keeps a refused stream for five seconds if the process has not
-    /// ended its side, and only this number limits them. A client waits silently when it reaches the number, so it is
-    /// above the calls that a connection has room for.
+    /// The streams that a connection may have. A client waits silently when it reaches the number, so it is above the
+    /// calls that a connection has room for.
     /// </summary>
     public static int StreamsMax(long bytesMax) => (int)Math.Clamp(bytesMax / CallBytes, 1_000, 1_000_000);
 
@@ -65,7 +74,11 @@ internal sealed class CallRoom(long bytesMax)
             http.Features.Set(call);
             Running.Value = call;
             await next(http);
-            if (call.HasAnswer)
+            if (
+                call.HasAnswer
+                || http.Response.BodyWriter
+                    is { CanGetUnflushedBytes: true, UnflushedBytes: > StreamRoom.UsualTextBytes }
+            )
             {
                 await WaitForReaderAsync(http.Response);
             }
@@ -92,7 +105,8 @@ internal sealed class CallRoom(long bytesMax)
     /// <summary>Requires the lock.</summary>
     private bool TryAdd(string connection, long bytes)
     {
-        var own = _ofConnection.GetValueOrDefault(connection) + bytes;
+        var share = _ofConnection.GetValueOrDefault(connection) ?? new();
+        var own = share.Bytes + bytes;
         if (bytes > 0 && own > bytesMax - _used - bytes)
         {
             return false;
@@ -105,10 +119,37 @@ internal sealed class CallRoom(long bytesMax)
         }
         else
         {
-            _ofConnection[connection] = own;
+            (_ofConnection[connection], share.Bytes) = (share, own);
         }
 
         return true;
+    }
+
+    /// <summary>The calls of one connection. Guarded by the lock.</summary>
+    private sealed class Share
+    {
+        public long Bytes { get; set; }
+
+        /// <summary>The calls with a long single answer. They make room as soon as the process has read it.</summary>
+        public HashSet<Call> Answering { get; } = [];
+
+        public List<(Call Call, long Bytes, TaskCompletionSource<bool> HasRoom)> Waiting { get; } = [];
+
+        /// <summary>Gives room to the waiting calls, or refuses them if no answer is left to wait for.</summary>
+        public void Admit()
+        {
+            while (Waiting is [var first, ..])
+            {
+                var fits = first.Call.TryHoldSingleAnswer(first.Bytes);
+                if (!fits && Answering.Count > 0)
+                {
+                    return;
+                }
+
+                Waiting.RemoveAt(0);
+                first.HasRoom.SetResult(fits);
+            }
+        }
     }
 
     /// <summary>The memory of one call. Its requests count with the most bytes that a read has brought.</summary>
@@ -116,6 +157,12 @@ internal sealed class CallRoom(long bytesMax)
     {
         private readonly PipeReader _body = http.Request.BodyReader;
         private readonly string _connection = http.Connection.Id;
+        private readonly MessageDescriptor? _requestType = ServerCalls.RequestOf(http);
+        private readonly StreamRoom.Held? _stream = http.Features.Get<StreamRoom.Held>();
+
+        /// <summary>Kestrel reuses the context of an ended call, so a late reset would end another call.</summary>
+        private readonly Lock _ending = new();
+        private long _unreadBytes;
         private long _requestBytes;
         private long _viewBytes;
         private long _answerBytes;
@@ -128,25 +175,76 @@ internal sealed class CallRoom(long bytesMax)
 
         public bool TryHoldRequest(long bytes) => TrySet(ref _requestBytes, Math.Max(_requestBytes, bytes));
 
+        /// <summary>Counts a complete request before it is parsed.</summary>
+        public bool TryHoldMessage(ReadOnlySequence<byte> message) =>
+            _requestType is null
+            || TryHoldRequest((RequestCopies * message.Length) + ParsedSize.OfFields(message, _requestType));
+
+        /// <summary>Replaces the count for what the servers can send while the agent does not read.</summary>
+        public bool TryHoldUnread(long bytes) => TrySet(ref _unreadBytes, bytes);
+
         /// <summary>Replaces the count for the views that the agent keeps for this call.</summary>
         public bool TryHoldViews(long bytes) => TrySet(ref _viewBytes, bytes);
 
         /// <summary>Replaces the count for the answer that is being written.</summary>
         public bool TryHoldAnswer(long bytes) => TrySet(ref _answerBytes, bytes);
 
+        /// <summary>Counts the only answer of a call until the call ends.</summary>
+        public bool TryHoldSingleAnswer(long bytes, bool canWait = true)
+        {
+            lock (room._lock)
+            {
+                var answering = room._ofConnection[_connection].Answering;
+                var others = canWait && bytes > 0 && !HasAnswer ? answering.Sum(static one => one._answerBytes) : 0;
+                var fits = others < room.AnswerBytesMax && TryHoldAnswer(bytes);
+                if (HasAnswer)
+                {
+                    answering.Add(this);
+                }
+
+                return fits;
+            }
+        }
+
+        /// <summary>The same, but it waits while the process reads the answers of its other calls.</summary>
+        public Task<bool> HoldSingleAnswerAsync(long bytes, CancellationToken cancellation)
+        {
+            var hasRoom = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            lock (room._lock)
+            {
+                var share = room._ofConnection[_connection];
+                share.Waiting.Add((this, bytes, hasRoom));
+                share.Admit();
+            }
+
+            return hasRoom.Task.WaitAsync(cancellation);
+        }
+
         /// <summary>A forwarded stream goes on when its requests fail, so only a reset tells the process.</summary>
         public RpcException Reset()
         {
-            http.Abort();
+            lock (_ending)
+            {
+                if (!_hasEnded)
+                {
+                    http.Abort();
+                }
+            }
+
             return NoRoom();
         }
 
         public void End()
         {
+            using var ending = _ending.EnterScope();
             lock (room._lock)
             {
                 _hasEnded = true;
+                var share = room._ofConnection[_connection];
                 room.TryAdd(_connection, -_held);
+                share.Answering.Remove(this);
+                share.Waiting.RemoveAll(one => one.Call == this);
+                share.Admit();
             }
         }
 
@@ -169,12 +267,24 @@ internal sealed class CallRoom(long bytesMax)
 
         public override void Complete(Exception? exception = null) => _body.Complete(exception);
 
+        /// <summary>gRPC takes one message from each read. Empty if it is incomplete or compressed.</summary>
+        private static ReadOnlySequence<byte> NextMessage(ReadOnlySequence<byte> body)
+        {
+            var reader = new SequenceReader<byte>(body);
+            return
+                reader.IsNext(0, advancePast: true)
+                && reader.TryReadBigEndian(out int length)
+                && (uint)length <= reader.Remaining
+                ? reader.UnreadSequence.Slice(0, length)
+                : ReadOnlySequence<byte>.Empty;
+        }
+
         private bool TrySet(ref long part, long bytes)
         {
             lock (room._lock)
             {
-                // The share of a call includes a short request and a small view.
-                var sum = Math.Max(CallBytes, _requestBytes + _viewBytes + _answerBytes - part + bytes);
+                var parts = _requestBytes + _viewBytes + _answerBytes + _unreadBytes - part + bytes;
+                var sum = CallBytes + Math.Max(0, parts - IncludedBytes);
                 if (!_hasEnded && !room.TryAdd(_connection, sum - _held))
                 {
                     return false;
@@ -187,7 +297,8 @@ internal sealed class CallRoom(long bytesMax)
 
         private ReadResult Count(ReadResult result)
         {
-            if (TryHoldRequest(RequestCopies * result.Buffer.Length))
+            _stream?.Read();
+            if (TryHoldRequest(RequestCopies * result.Buffer.Length) && TryHoldMessage(NextMessage(result.Buffer)))
             {
                 return result;
             }

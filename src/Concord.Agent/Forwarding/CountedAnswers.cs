@@ -7,7 +7,7 @@ namespace Concord.Agent.Forwarding;
 /// <summary>Counts a long answer for its call until the process has read it.</summary>
 internal sealed class CountedAnswers : Interceptor
 {
-    /// <summary>The share of a call includes a shorter answer. So a heartbeat never ends a stream.</summary>
+    /// <summary>The share of a call includes a shorter answer. So a heartbeat needs no room.</summary>
     private const int ShortBytes = 16 << 10;
 
     /// <summary>The parsed message, and its bytes in a buffer that may be twice as large as they are.</summary>
@@ -22,21 +22,36 @@ internal sealed class CountedAnswers : Interceptor
         UnaryServerMethod<TRequest, TResponse> continuation
     )
     {
-        var answer = await continuation(request, context);
-
-        // Only the buffer of a single answer waits for the process.
-        if (CallRoom.Of(context).TryHoldAnswer(BytesOf(answer) / 2))
+        var room = CallRoom.Of(context);
+        var isRead = Array.Exists(Reads, read => context.Method.Contains(read, StringComparison.Ordinal));
+        var (answer, bytes) = await AskAsync();
+        if (answer is not null)
         {
             return answer;
         }
 
-        if (!Array.Exists(Reads, read => context.Method.Contains(read, StringComparison.Ordinal)))
+        if (!isRead)
         {
             // A refusal would say that the write has not taken effect.
-            context.GetHttpContext().Abort();
+            throw room.Reset();
         }
 
-        throw CallRoom.NoRoom();
+        // A read waits without its answer, because there is no room for it. So it has to ask again.
+        if (await room.HoldSingleAnswerAsync(bytes, context.CancellationToken))
+        {
+            (answer, _) = await AskAsync();
+        }
+
+        return answer ?? throw CallRoom.NoRoom();
+
+        async Task<(TResponse? Counted, long Bytes)> AskAsync()
+        {
+            var fresh = await continuation(request, context);
+
+            // Only the buffer of a single answer waits for the process.
+            var size = BytesOf(fresh) / 2;
+            return (room.TryHoldSingleAnswer(size, canWait: isRead) ? fresh : null, size);
+        }
     }
 
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
@@ -44,19 +59,26 @@ internal sealed class CountedAnswers : Interceptor
         IServerStreamWriter<TResponse> responseStream,
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation
-    ) => continuation(request, new Writer<TResponse>(responseStream, CallRoom.Of(context)), context);
+    ) => continuation(request, new Writer<TResponse>(responseStream, CallRoom.Of(context), 0), context);
 
     public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requestStream,
         IServerStreamWriter<TResponse> responseStream,
         ServerCallContext context,
         DuplexStreamingServerMethod<TRequest, TResponse> continuation
-    ) => continuation(requestStream, new Writer<TResponse>(responseStream, CallRoom.Of(context)), context);
+    ) =>
+        continuation(
+            requestStream,
+            new Writer<TResponse>(responseStream, CallRoom.Of(context), LongAnswers.ShortBytes),
+            context
+        );
 
     private static long BytesOf(object answer) =>
         ((IMessage)answer).CalculateSize() is > ShortBytes and var size ? Copies * size : 0;
 
-    private sealed class Writer<T>(IServerStreamWriter<T> inner, CallRoom.Call room) : IServerStreamWriter<T>
+    /// <param name="unreadBytes">The window of the call's own stream from the servers, if it has one.</param>
+    private sealed class Writer<T>(IServerStreamWriter<T> inner, CallRoom.Call room, int unreadBytes)
+        : IServerStreamWriter<T>
         where T : class
     {
         public WriteOptions? WriteOptions
@@ -76,7 +98,17 @@ internal sealed class CountedAnswers : Interceptor
 
             try
             {
-                await inner.WriteAsync(message, cancellationToken);
+                // While the process does not read, a short answer stays too, and the servers go on sending.
+                var writing = inner.WriteAsync(message, cancellationToken);
+                if (
+                    !writing.IsCompleted
+                    && !room.TryHoldAnswer((Copies * ((IMessage)message).CalculateSize()) + unreadBytes)
+                )
+                {
+                    room.Reset();
+                }
+
+                await writing;
             }
             finally
             {

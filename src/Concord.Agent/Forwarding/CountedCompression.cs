@@ -27,6 +27,11 @@ internal sealed class CountedCompression(ICompressionProvider inner) : ICompress
             request.Write(part[..read]);
         }
 
+        if (!call.TryHoldMessage(new(request.GetBuffer(), 0, (int)request.Length)))
+        {
+            throw call.Reset();
+        }
+
         request.Position = 0;
         return request;
     }

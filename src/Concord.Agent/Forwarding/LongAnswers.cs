@@ -36,7 +36,25 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
 
     private async ValueTask<Place> EnterAsync(CancellationToken cancellation)
     {
-        await _taken.Writer.WriteAsync(true, cancellation);
+        if (!_taken.Writer.TryWrite(true))
+        {
+            // The beginning of the message arrives meanwhile, and thousands of calls may wait.
+            var call = CallRoom.Current;
+            if (call?.TryHoldUnread(ShortBytes) == false)
+            {
+                call.Reset();
+            }
+
+            try
+            {
+                await _taken.Writer.WriteAsync(true, cancellation);
+            }
+            finally
+            {
+                call?.TryHoldUnread(0);
+            }
+        }
+
         return new(_taken.Reader, time);
     }
 

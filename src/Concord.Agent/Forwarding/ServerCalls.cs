@@ -1,6 +1,10 @@
 using Concord.Protocol.V1;
 using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.AspNetCore.Server;
 using Grpc.Core;
+using Grpc.Health.V1;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace Concord.Agent.Forwarding;
 
@@ -11,12 +15,13 @@ namespace Concord.Agent.Forwarding;
 /// </summary>
 internal static class ServerCalls
 {
-    private static readonly string[] Served =
-    [
-        $"/{Configs.Descriptor.FullName}/",
-        $"/{Registry.Descriptor.FullName}/",
-        "/grpc.health.v1.Health/",
-    ];
+    private static readonly ServiceDescriptor[] Services = [Configs.Descriptor, Registry.Descriptor, Health.Descriptor];
+
+    private static readonly string[] Served = Array.ConvertAll(Services, static service => $"/{service.FullName}/");
+
+    private static readonly Dictionary<string, MessageDescriptor> Requests = Services
+        .SelectMany(static service => service.Methods)
+        .ToDictionary(static method => $"/{method.Service.FullName}/{method.Name}", static method => method.InputType);
 
     private static readonly ErrorDetail Refusal = new()
     {
@@ -24,6 +29,12 @@ internal static class ServerCalls
         Message = "An agent answers here: it serves configurations and services, but no keys, locks, users or members.",
         Remedy = "Name a server with --endpoints or CONCORD_ENDPOINTS.",
     };
+
+    /// <summary>The type of the requests of a call. Null: no method will parse them.</summary>
+    public static MessageDescriptor? RequestOf(HttpContext http) =>
+        http.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is { } grpc
+            ? Requests[grpc.Method.FullName]
+            : null;
 
     public static void Refuse(this IApplicationBuilder app) =>
         app.Use(

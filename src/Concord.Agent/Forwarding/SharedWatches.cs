@@ -23,6 +23,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     /// <summary>The most instances in the views of these watches. The last watch stays with any number.</summary>
     private const int IdleInstancesMax = 10_000;
 
+    /// <summary>The same for their memory, because instances and filters can be large.</summary>
+    private const int IdleBytesMax = 16 << 20;
+
     private const string Kind = "Watch";
 
     /// <summary>
@@ -141,6 +144,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             while (
                 _idle.Count > IdleMax
                 || (_idle.Count > 1 && _idle.Sum(static one => one.Table.Count) > IdleInstancesMax)
+                || (_idle.Count > 1 && _idle.Sum(static one => one.FilterBytes + one.Table.Bytes) > IdleBytesMax)
             )
             {
                 Forget(_idle[0]);
@@ -367,6 +371,8 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     public sealed class Shared(InstanceFilter filter)
     {
         public InstanceFilter Filter { get; } = filter;
+
+        public long FilterBytes { get; } = ParsedSize.OfRequest(filter);
 
         public InstanceTable Table { get; } = new();
 

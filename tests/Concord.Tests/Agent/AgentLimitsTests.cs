@@ -3,6 +3,7 @@ using System.IO.Compression;
 using Concord.Agent;
 using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
+using Concord.Agent.Streams;
 using Concord.Protocol.V1;
 using Grpc.Core;
 using Grpc.Net.Compression;
@@ -62,7 +63,7 @@ public sealed class AgentLimitsTests
     {
         var room = new CallRoom(4 * CallRoom.CallBytes);
         var gzip = new CountedCompression(new GzipCompressionProvider(CompressionLevel.Fastest));
-        const int Longest = 2 * CallRoom.CallBytes / CallRoom.RequestCopies;
+        const int Longest = (CallRoom.CallBytes + CallRoom.IncludedBytes) / CallRoom.RequestCopies;
 
         await ReadAsync(Longest);
         await Assert.ThrowsAsync<RpcException>(() => ReadAsync(Longest + 1));
@@ -84,10 +85,87 @@ public sealed class AgentLimitsTests
         }
     }
 
+    [Fact]
+    public async Task A_read_waits_for_room_only_while_its_connection_has_other_answers()
+    {
+        const int Answer = 600 << 10;
+        var room = new CallRoom(2 << 20);
+        var (first, second, third) = (Begin(room), Begin(room), Begin(room));
+        Assert.True(first.TryHoldSingleAnswer(Answer));
+        var fitting = second.HoldSingleAnswerAsync(Answer, Stop);
+        var tooLong = third.HoldSingleAnswerAsync(2 * Answer, Stop);
+        Assert.False(fitting.IsCompleted);
+
+        first.End();
+        Assert.True(await fitting);
+        second.End();
+        Assert.False(await tooLong);
+    }
+
+    [Fact]
+    public Task A_long_answer_counts_while_it_waits_for_a_place() =>
+        new CallRoom(2 * (CallRoom.CallBytes + LongAnswers.ShortBytes)).ServeAsync(
+            new DefaultHttpContext { Connection = { Id = "one" } },
+            async _ =>
+            {
+                var time = new FakeTimeProvider();
+                var answers = new LongAnswers(0, time);
+                var prefixes = Enumerable
+                    .Range(0, LongAnswers.PlacesMin + 1)
+                    .Select(_ => answers.Wrap(new MemoryStream([0, 1, 0, 0, 0])).ReadAsync(new byte[5], Stop).AsTask())
+                    .ToList();
+                Assert.False(CallRoom.Current!.TryHoldViews(LongAnswers.ShortBytes));
+
+                time.Advance(LongAnswers.TurnMax);
+                await Task.WhenAll(prefixes);
+                Assert.True(CallRoom.Current.TryHoldViews(LongAnswers.ShortBytes));
+            }
+        );
+
+    [Theory]
+    [InlineData(false, "refused")]
+    [InlineData(true, "")]
+    public void Refused_streams_make_room_for_open_calls(bool haveExpired, string expected)
+    {
+        var (time, closed) = (new FakeTimeProvider(), "");
+        var room = new StreamRoom(StreamRoom.UnseenBytes + (10 * StreamRoom.StreamBytes), time);
+        using var watching = room.Open(() => closed += "watching");
+        using var refused = room.Open(() => closed += "refused");
+        for (var id = 1; id <= 3; id++)
+        {
+            var stream = Call(refused, id);
+            stream.Answered();
+            stream.EndCall(0);
+        }
+
+        time.Advance(haveExpired ? 2 * StreamRoom.KeepTime : StreamRoom.KeepTime);
+        for (var id = 1; id <= 10; id++)
+        {
+            Call(watching, id);
+        }
+
+        Assert.Equal(expected, closed);
+
+        static StreamRoom.Held Call(StreamRoom.Connection connection, int id)
+        {
+            Assert.True(connection.Received(new(Length: 0, Type: 1, Flags: 0, id)));
+            var stream = connection.Find(id)!;
+            stream.BeginCall(0);
+            return stream;
+        }
+    }
+
     [Theory]
     [InlineData(null, 2048)]
     [InlineData(1024L, 480)]
     [InlineData(512L, 128)]
     public void Connections_leave_memory_and_descriptors(long? descriptors, long connections) =>
         Assert.Equal(connections, ConnectionShare.Of(256 << 20, descriptors));
+
+    private static CallRoom.Call Begin(CallRoom room)
+    {
+        var call = new CallRoom.Call(room, new DefaultHttpContext { Connection = { Id = "one" } });
+        Assert.True(call.TryHoldRequest(0));
+        return call;
+    }
 }

@@ -105,7 +105,7 @@ public sealed class ServerCallsTests
     public async Task A_long_request_counts_until_its_call_ends()
     {
         var room = new CallRoom(4 * CallRoom.CallBytes);
-        const int Longest = 2 * CallRoom.CallBytes / CallRoom.RequestCopies;
+        const int Longest = (CallRoom.CallBytes + CallRoom.IncludedBytes) / CallRoom.RequestCopies;
 
         await ReadAsync(Longest);
         await Assert.ThrowsAsync<RpcException>(() => ReadAsync(Longest + 1));

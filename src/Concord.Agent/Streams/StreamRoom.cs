@@ -1,0 +1,230 @@
+namespace Concord.Agent.Streams;
+
+/// <summary>Limits the memory of the HTTP/2 streams of all connections. Thread-safe.</summary>
+/// <remarks>
+/// Kestrel keeps a stream longer than its call: while the end of the answer waits, while the process has not ended its
+/// side, and then in a pool. A refused call has such a stream too, so only closing a connection frees this memory. The
+/// room closes the connection that takes the most, apart from the usual size of its open calls.
+/// </remarks>
+internal sealed class StreamRoom(long bytesMax, TimeProvider time)
+{
+    /// <summary>A stream with the usual headers and a short answer.</summary>
+    internal const int StreamBytes = 8 << 10;
+
+    /// <summary>The part of <see cref="StreamBytes"/> that is for the headers, and that for the answer.</summary>
+    internal const int UsualTextBytes = 2 << 10;
+
+    /// <summary>Headers that no call has seen count as the longest that Kestrel accepts.</summary>
+    internal const int UnseenBytes = 72 << 10;
+
+    /// <summary>Kestrel keeps an answered stream for five seconds, and checks that once a second.</summary>
+    internal static readonly TimeSpan KeepTime = TimeSpan.FromSeconds(6);
+
+    /// <summary>Kestrel keeps so many ended streams of a connection for later calls.</summary>
+    private const int PooledMax = 100;
+
+    /// <summary>Smaller tables keep their size.</summary>
+    private const int TableMin = 128;
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<Connection> _connections = [];
+
+    /// <summary>The answered streams without a call, the oldest first.</summary>
+    private readonly LinkedList<Held> _expiring = [];
+    private long _used;
+
+    private long Now => time.GetTimestamp();
+
+    /// <param name="close">Ends the connection. It runs within a lock.</param>
+    public Connection Open(Action close)
+    {
+        lock (_lock)
+        {
+            var connection = new Connection(this, close);
+            _connections.Add(connection);
+            return connection;
+        }
+    }
+
+    /// <summary>Requires the lock.</summary>
+    private void MakeRoom()
+    {
+        while (_expiring.First?.Value is { } oldest && time.GetElapsedTime(oldest.Since) > KeepTime)
+        {
+            oldest.Drop();
+        }
+
+        while (_used > bytesMax)
+        {
+            _connections.MaxBy(static one => one.Excess)!.Close();
+        }
+    }
+
+    internal sealed class Connection(StreamRoom room, Action close) : IDisposable
+    {
+        private readonly Dictionary<int, Held> _streams = [];
+        private readonly List<Held> _pooled = [];
+        private int _lastStream;
+
+        /// <summary>The memory of its streams, apart from the usual size of those with a call.</summary>
+        public long Excess { get; set; }
+
+        /// <summary>A frame of the process goes to Kestrel. False: the connection is closed.</summary>
+        public bool Received(FrameHeader frame)
+        {
+            lock (room._lock)
+            {
+                if (frame.IsHeaders && frame.Stream > _lastStream && room._connections.Contains(this))
+                {
+                    // Kestrel takes the newest stream from its pool.
+                    _pooled.LastOrDefault()?.Drop();
+                    _lastStream = frame.Stream;
+                    _streams[frame.Stream] = new(room, this, frame.Stream);
+                }
+
+                _streams.GetValueOrDefault(frame.Stream)?.Received(frame);
+                return room._connections.Contains(this);
+            }
+        }
+
+        public Held? Find(int stream)
+        {
+            lock (room._lock)
+            {
+                return _streams.GetValueOrDefault(stream);
+            }
+        }
+
+        /// <summary>Requires the lock.</summary>
+        public void Pool(Held stream)
+        {
+            _pooled.Add(stream);
+            if (_pooled.Count > PooledMax)
+            {
+                stream.Drop();
+            }
+        }
+
+        /// <summary>Requires the lock.</summary>
+        public void Remove(int id, Held stream)
+        {
+            _pooled.Remove(stream);
+            _streams.Remove(id);
+            if (_streams.Capacity > Math.Max(TableMin, 8 * _streams.Count))
+            {
+                _streams.TrimExcess(2 * _streams.Count);
+            }
+        }
+
+        public void Close()
+        {
+            Dispose();
+            close();
+        }
+
+        public void Dispose()
+        {
+            lock (room._lock)
+            {
+                room._connections.Remove(this);
+                _streams.Values.ToList().ForEach(static stream => stream.Drop());
+            }
+        }
+    }
+
+    /// <summary>One stream.</summary>
+    internal sealed class Held(StreamRoom room, Connection connection, int id)
+    {
+        private Phase _phase;
+        private int _headerFrames;
+        private long _textBytes = UnseenBytes;
+        private long _unreadBytes;
+        private bool _isAsked;
+        private bool _isAnswered;
+        private (long Bytes, long Excess) _counted;
+        private LinkedListNode<Held>? _expiry;
+
+        private enum Phase
+        {
+            BeforeCall,
+            InCall,
+            AfterCall,
+            Pooled,
+            Gone,
+        }
+
+        /// <summary>When it began to expire.</summary>
+        public long Since { get; private set; }
+
+        public void BeginCall(long headerBytes) => Change(() => (_phase, _textBytes) = (Phase.InCall, headerBytes));
+
+        /// <param name="headerBytes">The headers of the request and of the answer.</param>
+        public void EndCall(long headerBytes) => Change(() => (_phase, _textBytes) = (Phase.AfterCall, headerBytes));
+
+        /// <summary>The call has seen the body so far, and counts it itself.</summary>
+        public void Read() => Change(() => _unreadBytes = 0);
+
+        /// <summary>Kestrel has ended its side.</summary>
+        public void Answered() => Change(() => _isAnswered = true);
+
+        public void Received(FrameHeader frame) =>
+            Change(() =>
+            {
+                _headerFrames += frame.IsHeaders ? 1 : 0;
+                _unreadBytes += frame.IsData ? frame.Length : 0;
+                _isAsked |= frame.IsLast;
+                _isAnswered |= frame.IsReset;
+            });
+
+        /// <summary>Requires the lock.</summary>
+        public void Drop()
+        {
+            _phase = Phase.Gone;
+            SetExpiry(false);
+            Count(0);
+            connection.Remove(id, this);
+        }
+
+        private void Change(Action change)
+        {
+            lock (room._lock)
+            {
+                if (_phase is Phase.Pooled or Phase.Gone)
+                {
+                    return;
+                }
+
+                change();
+                var isOver = _isAnswered && _phase != Phase.InCall;
+                var trailerBytes = _headerFrames > 1 ? UnseenBytes : 0;
+                Count(
+                    StreamBytes + Math.Max(0, _textBytes - UsualTextBytes) + trailerBytes + (isOver ? 0 : _unreadBytes)
+                );
+                SetExpiry(isOver);
+                if (isOver && _isAsked && _phase == Phase.AfterCall)
+                {
+                    _phase = Phase.Pooled;
+                    connection.Pool(this);
+                }
+
+                room.MakeRoom();
+            }
+        }
+
+        private void SetExpiry(bool expires)
+        {
+            _expiry?.List!.Remove(_expiry);
+            (_expiry, Since) = (expires ? room._expiring.AddLast(this) : null, room.Now);
+        }
+
+        private void Count(long bytes)
+        {
+            // The estimate for a stream that is about to begin is no reason to choose its connection.
+            var isStarting = _phase == Phase.BeforeCall && !_isAnswered;
+            var excess = isStarting ? StreamBytes : bytes - (_phase == Phase.InCall ? StreamBytes : 0);
+            room._used += bytes - _counted.Bytes;
+            connection.Excess += excess - _counted.Excess;
+            _counted = (bytes, excess);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using Concord.Agent;
+using Concord.Agent.Forwarding;
+using Concord.Protocol.V1;
+using Concord.Tests.Auth;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using ConfigsClient = Concord.Protocol.V1.Configs.ConfigsClient;
+
+namespace Concord.Tests.Agent;
+
+/// <summary>The limits of a running agent, as its processes see them.</summary>
+public sealed class AgentPortTests : IAsyncLifetime
+{
+    private const int CallBytesMax = 4 << 20;
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("concord-agent-");
+    private AuthServer _server = null!;
+    private AgentProcess _agent = null!;
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await AuthServer.StartAsync();
+        _agent = await AgentProcess.StartAsync(
+            new()
+            {
+                Name = "a",
+                Endpoints = [new(_server.Url)],
+                Listen = new(IPAddress.Loopback, 0),
+                GossipListen = new(IPAddress.Loopback, 0),
+                DataDir = _folder.FullName,
+                CallBytesMax = CallBytesMax,
+                StreamBytesMax = 1 << 20,
+                ConnectionsMax = 2,
+            },
+            NullLoggerFactory.Instance,
+            Stop
+        );
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _agent.DisposeAsync();
+        await _server.DisposeAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Connections_and_their_streams_are_limited()
+    {
+        const byte MaxConcurrentStreams = 3;
+        using var first = await ConnectAsync();
+        var setting = (await GreetAsync(first)).Chunk(6).Single(static one => one[1] == MaxConcurrentStreams);
+        Assert.Equal(CallRoom.StreamsMax(CallBytesMax), BinaryPrimitives.ReadInt32BigEndian(setting.AsSpan(2)));
+        using var second = await ConnectAsync();
+        await GreetAsync(second);
+
+        using var third = await ConnectAsync();
+        await Assert.ThrowsAnyAsync<IOException>(() => GreetAsync(third));
+    }
+
+    [Fact]
+    public async Task Refused_streams_that_stay_open_close_only_their_connection()
+    {
+        using var ordinary = await ConnectAsync();
+        await GreetAsync(ordinary);
+        using var greedy = await ConnectAsync();
+        await GreetAsync(greedy);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => CallAsync(greedy, ends: false));
+        await CallAsync(ordinary, ends: true);
+
+        static async Task CallAsync(Stream connection, bool ends)
+        {
+            const byte Headers = 1;
+            for (var id = 1; id < 1_000; id += 2)
+            {
+                // The headers of "POST http://a/".
+                byte[] header = [0, 0, 6, Headers, (byte)(ends ? 5 : 4), 0, 0, (byte)(id >> 8), (byte)id];
+                await connection.WriteAsync((byte[])[.. header, 0x83, 0x86, 0x84, 1, 1, (byte)'a'], Stop);
+                await ReadFrameAsync(connection, Headers);
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("identity")]
+    [InlineData("gzip")]
+    public async Task The_fields_of_a_request_count(string encoding)
+    {
+        using var channel = GrpcChannel.ForAddress($"http://{_agent.Address}");
+
+        await AskAsync(100);
+        await Assert.ThrowsAsync<RpcException>(() => AskAsync(10_000));
+
+        async Task AskAsync(int fields) =>
+            await new ConfigsClient(channel).ListApplicationsAsync(
+                ListApplicationsRequest.Parser.ParseFrom(UnknownFields(fields)),
+                new Metadata { { "grpc-internal-encoding-request", encoding } },
+                cancellationToken: Stop
+            );
+    }
+
+    [Fact]
+    public void Watches_without_followers_count_their_filters()
+    {
+        var watches = _agent.Services.GetRequiredService<SharedWatches>();
+        foreach (var service in (string[])["orders", "billing"])
+        {
+            var filter = new InstanceFilter { Service = service };
+            filter.MergeFrom(UnknownFields(40_000));
+            watches.Open(filter).Dispose();
+        }
+
+        Assert.Equal(1, watches.Count);
+    }
+
+    private static byte[] UnknownFields(int count) =>
+        [.. Enumerable.Repeat<byte[]>([15 << 3, 0], count).SelectMany(static field => field)];
+
+    /// <summary>Returns the settings of the agent.</summary>
+    private static async Task<byte[]> GreetAsync(Stream connection)
+    {
+        const byte Settings = 4;
+        await connection.WriteAsync(
+            (byte[])[.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, Settings, 0, 0, 0, 0, 0],
+            Stop
+        );
+        return await ReadFrameAsync(connection, Settings);
+    }
+
+    private static async Task<byte[]> ReadFrameAsync(Stream connection, byte type)
+    {
+        var header = new byte[9];
+        while (true)
+        {
+            await connection.ReadExactlyAsync(header, Stop);
+            var payload = new byte[BinaryPrimitives.ReadInt32BigEndian(header) >>> 8];
+            await connection.ReadExactlyAsync(payload, Stop);
+            if (header[3] == type)
+            {
+                return payload;
+            }
+        }
+    }
+
+    private async Task<Stream> ConnectAsync()
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        await socket.ConnectAsync(_agent.Address, Stop);
+        return new NetworkStream(socket, ownsSocket: true);
+    }
+}
