@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Concord.Agent.Cache;
 using Concord.Client;
 using Concord.Client.Connection;
@@ -12,6 +13,14 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
 {
     /// <summary>After this time, the agent stops waiting for a fresh answer and uses the remembered one.</summary>
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// Has one item for each read at the servers. The beginning of an answer arrives before it can be counted, and
+    /// these may take an eighth as much as the calls.
+    /// </summary>
+    private readonly Channel<bool> _reading = Channel.CreateBounded<bool>(
+        (int)Math.Clamp(options.CallBytesMax / 8 / LongAnswers.ShortBytes, LongAnswers.PlacesMin, int.MaxValue)
+    );
 
     private int _isAway;
 
@@ -74,9 +83,12 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         where TResponse : class, IMessage<TResponse>
     {
         var era = store.Era;
+
+        // The wait is part of the time limit. The reads before this one reach theirs earlier.
+        var soon = DateTime.UtcNow + ReadTimeout;
+        await _reading.Writer.WriteAsync(true, context.CancellationToken);
         try
         {
-            var soon = DateTime.UtcNow + ReadTimeout;
             var deadline = Deadline(context) is { } asked && asked < soon ? asked : soon;
             var answer = await call(new(Headers, deadline, context.CancellationToken)).ResponseAsync;
             Back();
@@ -92,6 +104,10 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         {
             Refused(kind, request, error);
             throw Translate(error);
+        }
+        finally
+        {
+            _reading.Reader.TryRead(out _);
         }
     }
 
