@@ -18,7 +18,7 @@ internal sealed class KeyTreeBuilder
     {
         if (_leaf.Count == Fill)
         {
-            FinishLeaf();
+            FinishLeaf(LeafLengthBefore(newest));
         }
 
         var before =
@@ -37,7 +37,7 @@ internal sealed class KeyTreeBuilder
     {
         if (_leaf.Count > 0 || _leaves.Count == 0)
         {
-            FinishLeaf();
+            FinishLeaf(_leaf.Count);
         }
 
         var level = _leaves;
@@ -49,9 +49,27 @@ internal sealed class KeyTreeBuilder
         return level[0].Node;
     }
 
-    private void FinishLeaf()
+    /// <summary>
+    /// A leaf ends a little earlier if that avoids a long separator, because the quota does not count separators.
+    /// </summary>
+    private int LeafLengthBefore(KeyVersion next)
     {
-        var versions = CollectionsMarshal.AsSpan(_leaf);
+        var (best, shortest) = (Fill, _leaf[^1].KeySpan.CommonPrefixLength(next.KeySpan));
+        for (var length = Fill - 1; length >= Fill * 3 / 4 && shortest >= KeyTreeEditor.ShortSeparatorBytes; length--)
+        {
+            var common = _leaf[length - 1].KeySpan.CommonPrefixLength(_leaf[length].KeySpan);
+            if (common < shortest)
+            {
+                (best, shortest) = (length, common);
+            }
+        }
+
+        return best;
+    }
+
+    private void FinishLeaf(int length)
+    {
+        var versions = CollectionsMarshal.AsSpan(_leaf)[..length];
         _leaves.Add(
             new(
                 LeafNode.Of(versions),
@@ -59,7 +77,7 @@ internal sealed class KeyTreeBuilder
                 versions.Length == 0 ? null : versions[^1]
             )
         );
-        _leaf.Clear();
+        _leaf.RemoveRange(0, length);
     }
 
     /// <summary>Spreads the children evenly, so that the last parent is not almost empty.</summary>

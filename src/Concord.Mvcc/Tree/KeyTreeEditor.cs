@@ -15,7 +15,7 @@ internal sealed class KeyTreeEditor
     private const int MergedMax = Node.Capacity * 3 / 4;
 
     /// <summary>A separator of about this length may outlive its keys, because it is small beside a leaf.</summary>
-    private const int ShortSeparatorBytes = 128;
+    internal const int ShortSeparatorBytes = 128;
 
     private readonly InnerNode[] _path = new InnerNode[KeyTreeCursor.DepthMax];
     private readonly int[] _steps = new int[KeyTreeCursor.DepthMax];

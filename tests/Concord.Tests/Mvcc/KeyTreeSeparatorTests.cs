@@ -50,6 +50,21 @@ public sealed class KeyTreeSeparatorTests
         }
     }
 
+    [Fact]
+    public void A_built_tree_avoids_long_separators()
+    {
+        var (builder, numbers) = (new KeyTreeBuilder(), Enumerable.Range(0, 2000).ToArray());
+        foreach (var key in numbers.Select(KeyOf))
+        {
+            builder.Append(new(key, key.Length, 1, 1, 0, 1, LeaseId.None, null));
+        }
+
+        var root = Assert.IsType<InnerNode>(builder.Build());
+
+        Check(new(root), numbers);
+        Assert.All(Enumerable.Range(0, root.KeyCount), index => Assert.InRange(root.SeparatorAt(index).Length, 1, 2));
+    }
+
     /// <summary>Three adjacent keys differ only in their last byte.</summary>
     private static byte[] KeyOf(int number)
     {
