@@ -125,6 +125,11 @@ internal sealed class LeaderCalls
             var number = reply.Numbers[i];
             if (!_sent.Remove(number) || _calls.Find(number) is not { } request)
             {
+                if (reply.Outcome == RequestOutcome.Done)
+                {
+                    _unapplied.AddLate(reply.First + i, reply.Term);
+                }
+
                 continue;
             }
 

@@ -31,6 +31,12 @@ internal sealed class UnappliedCommands(NodeCore node, long bytesMax)
         }
     }
 
+    /// <summary>
+    /// Adds a command whose call ended before the leader's reply. Its size is no longer known, so it takes the whole
+    /// limit. This member is so far behind that further calls would time out too.
+    /// </summary>
+    public void AddLate(LogIndex index, Term term) => Add(index, term, bytesMax);
+
     public void Add(LogIndex index, Term term, long bytes)
     {
         _accepted.Enqueue((index, term, bytes + OverheadBytes));

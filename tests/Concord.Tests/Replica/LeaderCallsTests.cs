@@ -153,15 +153,19 @@ public sealed class LeaderCallsTests : IDisposable
 
     /// <summary>This member's key space does not grow meanwhile, so its quota would never stop the writes.</summary>
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Commands_wait_while_too_many_that_have_timed_out_are_not_applied_here(bool isReplaced)
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Commands_wait_while_too_many_that_have_timed_out_are_not_applied_here(bool isReplaced, bool isReplyLate)
     {
         var first = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[BytesMax + 1], default);
         first.Deadline = 1;
         Begin(first);
         _leader.Flush();
         var sent = Assert.Single(_network.Messages.OfType<PeerMessage.Propose>());
+        _calls.TimeOut(now: isReplyLate ? 2 : 0, StoreFailures.NoLeaderInTime);
+        _leader.Tick();
         _leader.Receive(new PeerMessage.Proposed(sent.Numbers, RequestOutcome.Done, new(1), new(1)));
         _calls.TimeOut(now: 2, StoreFailures.NoLeaderInTime);
 
