@@ -1,3 +1,4 @@
+using Concord.Mvcc;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica.Peers;
@@ -16,7 +17,8 @@ internal sealed class PeerMessageHandler(
     StateCheck check,
     GracefulLeave leave,
     MemberConditions conditions,
-    LogWriter writer
+    LogWriter writer,
+    Func<SnapshotMetadata, KeySpace> loadSnapshot
 )
 {
     private const int AnswerBytes = 64;
@@ -27,7 +29,7 @@ internal sealed class PeerMessageHandler(
     private readonly Dictionary<long, (MemberId From, long Number)> _served = [];
 
     /// <summary>
-    /// The snapshot that the node will ask to install as soon as it is durable. Its state is in memory already. The
+    /// The snapshot that the node will ask to install as soon as it is durable. Its state is usually in memory. The
     /// file may be gone by then, because on a full disk the log writer removes it as soon as a newer snapshot exists.
     /// </summary>
     public PeerMessage.Snapshot? Received { get; private set; }
@@ -48,6 +50,11 @@ internal sealed class PeerMessageHandler(
                 if (IsNewest(snapshot.Message.Snapshot))
                 {
                     Received = snapshot;
+                }
+                else if (Received is { Space: null } earlier)
+                {
+                    // From now on, the log writer may remove the earlier file.
+                    Received = earlier with { Space = loadSnapshot(earlier.Message.Snapshot) };
                 }
 
                 writer.Received(snapshot.Message.Snapshot);

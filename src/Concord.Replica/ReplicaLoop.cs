@@ -116,7 +116,17 @@ internal sealed class ReplicaLoop
             _check = new(shared, network, node.Id, events, options.Steps?.RunOnThread);
             _leave = new(network);
             _conditions = new(network, options.Time, node.Id);
-            _peerMessages = new(node, _calls, _leader, network, _check, _leave, _conditions, _writer);
+            _peerMessages = new(
+                node,
+                _calls,
+                _leader,
+                network,
+                _check,
+                _leave,
+                _conditions,
+                _writer,
+                parts.LoadSnapshot
+            );
         }
 
         _answers = new(node, _calls, _leader, _peerMessages, _metrics);
@@ -337,7 +347,7 @@ internal sealed class ReplicaLoop
         return true;
     }
 
-    /// <summary>True while a received snapshot is loaded and not installed. Any thread may read it.</summary>
+    /// <summary>True while a received snapshot is not installed yet. Any thread may read it.</summary>
     internal bool HoldsReceivedState => _peerMessages?.Received is not null;
 
     /// <summary>The longest time until the next turn.</summary>
@@ -623,7 +633,7 @@ internal sealed class ReplicaLoop
         }
     }
 
-    /// <summary>Replaces the state by that of the leader, which was loaded while the snapshot arrived.</summary>
+    /// <summary>Replaces the state by that of the leader, which was usually loaded while it arrived.</summary>
     private void Install(SnapshotMetadata snapshot)
     {
         var received = _peerMessages?.TakeReceived(snapshot);

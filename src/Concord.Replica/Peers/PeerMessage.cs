@@ -21,8 +21,9 @@ internal abstract record PeerMessage
 
     public sealed record Raft(RaftMessage Message) : PeerMessage;
 
-    /// <summary>A snapshot that was received completely, is durable and is already loaded.</summary>
-    public sealed record Snapshot(RaftMessage.InstallSnapshot Message, KeySpace Space) : PeerMessage;
+    /// <summary>A snapshot that was received completely and is durable.</summary>
+    /// <param name="Space">Null if the state has to be loaded from the file.</param>
+    public sealed record Snapshot(RaftMessage.InstallSnapshot Message, KeySpace? Space) : PeerMessage;
 
     /// <summary>Asks the leader to append these commands to the log, one after the other.</summary>
     /// <param name="Numbers">The number of each command.</param>

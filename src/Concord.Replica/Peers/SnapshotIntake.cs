@@ -21,6 +21,13 @@ internal sealed class SnapshotIntake(
     private Partial? _partial;
 
     /// <summary>
+    /// True if the last process may have ended because the old and the new state did not fit into the memory together.
+    /// The next snapshot is then loaded only after it has replaced the log. If the process ends again, it starts from
+    /// that snapshot and without the old state.
+    /// </summary>
+    private bool _loadsLater = snapshots.EndedWhileReceiving;
+
+    /// <summary>
     /// True if a partly received snapshot is no longer needed, because this member has applied its entries in another
     /// way. May be read on any thread.
     /// </summary>
@@ -46,7 +53,7 @@ internal sealed class SnapshotIntake(
         )
         {
             Drop();
-            _partial = partial = new(offer, snapshots.Create(offer.Snapshot));
+            _partial = partial = new(offer, snapshots.Create(offer.Snapshot, isReceived: true));
         }
 
         // The term of this offer can be newer than that of the earlier try.
@@ -56,8 +63,13 @@ internal sealed class SnapshotIntake(
 
     public void Add(ReadOnlySpan<byte> piece)
     {
-        _partial!.Writer.Write(piece);
-        _partial.Reader.Feed(piece);
+        // The first piece is always read, so that a snapshot of an unknown format never replaces the log.
+        var isFirst = _partial!.Writer.BodyBytes == 0;
+        _partial.Writer.Write(piece);
+        if (isFirst || !_loadsLater)
+        {
+            _partial.Reader.Feed(piece);
+        }
     }
 
     /// <summary>The last byte has arrived. Checks the snapshot, makes it durable and gives it to the replica.</summary>
@@ -73,8 +85,9 @@ internal sealed class SnapshotIntake(
             );
         }
 
-        var space = reader.Complete();
+        var space = _loadsLater ? null : reader.Complete();
         writer.Commit();
+        _loadsLater = false;
         Drop();
         events.SnapshotReceived(offer.Snapshot.Index.Value, offer.From.ToString(), bytes);
         received(new(offer, space) { From = offer.From });

@@ -9,6 +9,8 @@ namespace Concord.Storage;
 /// </summary>
 public sealed class SnapshotStore
 {
+    private const string ReceivedSuffix = ".received" + SnapshotName.TemporarySuffix;
+
     private readonly IDisk _disk;
     private readonly MemberIdentity _identity;
     private int _temporaries;
@@ -17,7 +19,12 @@ public sealed class SnapshotStore
     {
         _disk = disk;
         _identity = identity;
+        EndedWhileReceiving = disk.List(SnapshotName.Directory)
+            .Any(static name => name.EndsWith(ReceivedSuffix, StringComparison.Ordinal));
     }
+
+    /// <summary>True if the last process left the unfinished file of a snapshot that it was receiving.</summary>
+    public bool EndedWhileReceiving { get; }
 
     /// <summary>
     /// Gets the error if a writer cannot remove its unfinished file. Without it, the writer throws. A replica can go
@@ -42,13 +49,13 @@ public sealed class SnapshotStore
     }
 
     /// <summary>Starts to write a snapshot. Several may be written at the same time.</summary>
-    public SnapshotWriter Create(SnapshotMetadata metadata)
+    public SnapshotWriter Create(SnapshotMetadata metadata, bool isReceived = false)
     {
         string number = Interlocked.Increment(ref _temporaries).ToString(CultureInfo.InvariantCulture);
         return new SnapshotWriter(
             _disk,
             SnapshotName.Directory,
-            $"{SnapshotName.Directory}/{number}{SnapshotName.TemporarySuffix}",
+            $"{SnapshotName.Directory}/{number}{(isReceived ? ReceivedSuffix : SnapshotName.TemporarySuffix)}",
             SnapshotName.Path(new(metadata.Index, metadata.Term)),
             metadata,
             _identity,

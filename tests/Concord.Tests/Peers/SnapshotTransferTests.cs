@@ -41,7 +41,7 @@ public sealed class SnapshotTransferTests
         Assert.True(await _done.Reader.ReadAsync(Patience));
         var received = await _received.Reader.ReadAsync(Patience);
         Assert.Equal(Message.Snapshot.Index, received.Message.Snapshot.Index);
-        Assert.Equal(HashOf(state.View), HashOf(received.Space.View));
+        Assert.Equal(HashOf(state.View), HashOf(received.Space!.View));
         Assert.Equal([new LogPosition(new(50), new(3))], target.Snapshots.List());
     }
 
@@ -98,7 +98,7 @@ public sealed class SnapshotTransferTests
         sender.Send(Message);
 
         Assert.True(await _done.Reader.ReadAsync(Patience));
-        Assert.Equal(HashOf(state.View), HashOf((await _received.Reader.ReadAsync(Patience)).Space.View));
+        Assert.Equal(HashOf(state.View), HashOf((await _received.Reader.ReadAsync(Patience)).Space!.View));
     }
 
     /// <summary>
@@ -290,6 +290,51 @@ public sealed class SnapshotTransferTests
 
         Assert.Empty(target.Snapshots.List());
         Assert.False(_received.Reader.TryRead(out _));
+    }
+
+    /// <summary>Otherwise a member without the memory for both states would end at each start.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void After_a_crash_in_a_transfer_one_snapshot_is_stored_without_being_loaded(bool crashes)
+    {
+        var disk = new SharedDisk(new SimulatedDisk(seed: 2));
+        var body = new ArrayBufferWriter<byte>();
+        new KeySpaceSnapshotWriter(new KeySpace().Publish()).WriteNext(body, int.MaxValue);
+        using (var before = Start(out var interrupted))
+        {
+            _ = before.Snapshots.Create(Metadata);
+            interrupted.Begin(Message);
+            if (!crashes)
+            {
+                interrupted.Drop();
+            }
+        }
+
+        using var target = Start(out var intake);
+        intake.Begin(Message);
+        Assert.Throws<FormatException>(() => intake.Add([99]));
+        intake.Drop();
+
+        Assert.Equal(crashes, Receive(50) is null);
+        Assert.Single(target.Snapshots.List());
+        Assert.NotNull(Receive(60));
+
+        ReplicaStorage Start(out SnapshotIntake made)
+        {
+            var storage = ReplicaStorage.Open(disk, new(1, 2, "n2"), new() { SegmentBytes = 64 << 10 }, out _);
+            made = new(storage.Snapshots, static () => LogIndex.Zero, one => _received.Writer.TryWrite(one), Log);
+            return storage;
+        }
+
+        KeySpace? Receive(long index)
+        {
+            intake.Begin(Message with { Snapshot = Metadata with { Index = new(index) } });
+            intake.Add(body.WrittenSpan);
+            intake.Complete(body.WrittenCount, Crc32C.Compute(body.WrittenSpan));
+            Assert.True(_received.Reader.TryRead(out var received));
+            return received.Space;
+        }
     }
 
     [Fact]

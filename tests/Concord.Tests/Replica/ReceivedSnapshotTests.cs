@@ -26,6 +26,7 @@ public sealed class ReceivedSnapshotTests : IDisposable
     private readonly NodeCore _node;
     private readonly LogWriter _writer;
     private readonly PeerMessageHandler _handler;
+    private readonly KeySpace _fromFile = new();
     private ulong _lastWrite;
 
     public ReceivedSnapshotTests()
@@ -69,7 +70,12 @@ public sealed class ReceivedSnapshotTests : IDisposable
             new(shared, network, Me, events, options.Steps.RunOnThread),
             new(network),
             new(network, TimeProvider.System, Me),
-            _writer
+            _writer,
+            snapshot =>
+            {
+                _storage.Snapshots.Open(new(snapshot.Index, snapshot.Term)).Dispose();
+                return _fromFile;
+            }
         );
     }
 
@@ -83,8 +89,10 @@ public sealed class ReceivedSnapshotTests : IDisposable
     /// The node's log has the entries of the second snapshot, so the node still installs the first one. Meanwhile, the
     /// log writer adopts the second one and deletes the file of the first to make room.
     /// </summary>
-    [Fact]
-    public void The_node_installs_a_snapshot_whose_file_made_room_for_a_newer_one()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_node_installs_a_snapshot_whose_file_made_room_for_a_newer_one(bool isLoaded)
     {
         Append(after: 0, count: 3);
         Assert.True(_writer.StepTake());
@@ -96,7 +104,7 @@ public sealed class ReceivedSnapshotTests : IDisposable
         Assert.True(_writer.StepTake());
         Assert.False(_writer.StepAppend());
 
-        var (first, state) = Receive(10);
+        var (first, state) = Receive(10, isLoaded);
         Append(after: 10, count: 4, bytes: 10);
         Receive(13);
         Assert.True(_writer.StepTake());
@@ -108,7 +116,7 @@ public sealed class ReceivedSnapshotTests : IDisposable
         var install = _node.TakeEffects().Install;
 
         Assert.Equal(first, install);
-        Assert.Same(state, _handler.TakeReceived(first)?.Space);
+        Assert.Same(state ?? _fromFile, _handler.TakeReceived(first)?.Space);
     }
 
     private void Append(long after, int count, int bytes = EntryBytes)
@@ -127,9 +135,9 @@ public sealed class ReceivedSnapshotTests : IDisposable
         Write();
     }
 
-    private (SnapshotMetadata Snapshot, KeySpace State) Receive(long index)
+    private (SnapshotMetadata Snapshot, KeySpace? State) Receive(long index, bool isLoaded = true)
     {
-        var (snapshot, state) = (new SnapshotMetadata(new(index), Term, Members), new KeySpace());
+        var (snapshot, state) = (new SnapshotMetadata(new(index), Term, Members), isLoaded ? new KeySpace() : null);
         using (var file = _storage.Snapshots.Create(snapshot))
         {
             file.Write(new byte[100]);
