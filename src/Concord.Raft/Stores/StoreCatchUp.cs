@@ -299,9 +299,8 @@ internal sealed class StoreCatchUp(StoreVoterOptions options)
     private int CountAfter(IReadOnlyList<RaftMessage.AppendEntries> blocks)
     {
         var bytes = blocks.Sum(static block => block.Entries.ToArray().Sum(static entry => RaftLog.Weigh(entry)));
-        return blocks.Count == 0
-            ? 1
-            : (int)Math.Clamp(AnswerBytes * blocks.Count / (bytes + 1), 1, Math.Min(BlocksMax, 2 * _blocks));
+        var most = Math.Clamp(options.BlocksInMemoryMax, 1, Math.Min(BlocksMax, 2 * _blocks));
+        return blocks.Count == 0 ? 1 : (int)Math.Clamp(AnswerBytes * blocks.Count / (bytes + 1), 1, most);
     }
 
     private RaftMessage.AppendEntries Append(

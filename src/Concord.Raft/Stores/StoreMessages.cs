@@ -99,6 +99,12 @@ public sealed record StoreVoterOptions
     /// </summary>
     public int BlockBytesMax { get; init; } = 512 * 1024;
 
+    /// <summary>
+    /// How many blocks of the largest size this server can read at once. Such blocks may follow small ones, and their
+    /// size is not known before the answer.
+    /// </summary>
+    public long BlocksInMemoryMax { get; init; } = long.MaxValue;
+
     /// <summary>The largest command that the store takes. It gets larger ones only as a part of a snapshot.</summary>
     public int CommandBytesMax { get; init; } = int.MaxValue;
 

@@ -35,6 +35,9 @@ internal sealed class StoreVoterHost
         _copies = copies;
         _events = events;
         Id = options.Id;
+
+        // A block is in memory twice: in the answer of the store, and as entries.
+        var blockMemory = 2L * Math.Max(options.Store.BlockBytesMax, replica.RequestBytesMax);
         _voter = new(
             options.Voter(
                 new()
@@ -45,6 +48,7 @@ internal sealed class StoreVoterHost
                     SilenceTicks = replica.ElectionTicks,
                     LifeTicks = Math.Max(1, replica.ElectionTicks / 4),
                     BlockBytesMax = options.Store.BlockBytesMax,
+                    BlocksInMemoryMax = replica.TransferLogBytes / blockMemory,
                     CommandBytesMax = options.Store.CommandBytesMax,
                     Seed = replica.NewSeed(),
                     Join = options.Join,

@@ -73,8 +73,23 @@ public sealed class StoreVoterTests
     [InlineData(10, 64)]
     [InlineData(1 << 20, 8)]
     [InlineData(16 << 20, 2)]
-    public void A_server_without_a_log_reads_as_many_blocks_at_once_as_their_size_allows(int size, int expected)
+    [InlineData(10, 10, 10)]
+    [InlineData(10, 1, 0)]
+    public void A_server_without_a_log_reads_as_many_blocks_at_once_as_their_size_allows(
+        int size,
+        int expected,
+        int room = 1000
+    )
     {
+        var voter = new StoreVoter(
+            new()
+            {
+                ClusterId = 7,
+                Server = Server,
+                Store = Store,
+                BlocksInMemoryMax = room,
+            }
+        );
         var data = new byte[size];
         var record = StoreRecord.New(7, Store) with { Term = new(1), Vote = Server };
         var blocks = new List<RaftMessage.AppendEntries>();
@@ -90,7 +105,7 @@ public sealed class StoreVoterTests
             record = record.With(entries);
         }
 
-        _voter.Receive(new RaftMessage.RequestPreVote(Server, Store, new(2), LogIndex.Zero, Term.Zero));
+        voter.Receive(new RaftMessage.RequestPreVote(Server, Store, new(2), LogIndex.Zero, Term.Zero));
         var most = 0;
         var messages = new List<RaftMessage>();
         while (!messages.OfType<RaftMessage.TimeoutNow>().Any())
@@ -98,7 +113,7 @@ public sealed class StoreVoterTests
             foreach (var append in messages.OfType<RaftMessage.AppendEntries>())
             {
                 var last = append.PreviousIndex + append.Entries.Length;
-                _voter.Receive(
+                voter.Receive(
                     new RaftMessage.AppendEntriesResponse(
                         Server,
                         Store,
@@ -112,22 +127,22 @@ public sealed class StoreVoterTests
             }
 
             messages.Clear();
-            switch (_voter.Next())
+            switch (voter.Next())
             {
                 case StoreRequest.Read:
-                    _voter.Answer(new StoreAnswer.Found(1, record, 0));
+                    voter.Answer(new StoreAnswer.Found(1, record, 0));
                     break;
                 case StoreRequest.Write:
-                    _voter.Answer(new StoreAnswer.Done(2));
+                    voter.Answer(new StoreAnswer.Done(2));
                     break;
                 case StoreRequest.ReadBlocks read:
                     var count = (int)(read.End - read.First);
                     most = Math.Max(most, count);
-                    _voter.Answer(new StoreAnswer.Blocks(blocks.GetRange((int)read.First, count)));
+                    voter.Answer(new StoreAnswer.Blocks(blocks.GetRange((int)read.First, count)));
                     break;
             }
 
-            _voter.TakeMessages(messages);
+            voter.TakeMessages(messages);
         }
 
         Assert.InRange(most, Math.Max(1, expected / 2), expected);
