@@ -10,6 +10,9 @@ namespace Concord.Checks;
 /// <summary>Runs single checks. Each one makes a new connection, as a new caller would.</summary>
 public sealed class HealthProbes(CheckTargets targets) : IDisposable
 {
+    /// <summary>A running check has several copies of its URL. Usual web servers accept less than this.</summary>
+    public const int TargetCharactersMax = 18_432;
+
     /// <summary>A longer chain of redirects is probably a loop.</summary>
     private const int RedirectsMax = 3;
 
@@ -36,6 +39,12 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
     {
         ArgumentNullException.ThrowIfNull(check);
         ObjectDisposedException.ThrowIf(_isDisposed, this);
+        if (check.Target.Length > TargetCharactersMax)
+        {
+            // An earlier version or a direct write of the key can have stored such a check.
+            return ProbeResult.Critical($"the URL of the check has more than {TargetCharactersMax} characters");
+        }
+
         await using var connections = new CheckConnections(targets, LongHandshakes);
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeLimit.CancelAfter(check.TimeoutMs);

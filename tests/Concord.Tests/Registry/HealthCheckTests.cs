@@ -54,6 +54,26 @@ public sealed class HealthCheckTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_stored_check_with_too_long_a_URL_is_critical_and_is_not_sent()
+    {
+        Serve();
+        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        var url = $"http://127.0.0.1:{Port}/".PadRight(HealthProbes.TargetCharactersMax + 1, 'a');
+
+        var result = await probes.RunAsync(
+            Spec(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/") with
+            {
+                Target = url,
+            },
+            default
+        );
+
+        Assert.Equal(CheckState.Critical, result.State);
+        Assert.Contains("characters", result.Reason, StringComparison.Ordinal);
+        Assert.Empty(_asked);
+    }
+
+    [Fact]
     public async Task A_check_of_a_private_address_is_critical_and_says_which_flag_allows_it()
     {
         Serve();

@@ -45,7 +45,7 @@ internal static class RegistryLimits
     /// The URL of a check as it is sent, also if it is made from a path. A running check has several copies of it. One
     /// character can become nine when it is escaped, and usual web servers accept less than half of this.
     /// </summary>
-    public const int EscapedUrlCharacters = 9 * UrlCharacters;
+    public const int EscapedUrlCharacters = Concord.Checks.HealthProbes.TargetCharactersMax;
 
     public const int WeightMax = 10_000;
 
