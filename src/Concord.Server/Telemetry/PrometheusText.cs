@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Concord.Checks;
 using Prometheus;
 
 namespace Concord.Server.Telemetry;
@@ -14,7 +15,7 @@ internal sealed class PrometheusText : IDisposable
     private readonly CollectorRegistry _registry = Metrics.NewCustomRegistry();
     private readonly MeterListener _listener = new();
     private readonly List<PrometheusFamily> _families = [];
-    private readonly SemaphoreSlim _asking = new(1);
+    private readonly FairPlaces _asking = new(1);
 
     public PrometheusText(Meter meter)
     {
@@ -45,10 +46,11 @@ internal sealed class PrometheusText : IDisposable
     }
 
     /// <summary>The text has ten to a hundred kilobytes.</summary>
-    public async Task<MemoryStream> ReadAsync(CancellationToken cancellation)
+    /// <param name="address">Addresses take turns, because anybody may ask thousands of times at once.</param>
+    public async Task<MemoryStream> ReadAsync(string address, CancellationToken cancellation)
     {
         var text = new MemoryStream();
-        await _asking.WaitAsync(cancellation).ConfigureAwait(false);
+        await _asking.EnterToWorkAsync(address, cancellation).ConfigureAwait(false);
         try
         {
             _listener.RecordObservableInstruments();
@@ -63,16 +65,12 @@ internal sealed class PrometheusText : IDisposable
         }
         finally
         {
-            _asking.Release();
+            _asking.Leave();
         }
 
         text.Position = 0;
         return text;
     }
 
-    public void Dispose()
-    {
-        _listener.Dispose();
-        _asking.Dispose();
-    }
+    public void Dispose() => _listener.Dispose();
 }

@@ -6,6 +6,7 @@ using Concord.Server.Etcd;
 using Concord.Server.Health;
 using Concord.Server.Http;
 using Concord.Server.Http.Grpc;
+using Concord.Server.Http.InProcess;
 using Concord.Server.Members;
 using Concord.Server.Registry;
 using Concord.Server.Registry.Push;
@@ -79,7 +80,7 @@ internal static class TelemetrySlice
 
     private static async Task AnswerMetricsAsync(HttpContext context, PrometheusText metrics)
     {
-        using var text = await metrics.ReadAsync(context.RequestAborted);
+        using var text = await metrics.ReadAsync(ForwardedClient.AddressOf(context), context.RequestAborted);
         context.Response.ContentType = PrometheusText.ContentType;
         context.Response.ContentLength = text.Length;
         await text.CopyToAsync(context.Response.Body, context.RequestAborted);

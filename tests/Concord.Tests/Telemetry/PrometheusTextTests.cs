@@ -19,6 +19,27 @@ public sealed class PrometheusTextTests : IDisposable
     }
 
     [Fact]
+    public async Task An_address_does_not_wait_for_all_requests_of_another_one()
+    {
+        var (reads, waiting) = (0, new List<Task<string>>());
+        _meter.CreateObservableGauge("turn", Observe, description: "Turn.");
+
+        await ReadAsync("busy");
+
+        Assert.Contains("turn 3", (await Task.WhenAll(waiting))[^1], StringComparison.Ordinal);
+
+        long Observe()
+        {
+            if (++reads == 1)
+            {
+                waiting.AddRange(Enumerable.Repeat("busy", 5).Append("other").Select(ReadAsync));
+            }
+
+            return reads;
+        }
+    }
+
+    [Fact]
     public async Task Names_and_types_are_written_as_they_are_and_labels_escaped()
     {
         _meter.CreateObservableGauge(
@@ -108,9 +129,9 @@ public sealed class PrometheusTextTests : IDisposable
         Assert.Equal("", await ReadAsync());
     }
 
-    private async Task<string> ReadAsync()
+    private async Task<string> ReadAsync(string address = "")
     {
-        using var text = await _text.ReadAsync(Patience);
+        using var text = await _text.ReadAsync(address, Patience);
         using var reader = new StreamReader(text);
         return await reader.ReadToEndAsync(Patience);
     }
