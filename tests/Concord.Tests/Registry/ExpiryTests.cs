@@ -4,6 +4,8 @@ using Concord.Server.Registry.Expiry;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Records;
 using Concord.Store;
+using Concord.Tests.Client;
+using Concord.Tests.Store;
 using Concord.Tests.Tls;
 using Microsoft.Extensions.Logging;
 
@@ -16,6 +18,27 @@ public sealed class ExpiryTests : IAsyncDisposable
     private readonly RegistryCentre _centre = new(Rules);
 
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
+
+    [Fact]
+    public async Task A_service_does_not_wait_for_the_write_of_another_one()
+    {
+        await using var centre = new RegistryCentre(Rules, static time => new SlowStore(time));
+        var store = (SlowStore)centre.Bare;
+        store.Answers.SetResult();
+        foreach (var service in (string[])["orders", "stock"])
+        {
+            await centre.RegisterAsync(service, "a");
+            centre.EndLeases(service, "a");
+        }
+
+        store.Answers = new();
+        var before = store.Proposed;
+        var round = centre.Sweeper.RunOnceAsync(default);
+
+        await Wait.UntilAsync(() => store.Proposed == before + 2, "both writes are proposed");
+        store.Answers.SetResult();
+        await round;
+    }
 
     [Fact]
     public async Task A_silent_instance_becomes_critical_first_and_is_removed_later()

@@ -9,7 +9,7 @@ internal sealed class SlowStore(TimeProvider time) : BareStore(time)
 
     public int Proposed => Volatile.Read(ref _proposed);
 
-    public TaskCompletionSource Answers { get; } = new();
+    public TaskCompletionSource Answers { get; set; } = new();
 
     public override async ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation)
     {

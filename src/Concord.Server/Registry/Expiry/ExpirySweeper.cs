@@ -27,6 +27,9 @@ internal sealed class ExpirySweeper(
     /// </summary>
     private const int PerTransaction = 32;
 
+    /// <summary>The writes of clients wait for at most so many transactions.</summary>
+    private const int ServicesAtOnce = 64;
+
     /// <summary>How often open cases are checked if nothing new expires.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
@@ -38,6 +41,12 @@ internal sealed class ExpirySweeper(
     /// needs to find the other servers.
     /// </summary>
     private static readonly TimeSpan ForgottenAfter = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// The writes for many services share a flush. Otherwise thousands of expired services would delay all others. The
+    /// scheduler runs one step at a time, so the fields need no lock while every await returns to it.
+    /// </summary>
+    private readonly TaskScheduler _sweeps = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
 
     private readonly RegistryLog _log = new(logger);
     private readonly ExpiryPlan _book = new(rules);
@@ -118,10 +127,20 @@ internal sealed class ExpirySweeper(
             _lastScan = time.GetTimestamp();
         }
 
-        foreach (var service in services)
+        foreach (var part in services.Chunk(ServicesAtOnce))
         {
-            await SweepAsync(service, state, cancellation);
+            await Task.WhenAll(part.Select(StartAsync));
         }
+
+        Task StartAsync(string service) =>
+            Task
+                .Factory.StartNew(
+                    () => SweepAsync(service, state, cancellation),
+                    cancellation,
+                    TaskCreationOptions.None,
+                    _sweeps
+                )
+                .Unwrap();
     }
 
     private TimeSpan Clock => time.GetElapsedTime(0);
