@@ -130,16 +130,34 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
         await RequireAsync(caller, lease, request.Keys ? Access.Read : Access.None, context.CancellationToken)
             .ConfigureAwait(false);
         long? left;
-        KeySpaceView view;
         try
         {
-            (left, view) = await store.Raw.TimeToLiveAsync(lease, context.CancellationToken).ConfigureAwait(false);
+            (left, _) = await store.Raw.TimeToLiveAsync(lease, context.CancellationToken).ConfigureAwait(false);
         }
         catch (StoreException exception)
         {
             throw EtcdErrors.From(exception);
         }
 
+        return await store
+            .LongReads.RunAsync(
+                () => request.Keys ? store.View.CountLeaseKeys(lease) : 0,
+                context.GetHttpContext(),
+                () => Describe(request, caller, left, context),
+                context.CancellationToken
+            )
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Reads the present state, so that a call keeps no old one while it waits for its place.</summary>
+    private LeaseTimeToLiveResponse Describe(
+        LeaseTimeToLiveRequest request,
+        Caller? caller,
+        long? left,
+        ServerCallContext context
+    )
+    {
+        var (view, lease) = (store.View, new LeaseId(request.ID));
         EtcdStore.Require(view.CheckLeaseAccess(caller, lease, request.Keys ? Access.Read : Access.None));
         var granted = view.LeaseTtl(lease);
         var answer = new LeaseTimeToLiveResponse { Header = store.Header(view.Revision), ID = request.ID };
@@ -175,11 +193,23 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
     public override Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         store.CheckLeader(context);
+        return store
+            .LongReads.RunAsync(
+                () => store.View.LeaseCount,
+                context.GetHttpContext(),
+                () => ListLeases(context),
+                context.CancellationToken
+            )
+            .AsTask();
+    }
+
+    private LeaseLeasesResponse ListLeases(ServerCallContext context)
+    {
         var view = store.View;
         var answer = new LeaseLeasesResponse { Header = store.Header(view.Revision) };
         CallGate.CountKept(context.GetHttpContext(), ListedBytes * view.LeaseCount);
         answer.Leases.AddRange(view.Leases().Select(lease => new LeaseStatus { ID = lease.Value }));
-        return Task.FromResult(answer);
+        return answer;
     }
 
     /// <summary>

@@ -29,6 +29,8 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
     [InlineData("writing transaction")]
     [InlineData("leader")]
     [InlineData("observer")]
+    [InlineData("leases")]
+    [InlineData("keys of a lease")]
     [InlineData("hash")]
     [InlineData("hash of revision")]
     [InlineData("earlier count")]
@@ -46,7 +48,12 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
             await places.EnterAsync("other", default);
         }
 
-        var read = ReadAsync(kind);
+        var read = kind switch
+        {
+            "leases" => server.Lease.LeaseLeasesAsync(new()).ResponseAsync,
+            "keys of a lease" => server.Lease.LeaseTimeToLiveAsync(new() { ID = 1, Keys = true }).ResponseAsync,
+            _ => ReadAsync(kind),
+        };
         try
         {
             await Wait.UntilAsync(() => places.HasWaitingBesides("other") || read.IsCompleted, "the read arrives");
@@ -244,7 +251,13 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
             await InitializeAsync();
             foreach (var part in Enumerable.Range(0, LongReads.FewKeys + 1).Chunk(128))
             {
-                var puts = part.Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"many/{i}") } });
+                await Task.WhenAll(
+                    part.Select(i => Lease.LeaseGrantAsync(new() { ID = i + 1, TTL = 86_400 }).ResponseAsync)
+                );
+                var puts = part.Select(static i => new RequestOp
+                {
+                    RequestPut = new() { Key = Bytes($"many/{i}"), Lease = 1 },
+                });
                 await Kv.TxnAsync(new() { Success = { puts } });
             }
 
