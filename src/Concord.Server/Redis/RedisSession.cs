@@ -23,6 +23,12 @@ internal sealed class RedisSession(
 {
     public const string NoMemory = $"ERR {CallGate.Message} Try again after a pause, or ask another member.";
 
+    /// <summary>
+    /// A client that has closed its side may still read, as netcat does. But a write does not always show that the
+    /// client has gone, and one command can ask for many gigabytes.
+    /// </summary>
+    public const int BytesAfterCloseMax = 64 << 20;
+
     /// <summary>The time between two checks for a compaction while a transaction waits for its client.</summary>
     private static readonly TimeSpan CompactionCheck = TimeSpan.FromMilliseconds(250);
 
@@ -45,6 +51,8 @@ internal sealed class RedisSession(
 
     /// <summary>The present command has stopped without an answer, and must run again with a place.</summary>
     private bool _needsPlace;
+
+    private long _bytesAfterClose;
 
     public RedisPort Port => redisPort;
 
@@ -345,6 +353,11 @@ internal sealed class RedisSession(
     /// </summary>
     public ValueTask WriteAsync(ReplyWriter reply, ReadOnlyMemory<byte> part)
     {
+        if (closed.IsCancellationRequested && (_bytesAfterClose += part.Length) > BytesAfterCloseMax)
+        {
+            return ValueTask.FromCanceled(closed);
+        }
+
         if (part.Length > Outbox.UnflushedMax)
         {
             return WritePiecesAsync(reply, part);

@@ -18,6 +18,29 @@ namespace Concord.Tests.Redis;
 public sealed class BoundTests
 {
     [Fact]
+    public async Task A_very_long_answer_ends_when_its_client_has_closed_the_connection()
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
+        var output = PipeWriter.Create(Stream.Null);
+        var outbox = new Outbox(new Pipe().Reader, output, TimeProvider.System);
+        var session = new RedisSession(
+            redisPort,
+            new(redisPort.Callers, "", null),
+            outbox,
+            output,
+            new(canceled: true)
+        );
+        ReadOnlyMemory<byte> value = new byte[RedisSession.BytesAfterCloseMax / 100];
+
+        await session.WriteAsync(session.Reply, value);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            session.WriteAsync(session.Reply, Enumerable.Repeat(value, 100)).AsTask()
+        );
+    }
+
+    [Fact]
     public async Task A_client_that_sends_without_reading_is_answered_when_it_reads()
     {
         await using var server = await RedisPortServer.StartAsync();
