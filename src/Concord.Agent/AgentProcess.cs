@@ -32,10 +32,14 @@ internal sealed class AgentProcess : IAsyncDisposable
     internal const int MessageBytesMax = 64 << 20;
 
     private readonly WebApplication _app;
+    private readonly AnswerStore _store;
+    private readonly SeenRegistrations _seen;
 
     private AgentProcess(WebApplication app)
     {
         _app = app;
+        _store = app.Services.GetRequiredService<AnswerStore>();
+        _seen = app.Services.GetRequiredService<SeenRegistrations>();
         var bound = new Uri(
             app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single()
         );
@@ -200,6 +204,10 @@ internal sealed class AgentProcess : IAsyncDisposable
     {
         await _app.StopAsync();
         await _app.DisposeAsync();
+
+        // Other parts save their last changes when they are disposed.
+        _store.Finish();
+        _seen.Finish();
     }
 
     private static GossipPort BindGossip(AgentOptions options)

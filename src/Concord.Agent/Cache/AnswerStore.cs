@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Google.Protobuf;
 
@@ -6,7 +7,7 @@ namespace Concord.Agent.Cache;
 /// <summary>
 /// Keeps the last answer to each request of this host's processes on disk, for times when the servers are unreachable.
 /// One file for each answer, readable only by the agent's user, because answers may contain secrets. Changes
-/// that the disk refuses wait in memory, and count as if they were made. Thread-safe.
+/// wait in memory until the disk has them, and count as if they were made. Thread-safe.
 /// </summary>
 internal sealed class AnswerStore
 {
@@ -23,13 +24,23 @@ internal sealed class AnswerStore
 
     private readonly string _folder;
     private readonly AgentLog _log;
+    private readonly DiskWriter _disk;
+    private readonly long _waitingBytesMax;
+
+    /// <summary>The paths of all files. Only the writer changes them.</summary>
+    private readonly ConcurrentDictionary<string, bool> _files = [];
+
+    /// <summary>Nobody uses the disk while holding it.</summary>
     private readonly Lock _lock = new();
 
     /// <summary>Hashes of the answers that this run has written. An unchanged answer is not written again.</summary>
-    private readonly Dictionary<string, byte[]> _written = [];
+    private readonly ConcurrentDictionary<string, byte[]> _written = [];
 
-    /// <summary>Changes that the disk has refused: the new answer, or null if the file has to be deleted.</summary>
+    /// <summary>Changes that wait for the disk: the new answer, or null if the file has to be deleted.</summary>
     private readonly Dictionary<string, byte[]?> _waiting = [];
+
+    /// <summary>The waiting changes that the disk has refused. Only a retry tries them again.</summary>
+    private readonly HashSet<string> _refused = [];
 
     /// <summary>Requests that the agent's user has no permission for.</summary>
     private readonly HashSet<string> _forbidden = [];
@@ -42,7 +53,8 @@ internal sealed class AnswerStore
     /// many requests only once.
     /// </summary>
     private Queue<string>? _old;
-    private int _files;
+    private bool _isRetryDue;
+    private int _reportedEra;
     private int _era;
 
     /// <summary>
@@ -53,11 +65,17 @@ internal sealed class AnswerStore
 
     public AnswerStore(AgentOptions options, AgentLog log)
     {
-        _folder = Path.Combine(options.DataDir, "answers");
+        _folder = Path.GetFullPath(Path.Combine(options.DataDir, "answers"));
         _log = log;
         CreateFolder();
-        _files = Directory.EnumerateFiles(_folder).Count();
-        HadAnswers = _files > 0;
+        foreach (var path in Directory.EnumerateFiles(_folder))
+        {
+            _files[path] = true;
+        }
+
+        HadAnswers = !_files.IsEmpty;
+        _waitingBytesMax = Math.Min(WaitingBytesMax, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
+        _disk = new(WriteWaiting);
     }
 
     /// <summary>Earlier runs have left answers.</summary>
@@ -85,6 +103,8 @@ internal sealed class AnswerStore
                 Change(path, bytes);
             }
         }
+
+        _disk.Write();
     }
 
     /// <summary>Deletes an answer, because the servers refuse the request now.</summary>
@@ -95,6 +115,8 @@ internal sealed class AnswerStore
         {
             Change(path, null);
         }
+
+        _disk.Write();
     }
 
     /// <summary>
@@ -113,11 +135,15 @@ internal sealed class AnswerStore
                 _forbidden.Clear();
             }
 
-            if (_forbidden.Add(path))
+            if (!_forbidden.Add(path))
             {
-                ForgetAll();
+                return;
             }
+
+            BeginEra();
         }
+
+        _disk.Write();
     }
 
     /// <summary>Deletes all answers, and begins a new era.</summary>
@@ -125,15 +151,10 @@ internal sealed class AnswerStore
     {
         lock (_lock)
         {
-            _era++;
-            _written.Clear();
-            _waiting.Clear();
-            _recalled.Clear();
-            if (DeleteAll() is { } problem)
-            {
-                _log.NotForgotten(_folder, problem);
-            }
+            BeginEra();
         }
+
+        _disk.Write();
     }
 
     /// <summary>Makes the changes that the disk has refused. An answer may never be sent a second time.</summary>
@@ -141,17 +162,19 @@ internal sealed class AnswerStore
     {
         lock (_lock)
         {
-            if (_hasForbiddenFiles && DeleteAll() is not null)
+            if (!_hasForbiddenFiles && _refused.Count == 0)
             {
                 return;
             }
 
-            foreach (var (path, bytes) in _waiting.ToList())
-            {
-                Change(path, bytes);
-            }
+            _isRetryDue = true;
         }
+
+        _disk.Write();
     }
+
+    /// <inheritdoc cref="DiskWriter.Finish"/>
+    public void Finish() => _disk.Finish();
 
     /// <summary>Null: the request was never made, or its answer was not kept.</summary>
     public T? Recall<T>(string kind, IMessage question, MessageParser<T> parser)
@@ -192,14 +215,77 @@ internal sealed class AnswerStore
         }
     }
 
+    /// <summary>Requires the lock.</summary>
+    private void BeginEra()
+    {
+        _era++;
+        _waiting.Clear();
+        _refused.Clear();
+        _recalled.Clear();
+        _hasForbiddenFiles = _isRetryDue = true;
+    }
+
+    /// <summary>Requires the lock.</summary>
     /// <param name="bytes">The new answer. Null deletes the file.</param>
     private void Change(string path, byte[]? bytes)
     {
-        var hasFailedBefore = _waiting.Remove(path);
-        if (_hasForbiddenFiles)
+        var wasWaiting = _waiting.Remove(path);
+        if (
+            _waiting.Count < FilesMax
+            && (bytes?.Length ?? 0) + _waiting.Values.Sum(static one => one?.LongLength ?? 0) <= _waitingBytesMax
+        )
         {
-            Postpone(path, bytes);
-            return;
+            _waiting[path] = bytes;
+        }
+        else if (
+            wasWaiting || (_files.ContainsKey(path) && (bytes is null || !IsWritten(path, SHA256.HashData(bytes))))
+        )
+        {
+            _waiting[path] = null;
+        }
+    }
+
+    private bool IsWritten(string path, byte[] hash) =>
+        _written.TryGetValue(path, out var before) && before.AsSpan().SequenceEqual(hash);
+
+    private void WriteWaiting()
+    {
+        List<string> paths;
+        int? newEra;
+        lock (_lock)
+        {
+            paths = [.. _waiting.Keys.Where(path => _isRetryDue || !_refused.Contains(path))];
+            newEra = _hasForbiddenFiles && _isRetryDue ? _era : null;
+            _isRetryDue = false;
+        }
+
+        if (newEra is { } era)
+        {
+            var problem = DeleteAll();
+            lock (_lock)
+            {
+                _hasForbiddenFiles = problem is not null || era != _era;
+            }
+
+            if (problem is not null && _reportedEra != era)
+            {
+                _reportedEra = era;
+                _log.NotForgotten(_folder, problem);
+            }
+        }
+
+        paths.ForEach(Save);
+    }
+
+    private void Save(string path)
+    {
+        byte[]? bytes;
+        lock (_lock)
+        {
+            if (_hasForbiddenFiles || !_waiting.TryGetValue(path, out bytes))
+            {
+                return;
+            }
         }
 
         try
@@ -212,31 +298,28 @@ internal sealed class AnswerStore
             {
                 Write(path, bytes);
             }
+
+            lock (_lock)
+            {
+                _refused.Remove(path);
+
+                // A newer change may have come meanwhile.
+                if (!_hasForbiddenFiles && _waiting.GetValueOrDefault(path) == bytes)
+                {
+                    _waiting.Remove(path);
+                }
+            }
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            Postpone(path, bytes);
-            if (!hasFailedBefore)
+            _written.TryRemove(path, out _);
+            lock (_lock)
             {
-                _log.NotRemembered(path, error.Message);
+                if (_waiting.ContainsKey(path) && _refused.Add(path))
+                {
+                    _log.NotRemembered(path, error.Message);
+                }
             }
-        }
-    }
-
-    private void Postpone(string path, byte[]? bytes)
-    {
-        _written.Remove(path);
-        if (
-            bytes is not null
-            && _waiting.Count < FilesMax
-            && bytes.Length + _waiting.Values.Sum(static one => one?.LongLength ?? 0) <= WaitingBytesMax
-        )
-        {
-            _waiting[path] = bytes;
-        }
-        else if (File.Exists(path))
-        {
-            _waiting[path] = null;
         }
     }
 
@@ -244,7 +327,7 @@ internal sealed class AnswerStore
     {
         RestoreFolder();
         var hash = SHA256.HashData(bytes);
-        if (_written.TryGetValue(path, out var before) && before.AsSpan().SequenceEqual(hash))
+        if (IsWritten(path, hash))
         {
             return;
         }
@@ -270,7 +353,7 @@ internal sealed class AnswerStore
         }
 
         File.Move(fresh, path, overwrite: true);
-        _files += isNew ? 1 : 0;
+        _files[path] = true;
         _written[path] = hash;
     }
 
@@ -283,7 +366,8 @@ internal sealed class AnswerStore
             RestoreFolder();
             Array.ForEach(Directory.GetFiles(_folder), file => Try(() => File.Delete(file)));
         });
-        (_files, _hasForbiddenFiles) = (0, problem is not null);
+        _files.Clear();
+        _written.Clear();
         return problem;
 
         void Try(Action step)
@@ -302,7 +386,7 @@ internal sealed class AnswerStore
     /// <summary>Whether another answer may be stored. Answers that this run has not needed make room for it.</summary>
     private bool HasRoom()
     {
-        if (_files >= FilesMax)
+        if (_files.Count >= FilesMax)
         {
             _old ??= new(
                 new DirectoryInfo(_folder)
@@ -310,16 +394,21 @@ internal sealed class AnswerStore
                     .OrderBy(static file => file.LastWriteTimeUtc)
                     .Select(static file => file.FullName)
             );
-            while (_files >= FilesMax && _old.TryDequeue(out var path))
+            while (_files.Count >= FilesMax && _old.TryDequeue(out var path))
             {
-                if (!_written.ContainsKey(path) && !_recalled.Contains(path) && !_waiting.ContainsKey(path))
+                lock (_lock)
                 {
-                    Change(path, null);
+                    if (_written.ContainsKey(path) || _recalled.Contains(path) || !_waiting.TryAdd(path, null))
+                    {
+                        continue;
+                    }
                 }
+
+                Save(path);
             }
         }
 
-        return _files < FilesMax;
+        return _files.Count < FilesMax;
     }
 
     /// <summary>Somebody may delete the folder to clear the answers while the agent runs.</summary>
@@ -329,7 +418,7 @@ internal sealed class AnswerStore
         {
             CreateFolder();
             _written.Clear();
-            _files = 0;
+            _files.Clear();
         }
     }
 
@@ -350,13 +439,18 @@ internal sealed class AnswerStore
 
     private void Delete(string path)
     {
-        _written.Remove(path);
-        _recalled.Remove(path);
+        _written.TryRemove(path, out _);
+        lock (_lock)
+        {
+            _recalled.Remove(path);
+        }
+
         if (File.Exists(path))
         {
             File.Delete(path);
-            _files--;
         }
+
+        _files.TryRemove(path, out _);
     }
 
     private string PathOf(string kind, IMessage question)

@@ -22,6 +22,7 @@ internal sealed class SeenRegistrations
 
     private readonly string _path;
     private readonly AgentLog _log;
+    private readonly DiskWriter _disk;
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Service, string Id), Entry> _entries = [];
 
@@ -37,6 +38,7 @@ internal sealed class SeenRegistrations
     {
         _path = Path.Combine(options.DataDir, "registrations.json");
         _log = log;
+        _disk = new(Write);
         try
         {
             foreach (
@@ -79,8 +81,10 @@ internal sealed class SeenRegistrations
                 _used.Remove(unused);
             }
 
-            Write();
+            _isNews = true;
         }
+
+        _disk.Write();
     }
 
     /// <summary>
@@ -118,28 +122,32 @@ internal sealed class SeenRegistrations
     /// <summary>Writes the file if it lacks a change.</summary>
     public void Retry()
     {
-        lock (_lock)
+        if (Volatile.Read(ref _isNews))
         {
-            if (_isNews)
-            {
-                Write();
-            }
+            _disk.Write();
         }
     }
 
+    /// <inheritdoc cref="DiskWriter.Finish"/>
+    public void Finish() => _disk.Finish();
+
     private void Write()
     {
+        IReadOnlyList<Entry> entries;
+        lock (_lock)
+        {
+            entries = [.. _entries.Values];
+            _isNews = false;
+        }
+
         try
         {
             File.WriteAllBytes(
                 _path + ".new",
-                JsonSerializer.SerializeToUtf8Bytes(
-                    [.. _entries.Values],
-                    SeenRegistrationsJson.Default.IReadOnlyListEntry
-                )
+                JsonSerializer.SerializeToUtf8Bytes(entries, SeenRegistrationsJson.Default.IReadOnlyListEntry)
             );
             File.Move(_path + ".new", _path, overwrite: true);
-            (_isNews, _hasFailed) = (false, false);
+            _hasFailed = false;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -108,6 +108,33 @@ public sealed class AgentMemoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_hanging_write_stops_no_caller()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The test needs mkfifo.");
+        var (store, view) = (Store(), new ViewId());
+        store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 1 });
+
+        // Opening a pipe hangs until it has a reader.
+        var pipe = Directory.GetFiles(Path.Combine(_folder.FullName, "answers")).Single() + ".new";
+        using var making = System.Diagnostics.Process.Start("mkfifo", [pipe]);
+        await making.WaitForExitAsync();
+
+        await Task.Run(Use).WaitAsync(Wait.Bound);
+
+        using var reader = File.OpenHandle(pipe, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        store.Finish();
+
+        void Use()
+        {
+            store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 2 });
+            store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 3 });
+            Assert.Equal(3, store.Recall("ConfigView", view, EffectiveConfiguration.Parser)?.Release);
+            store.ForgetAll();
+            Assert.Null(store.Recall("ConfigView", view, EffectiveConfiguration.Parser));
+        }
+    }
+
+    [Fact]
     public void Answers_that_could_not_be_deleted_are_not_served_and_are_deleted_later()
     {
         var (store, secret, allowed) = (Store(), new ViewId { Application = "secret" }, new ViewId());
