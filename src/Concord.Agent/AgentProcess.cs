@@ -162,6 +162,7 @@ internal sealed class AgentProcess : IAsyncDisposable
 
     public static async Task<int> RunAsync(AgentOptions options, CancellationToken cancellation)
     {
+        LongAnswers.LimitWindows();
         using var logging = LoggerFactory.Create(builder =>
             builder
                 .SetMinimumLevel(options.LogLevel)

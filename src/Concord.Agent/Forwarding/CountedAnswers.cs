@@ -59,7 +59,7 @@ internal sealed class CountedAnswers : Interceptor
         IServerStreamWriter<TResponse> responseStream,
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation
-    ) => continuation(request, new Writer<TResponse>(responseStream, CallRoom.Of(context), 0), context);
+    ) => continuation(request, new Writer<TResponse>(responseStream, CallRoom.Of(context), hasWindow: false), context);
 
     public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requestStream,
@@ -69,18 +69,20 @@ internal sealed class CountedAnswers : Interceptor
     ) =>
         continuation(
             requestStream,
-            new Writer<TResponse>(responseStream, CallRoom.Of(context), LongAnswers.ShortBytes),
+            new Writer<TResponse>(responseStream, CallRoom.Of(context), hasWindow: true),
             context
         );
 
     private static long BytesOf(object answer) =>
         ((IMessage)answer).CalculateSize() is > ShortBytes and var size ? Copies * size : 0;
 
-    /// <param name="unreadBytes">The window of the call's own stream from the servers, if it has one.</param>
-    private sealed class Writer<T>(IServerStreamWriter<T> inner, CallRoom.Call room, int unreadBytes)
+    /// <param name="hasWindow">The call has its own stream from the servers.</param>
+    private sealed class Writer<T>(IServerStreamWriter<T> inner, CallRoom.Call room, bool hasWindow)
         : IServerStreamWriter<T>
         where T : class
     {
+        private long _passedBytes;
+
         public WriteOptions? WriteOptions
         {
             get => inner.WriteOptions;
@@ -99,11 +101,11 @@ internal sealed class CountedAnswers : Interceptor
             try
             {
                 // While the process does not read, a short answer stays too, and the servers go on sending.
+                var size = ((IMessage)message).CalculateSize();
+                _passedBytes += size;
+                var unreadBytes = hasWindow ? LongAnswers.WindowAfter(_passedBytes) : 0;
                 var writing = inner.WriteAsync(message, cancellationToken);
-                if (
-                    !writing.IsCompleted
-                    && !room.TryHoldAnswer((Copies * ((IMessage)message).CalculateSize()) + unreadBytes)
-                )
+                if (!writing.IsCompleted && !room.TryHoldAnswer((Copies * size) + unreadBytes))
                 {
                     room.Reset();
                 }

@@ -18,8 +18,14 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
     /// </summary>
     internal const long BytesPerPlace = 32 << 20;
 
-    /// <summary>The window of a stream. A shorter message arrives even if nobody reads it.</summary>
+    /// <summary>The first window of a stream. A shorter message arrives even if nobody reads it.</summary>
     internal const int ShortBytes = 64 << 10;
+
+    /// <summary>
+    /// .NET would let a window grow to 16 MiB, which the servers fill when a process stops reading. With this size, a
+    /// stream still gets 2.5 MiB a second at a round trip of 100 ms.
+    /// </summary>
+    internal const int WindowBytesMax = 256 << 10;
 
     /// <summary>A server that freezes within a message must not delay the messages of the other servers.</summary>
     internal static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(2);
@@ -29,18 +35,28 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
         (int)Math.Clamp(callBytesMax / BytesPerPlace, PlacesMin, int.MaxValue)
     );
 
+    /// <summary>.NET has only this setting for the whole process, and reads it before the first connection.</summary>
+    public static void LimitWindows() =>
+        Environment.SetEnvironmentVariable(
+            "DOTNET_SYSTEM_NET_HTTP_SOCKETSHTTPHANDLER_FLOWCONTROL_MAXSTREAMWINDOWSIZE",
+            $"{WindowBytesMax}"
+        );
+
+    /// <summary>The largest window that a stream can have. It may double whenever an eighth of it was read.</summary>
+    public static long WindowAfter(long readBytes) => Math.Min(WindowBytesMax, ShortBytes + (8 * readBytes));
+
     public HttpMessageHandler Wrap(HttpMessageHandler inner) => new Handler(this, inner);
 
     /// <param name="inner">The messages of one call, each with the prefix of gRPC.</param>
     internal Stream Wrap(Stream inner) => new Body(this, inner);
 
-    private async ValueTask<Place> EnterAsync(CancellationToken cancellation)
+    private async ValueTask<Place> EnterAsync(long windowBytes, CancellationToken cancellation)
     {
         if (!_taken.Writer.TryWrite(true))
         {
             // The beginning of the message arrives meanwhile, and thousands of calls may wait.
             var call = CallRoom.Current;
-            if (call?.TryHoldUnread(ShortBytes) == false)
+            if (call?.TryHoldUnread(windowBytes) == false)
             {
                 call.Reset();
             }
@@ -103,6 +119,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
         private readonly byte[] _prefix = new byte[1 + sizeof(uint)];
         private int _prefixRead;
         private long _left;
+        private long _earlierBytes;
         private Place? _place;
 
         public override bool CanRead => true;
@@ -141,7 +158,9 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
             {
                 // The gRPC library takes the memory for a message as soon as it has the prefix.
                 (_prefixRead, _left) = (0, BinaryPrimitives.ReadUInt32BigEndian(_prefix.AsSpan(1)));
-                _place = _left > ShortBytes ? await all.EnterAsync(cancellationToken) : null;
+                _place =
+                    _left > ShortBytes ? await all.EnterAsync(WindowAfter(_earlierBytes), cancellationToken) : null;
+                _earlierBytes += _left;
             }
 
             return read;
