@@ -99,6 +99,10 @@ public sealed class PoolEndpoint
         }
     }
 
+    /// <summary>Containers on one host have different addresses, but they register through the same agent.</summary>
+    internal bool SharesHostWith(PoolEndpoint other) =>
+        Address.Host == other.Address.Host || (Instance.Node is { Length: > 0 } node && node == other.Instance.Node);
+
     /// <summary>Counts one more call. The pool does this for its callers.</summary>
     internal void Enter() => Interlocked.Increment(ref _active);
 

@@ -35,7 +35,7 @@ internal sealed record RouteTable(
             return null;
         }
 
-        var chosen = Select(split, context, random);
+        var chosen = SelectOnOtherHost(split, context, random) ?? Select(split, context, random);
         if (!context.Avoids(chosen) || context.Split == split.Name)
         {
             return chosen;
@@ -56,6 +56,31 @@ internal sealed record RouteTable(
         }
 
         return chosen;
+    }
+
+    /// <summary>
+    /// The instances of a host fail together, and a call has only a few attempts. Null for a first attempt, or if the
+    /// split has no other host.
+    /// </summary>
+    private PoolEndpoint? SelectOnOtherHost(Split split, in SelectionContext context, BalancingRandom random)
+    {
+        if (context.Avoid is not { Count: > 0 })
+        {
+            return null;
+        }
+
+        // A selector searches its whole table if all endpoints are avoided. So the shorter list is searched first.
+        var elsewhere = context with { AvoidsHosts = true };
+        for (var i = 0; i < Candidates.Count; i++)
+        {
+            if (!elsewhere.Avoids(Candidates[i]))
+            {
+                var chosen = Select(split, elsewhere, random);
+                return elsewhere.Avoids(chosen) ? null : chosen;
+            }
+        }
+
+        return null;
     }
 
     private static PoolEndpoint Select(Split split, in SelectionContext context, BalancingRandom random)

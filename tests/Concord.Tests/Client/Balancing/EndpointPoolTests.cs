@@ -578,6 +578,35 @@ public sealed class EndpointPoolTests : IDisposable
         });
     }
 
+    public static MatrixTheoryData<string, bool> PoliciesAndAddresses => new(BalancingPolicies.Names, [false, true]);
+
+    [Theory]
+    [MemberData(nameof(PoliciesAndAddresses))]
+    public void A_retry_goes_to_another_host_as_long_as_there_is_one(string policy, bool hasOwnAddress)
+    {
+        var pool = Pool(options => options with { Policy = BalancingPolicies.Parse(policy) });
+        ServiceInstance On(char host, int port) =>
+            hasOwnAddress
+                ? Fleet.Instance($"{host}{port}") with
+                {
+                    Node = $"{host}",
+                }
+                : Fleet.Instance($"{host}{port}", endpoints: new ServiceEndpoint("http", $"{host}", port));
+        pool.Update(Fleet.View([.. "abc".SelectMany(host => Enumerable.Range(1, 5).Select(port => On(host, port)))]));
+
+        Assert.All(Enumerable.Range(0, 20), key =>
+        {
+            List<PoolEndpoint> tried = [];
+            while (tried.Count < 6)
+            {
+                tried.Add(pool.Peek(SelectionContext.ForKey($"{key}") with { Avoid = tried })!);
+            }
+
+            Assert.Equal("abc", string.Concat(tried.Take(3).Select(one => one.Instance.Id[0]).Order()));
+            Assert.Distinct(tried);
+        });
+    }
+
     [Fact]
     public void A_lower_tier_gets_what_the_upper_one_cannot_carry()
     {
