@@ -35,13 +35,14 @@ internal abstract class GrpcCall
 
     internal void OnData(ReadOnlySpan<byte> data)
     {
-        if (_partialLength > 0)
+        // Only the rest of a divided message is copied, and not the whole messages behind it.
+        while (_partialLength > 0 && !data.IsEmpty)
         {
-            Keep(data);
-            var used = Take(_partial.AsSpan(0, _partialLength));
-            _partial.AsSpan(used, _partialLength - used).CopyTo(_partial);
-            _partialLength -= used;
-            return;
+            var length = _partialLength < PrefixBytes ? 0 : BinaryPrimitives.ReadInt32BigEndian(_partial.AsSpan(1));
+            var count = Math.Min(data.Length, PrefixBytes + length - _partialLength);
+            Keep(data[..count]);
+            data = data[count..];
+            _partialLength -= Take(_partial.AsSpan(0, _partialLength));
         }
 
         Keep(data[Take(data)..]);

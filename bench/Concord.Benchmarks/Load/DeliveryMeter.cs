@@ -7,7 +7,10 @@ namespace Concord.Benchmarks.Load;
 /// Counts how many watchers have received a change. Each must receive it exactly once. The watchers of one lane report
 /// one after the other.
 /// </summary>
-internal sealed class DeliveryMeter(int watchers, int lanes)
+/// <param name="timesEach">
+/// Fills <see cref="Deliveries"/>. With millions of events a second, the clock would take time from the server.
+/// </param>
+internal sealed class DeliveryMeter(int watchers, int lanes, bool timesEach = true)
 {
     private readonly LatencyHistogram[] _deliveries =
     [
@@ -73,12 +76,15 @@ internal sealed class DeliveryMeter(int watchers, int lanes)
             return;
         }
 
-        var now = Stopwatch.GetTimestamp();
-        _deliveries[lane].Record(Stopwatch.GetElapsedTime(round.From, now));
+        if (timesEach)
+        {
+            _deliveries[lane].Record(Stopwatch.GetElapsedTime(round.From));
+        }
+
         var left = Interlocked.Decrement(ref round.Left);
         if (left == 0)
         {
-            round.To = now;
+            round.To = Stopwatch.GetTimestamp();
             round.Done.TrySetResult();
         }
         else if (left < 0)

@@ -26,33 +26,33 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
     {
         await using var pool = await ConnectionPool.OpenForStreamsAsync(endpoint, streams, connections, cancellation);
         await using var publisher = await Http2Connection.ConnectAsync(endpoint, isOneOfMany: false, cancellation);
-        var warm = new DeliveryMeter(watchers, pool.Count);
+        var warm = new DeliveryMeter(watchers, pool.Count, timesEach: false);
         var meter = warm;
         await WatchAsync(pool, (lane, message) => Volatile.Read(ref meter).OnDelivery(lane, message), cancellation);
 
         var put = new UnaryCall<PutResponse>(publisher, EtcdMethods.Put, PutResponse.Parser);
         await RepeatAsync(warm, put, warmUp, cancellation);
-        var measured = new DeliveryMeter(watchers, pool.Count);
+        var measured = new DeliveryMeter(watchers, pool.Count, timesEach: false);
         Volatile.Write(ref meter, measured);
         var before = serverProcess is { } process ? ProcessUsage.Of(process) : default;
         var elapsed = await RepeatAsync(measured, put, duration, cancellation);
         var after = serverProcess is { } same ? ProcessUsage.Of(same) : default;
 
-        var deliveries = measured.Deliveries;
+        var deliveries = measured.Last.Count * watchers;
         return new Result
         {
             Workload = $"fan-out-{watchers}",
             Clients = streams,
             Connections = pool.Count,
-            Operations = deliveries.Count,
+            Operations = deliveries,
             Errors = measured.Surplus + warm.Surplus,
-            PerSecond = deliveries.Count / elapsed.TotalSeconds,
+            PerSecond = deliveries / elapsed.TotalSeconds,
             P50 = measured.Last.Milliseconds(50),
             P99 = measured.Last.Milliseconds(99),
             Max = measured.Last.MaxMilliseconds,
             ServerProcessorMicroseconds = serverProcess is null
                 ? null
-                : (after.Processor - before.Processor).TotalMicroseconds / Math.Max(1, deliveries.Count),
+                : (after.Processor - before.Processor).TotalMicroseconds / Math.Max(1, deliveries),
             ServerResidentMebibytes = serverProcess is null ? null : after.ResidentMebibytes,
             Time = DateTimeOffset.UtcNow,
         };
