@@ -9,7 +9,7 @@ namespace Concord.Server.Etcd;
 internal sealed class WatchBacklog(WatchBacklogs all, WatchStream stream, string address) : IDisposable
 {
     /// <summary>A notice and its place in a queue.</summary>
-    private const int NoticeBytes = 88;
+    private const int NoticeBytes = 104;
 
     /// <summary>A list with room for four changes.</summary>
     private const int EmptyListBytes = 88;
@@ -35,9 +35,9 @@ internal sealed class WatchBacklog(WatchBacklogs all, WatchStream stream, string
     /// <param name="taken">The notices that were taken from the stream. They stay the same until the release.</param>
     /// <param name="present">The one that is being written.</param>
     /// <param name="previous">Its previous pairs, if the writer keeps them.</param>
-    public void Keep(List<WatchNotice> taken, WatchNotice present, IReadOnlyList<KeyVersion?>? previous)
+    public void Keep(List<WatchDelivery> taken, WatchNotice present, IReadOnlyList<KeyVersion?>? previous)
     {
-        _writing = new(_writing?.Taken ?? [.. taken], present, previous);
+        _writing = new(_writing?.Taken ?? [.. taken.Select(static one => one.Notice)], present, previous);
         all.Notify();
     }
 

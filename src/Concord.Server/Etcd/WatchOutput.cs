@@ -39,8 +39,8 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
     /// </summary>
     private const int GatheredBytesMax = 64 << 10;
 
-    /// <summary>Room for an event or two. The buffer of a busy stream doubles from there.</summary>
-    private const int BufferBytesMin = 1 << 10;
+    /// <summary>A smaller buffer would be copied while it grows. No stream keeps its buffer during a wait.</summary>
+    private const int BufferBytesMin = GatheredBytesMax;
 
     /// <summary>So many bytes need no room. The rest of a short part is for the beginning of the next answer.</summary>
     private const int FreeBytes = LeanCall.SmallBytes - 1024;
@@ -112,21 +112,29 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
 
     /// <param name="header">Use the same object for all answers with the same header.</param>
     /// <param name="hasMore">The answer is a fragment, and not the last one.</param>
-    public void Add(ResponseHeader header, WatchNotice.Events events, bool previousPairs, bool hasMore = false)
+    /// <param name="watchId">The watch that gets the events, if it shares the notice of another one.</param>
+    public void Add(
+        ResponseHeader header,
+        WatchNotice.Events events,
+        bool previousPairs,
+        bool hasMore = false,
+        long? watchId = null
+    )
     {
+        var id = watchId ?? events.WatchId;
         var fragment = hasMore ? 1 : 0;
         var isSameHeader = ReferenceEquals(_header.Header, header);
         var headerSize = isSameHeader ? _header.Length : FieldSize(header.CalculateSize());
         var isSame = ReferenceEquals(_events.Changes, events.Changes) && _events.PreviousPairs == previousPairs;
         var previous = isSame || !previousPairs ? null : PreviousOf(events);
         var eventsSize = isSame ? _events.Length : EventsSize(events.Changes, previous);
-        var size = checked(headerSize + NumberSize(events.WatchId) + NumberSize(fragment) + eventsSize);
+        var size = checked(headerSize + NumberSize(id) + NumberSize(fragment) + eventsSize);
         var isLong = eventsSize > LeanCall.PartBytes || !HasRoom(_length + LeanCall.PrefixBytes + size);
         if (isLong && isSame)
         {
             // The parts are not copied from the buffer, so they need the previous pairs again.
             _events = default;
-            Add(header, events, previousPairs, hasMore);
+            Add(header, events, previousPairs, hasMore, id);
             return;
         }
 
@@ -142,7 +150,7 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
             _header = (header, _length, headerSize);
         }
 
-        var end = WriteNumber(span, headerSize, WatchIdTag, events.WatchId);
+        var end = WriteNumber(span, headerSize, WatchIdTag, id);
         end = WriteNumber(span, end, FragmentTag, fragment);
         if (isLong)
         {

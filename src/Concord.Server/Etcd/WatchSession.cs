@@ -32,7 +32,7 @@ internal sealed class WatchSession(
     /// The maximum number of notices that are taken from the stream at once. With more, other streams would have to
     /// wait.
     /// </summary>
-    private const int NoticesMax = 512;
+    private const int NoticesMax = 128;
 
     /// <summary>
     /// The JSON gateway makes about 200 bytes of objects for each pair. This is a third of that, because an announced
@@ -193,12 +193,12 @@ internal sealed class WatchSession(
 
     private async Task WriteAnswersAsync(WatchBacklog backlog, CancellationToken cancellation)
     {
-        var notices = new List<WatchNotice>();
+        var notices = new List<WatchDelivery>();
         try
         {
             while (true)
             {
-                notices.Add(await stream.ReadAsync(cancellation).ConfigureAwait(false));
+                notices.Add(new(await stream.ReadAsync(cancellation).ConfigureAwait(false)));
                 stream.TryRead(notices, NoticesMax);
                 var historyBytes = HistoryBytes(notices);
                 if (share?.TryHoldList(historyBytes) == false)
@@ -206,20 +206,14 @@ internal sealed class WatchSession(
                     throw EtcdErrors.WatchTooSlow();
                 }
 
-                var header = store.Header(0);
-                foreach (var notice in notices)
+                for (var next = 0; next < notices.Count; )
                 {
-                    if (header.Revision != notice.Revision)
+                    if (!HasFragments(notices[next]))
                     {
-                        header = store.Header(notice.Revision);
-                    }
-
-                    if (notice is not WatchNotice.Events { State: WatchGrant { Fragments: true } } events)
-                    {
-                        Add(notice, header);
+                        next = AddUntilFull(notices, next);
                     }
                     else if (
-                        !await WriteFragmentsAsync(events, header, backlog, notices, historyBytes, cancellation)
+                        !await WriteFragmentsAsync(notices[next++], backlog, notices, historyBytes, cancellation)
                             .ConfigureAwait(false)
                     )
                     {
@@ -228,7 +222,8 @@ internal sealed class WatchSession(
 
                     if (
                         _output.IsFull
-                        && !await FlushAsync(backlog, notices, notice, historyBytes, cancellation).ConfigureAwait(false)
+                        && !await FlushAsync(backlog, notices, notices[next - 1].Notice, historyBytes, cancellation)
+                            .ConfigureAwait(false)
                     )
                     {
                         return;
@@ -252,9 +247,9 @@ internal sealed class WatchSession(
     }
 
     /// <summary>A cancelled watch counts until now, because the notices have kept its keys.</summary>
-    private void Release(List<WatchNotice> notices, WatchBacklog backlog)
+    private void Release(List<WatchDelivery> notices, WatchBacklog backlog)
     {
-        foreach (var notice in notices)
+        foreach (var (notice, _, _) in notices)
         {
             if (notice is WatchNotice.Canceled canceled)
             {
@@ -266,13 +261,39 @@ internal sealed class WatchSession(
         backlog.Release();
     }
 
+    private static bool HasFragments(WatchDelivery delivery) => delivery.State is WatchGrant { Fragments: true };
+
+    /// <summary>Adds answers until the next one may have to wait for the client. Returns its index.</summary>
+    private int AddUntilFull(List<WatchDelivery> notices, int next)
+    {
+        // This state is at least as new as all taken notices, so it has the permissions that they must pass.
+        var view = store.View;
+        ResponseHeader? header = null;
+        do
+        {
+            var delivery = notices[next++];
+            if (header?.Revision != delivery.Notice.Revision)
+            {
+                header = store.Header(delivery.Notice.Revision);
+            }
+
+            if (delivery.Notice is WatchNotice.Events events)
+            {
+                AddEvents(events, delivery.WatchId, (WatchGrant)delivery.State!, header, view);
+            }
+            else
+            {
+                Add(delivery.Notice, header);
+            }
+        } while (next < notices.Count && !_output.IsFull && !HasFragments(notices[next]));
+
+        return next;
+    }
+
     private void Add(WatchNotice notice, ResponseHeader header)
     {
         switch (notice)
         {
-            case WatchNotice.Events events:
-                AddEvents(events, header);
-                break;
             case WatchNotice.Created:
                 _output.Add(
                     new WatchResponse
@@ -310,26 +331,36 @@ internal sealed class WatchSession(
         }
     }
 
-    private void AddEvents(WatchNotice.Events events, ResponseHeader header)
+    private void AddEvents(
+        WatchNotice.Events events,
+        long watchId,
+        WatchGrant grant,
+        ResponseHeader header,
+        KeySpaceView view
+    )
     {
-        var grant = (WatchGrant)events.State!;
-        var view = store.View;
-        if (_grants.IsAllowed(events.WatchId, grant, view))
+        if (_grants.IsAllowed(watchId, grant, view))
         {
-            _output.Add(header, StoredSecrets.Hide(view.Auth, grant.Caller, events), grant.PreviousPairs);
+            _output.Add(
+                header,
+                StoredSecrets.Hide(view.Auth, grant.Caller, events),
+                grant.PreviousPairs,
+                watchId: watchId
+            );
         }
     }
 
     /// <returns>False if the client has disconnected.</returns>
     private async ValueTask<bool> WriteFragmentsAsync(
-        WatchNotice.Events events,
-        ResponseHeader header,
+        WatchDelivery delivery,
         WatchBacklog backlog,
-        List<WatchNotice> taken,
+        List<WatchDelivery> taken,
         long historyBytes,
         CancellationToken cancellation
     )
     {
+        var events = (WatchNotice.Events)delivery.ToNotice();
+        var header = store.Header(events.Revision);
         var grant = (WatchGrant)events.State!;
         var view = store.View;
         if (!_grants.IsAllowed(events.WatchId, grant, view))
@@ -364,7 +395,7 @@ internal sealed class WatchSession(
     /// <returns>False if the client has disconnected.</returns>
     private ValueTask<bool> FlushAsync(
         WatchBacklog backlog,
-        List<WatchNotice> taken,
+        List<WatchDelivery> taken,
         WatchNotice present,
         long historyBytes,
         CancellationToken cancellation
@@ -384,10 +415,10 @@ internal sealed class WatchSession(
     /// The size of the long lists that only this stream has. They count at once, because many streams can make them
     /// between two checks of <see cref="WatchBacklogs"/>.
     /// </summary>
-    private static long HistoryBytes(List<WatchNotice> notices)
+    private static long HistoryBytes(List<WatchDelivery> notices)
     {
         var (bytes, changes) = (0L, 0L);
-        foreach (var notice in notices)
+        foreach (var (notice, _, _) in notices)
         {
             if (notice is WatchNotice.Events { IsFromHistory: true } events)
             {

@@ -25,6 +25,11 @@ internal sealed class Watch(WatchStream stream, long id, WatchOptions options, l
 
     public WatchOptions Options { get; } = options;
 
+    // Each event needs these two options. As copies, they save a cache miss for each watch.
+    public object? State { get; } = options.State;
+
+    public bool WithViews { get; } = options.WithViews;
+
     public WatchPhase Phase { get; set; } = WatchPhase.Behind;
 
     /// <summary>

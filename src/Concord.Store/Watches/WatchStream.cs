@@ -44,7 +44,7 @@ public sealed class WatchStream : IDisposable
     private const long WaitingBytesMax = 4 << 20;
 
     /// <summary>The queue keeps room for a short burst of events.</summary>
-    private const int UsualNotices = 64;
+    private const int UsualNotices = 32;
 
     /// <summary>
     /// So many refusals and progress notices for the whole stream may wait before requests must wait. No watch counts
@@ -54,7 +54,7 @@ public sealed class WatchStream : IDisposable
 
     private readonly WatchHub _hub;
     private readonly Lock _gate = new();
-    private readonly Queue<WatchNotice> _waiting = new();
+    private readonly Queue<WatchDelivery> _waiting = new();
     private readonly Dictionary<long, Watch> _watches = new(Tables.ChosenNumbers);
     private readonly Queue<Watch> _behind = new();
     private readonly WakeSignal _arrival;
@@ -200,7 +200,7 @@ public sealed class WatchStream : IDisposable
     /// takes the lock once for many notices. It also ends after a long piece of history, because a slow reader keeps
     /// all that it has taken.
     /// </summary>
-    public void TryRead(List<WatchNotice> notices, int max)
+    public void TryRead(List<WatchDelivery> notices, int max)
     {
         var (changes, bytes, examinedMax) = (0L, 0L, _examined + ExaminedMax);
         while (notices.Count < max && _examined < examinedMax)
@@ -217,7 +217,7 @@ public sealed class WatchStream : IDisposable
 
             if (behind is not null && CatchUp(behind) is { } history)
             {
-                notices.Add(history);
+                notices.Add(new(history));
                 changes += history.Changes.Count;
                 bytes += history.Changes.Sum(static change => (long)change.KeySpan.Length + change.ValueSpan.Length);
                 if (changes >= HistoryChangesMax || bytes >= HistoryBytesMax)
@@ -228,15 +228,26 @@ public sealed class WatchStream : IDisposable
         }
     }
 
+    /// <inheritdoc cref="TryRead(List{WatchDelivery}, int)"/>
+    public void TryRead(List<WatchNotice> notices, int max)
+    {
+        List<WatchDelivery> deliveries = [];
+        TryRead(deliveries, max - notices.Count);
+        notices.AddRange(deliveries.Select(static one => one.ToNotice()));
+    }
+
     /// <summary>Returns the next notice if there is one now.</summary>
     public bool TryRead([MaybeNullWhen(false)] out WatchNotice notice) => TryRead(long.MaxValue, out notice);
 
-    /// <summary>Adds the notices that wait for the reader, and leaves them in the queue. Any thread may ask.</summary>
+    /// <summary>
+    /// Adds the notices that wait for the reader, and leaves them in the queue. A shared notice is added once for each
+    /// of its watches. Any thread may ask.
+    /// </summary>
     public void CopyWaiting(List<WatchNotice> notices)
     {
         lock (_gate)
         {
-            notices.AddRange(_waiting);
+            notices.AddRange(_waiting.Select(static one => one.Notice));
         }
     }
 
@@ -285,7 +296,7 @@ public sealed class WatchStream : IDisposable
             watch.Phase = WatchPhase.Ended;
             _watches.Shrink();
             DropEndedIfMany();
-            Queue(new WatchNotice.Canceled(watchId, revision, compacted) { State = watch.Options.State });
+            Queue(new WatchNotice.Canceled(watchId, revision, compacted) { State = watch.State });
             return watch;
         }
     }
@@ -308,6 +319,7 @@ public sealed class WatchStream : IDisposable
     )
     {
         var taken = 0;
+        WatchNotice.Events? events = null;
         lock (_gate)
         {
             _queuedBytes = _waiting.Count == 0 ? 0 : _queuedBytes;
@@ -330,7 +342,12 @@ public sealed class WatchStream : IDisposable
 
                 watch.Next = revision + 1;
                 watch.HadEvents = true;
-                _waiting.Enqueue(EventsOf(watch, revision, changes, view, isFromHistory: false));
+                if (events is null || (events.View is not null) != watch.WithViews)
+                {
+                    events = EventsOf(watch, revision, changes, view, isFromHistory: false);
+                }
+
+                _waiting.Enqueue(new(events, watch.Id, watch.State));
                 taken++;
             }
 
@@ -454,17 +471,17 @@ public sealed class WatchStream : IDisposable
     {
         if (_closed is null)
         {
-            _waiting.Enqueue(notice);
+            _waiting.Enqueue(new(notice));
             _bareAnswers += IsBareAnswer(notice) ? 1 : 0;
             WakeReader();
         }
     }
 
-    private WatchNotice Dequeue()
+    private WatchDelivery Dequeue()
     {
-        var notice = _waiting.Dequeue();
-        _bareAnswers -= IsBareAnswer(notice) ? 1 : 0;
-        return notice;
+        var delivery = _waiting.Dequeue();
+        _bareAnswers -= IsBareAnswer(delivery.Notice) ? 1 : 0;
+        return delivery;
     }
 
     private void WakeReader()
@@ -544,7 +561,7 @@ public sealed class WatchStream : IDisposable
             return false;
         }
 
-        notice = Dequeue();
+        notice = Dequeue().ToNotice();
         _taken++;
         _burst++;
         MakeRoom();
@@ -555,7 +572,7 @@ public sealed class WatchStream : IDisposable
     /// Takes all waiting notices. If there is also history to read, it takes only the rest of a burst. False if there
     /// was nothing to take.
     /// </summary>
-    private bool TryTake(List<WatchNotice> notices, int max)
+    private bool TryTake(List<WatchDelivery> notices, int max)
     {
         var count = Math.Min(_waiting.Count, max - notices.Count);
         if (_behind.Count > 0)
@@ -682,8 +699,8 @@ public sealed class WatchStream : IDisposable
     ) =>
         new(watch.Id, revision, changes, view.CompactedRevision)
         {
-            State = watch.Options.State,
-            View = watch.Options.WithViews ? view : null,
+            State = watch.State,
+            View = watch.WithViews ? view : null,
             IsFromHistory = isFromHistory,
         };
 

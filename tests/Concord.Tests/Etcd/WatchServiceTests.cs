@@ -82,6 +82,34 @@ public sealed class WatchServiceTests(EtcdServer server) : IClassFixture<EtcdSer
         Assert.Equal("2", (await stream.NextAsync()).Events[0].PrevKv.Value.ToStringUtf8());
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(300_000)]
+    public async Task Watches_of_one_key_in_one_stream_each_get_their_own_number_and_form(int bytes)
+    {
+        var key = $"shared/{bytes}";
+        await server.PutAsync(key, "before");
+        using var stream = new WatchClientStream(server);
+        for (var id = 0; id < 9; id++)
+        {
+            var watch = On(key);
+            (watch.PrevKv, watch.Fragment) = (id % 2 == 1, id % 3 == 2);
+            await stream.CreateAsync(watch);
+        }
+
+        await server.PutAsync(key, new string('x', bytes));
+
+        for (var id = 0; id < 9; id++)
+        {
+            var answer = await stream.NextAsync();
+            var change = Assert.Single(answer.Events);
+            Assert.Equal(
+                (id, bytes, id % 2 == 1 ? "before" : null),
+                (answer.WatchId, change.Kv.Value.Length, change.PrevKv?.Value.ToStringUtf8())
+            );
+        }
+    }
+
     [Fact]
     public async Task Filters_leave_out_puts_or_deletes()
     {

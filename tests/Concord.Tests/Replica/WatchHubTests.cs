@@ -34,6 +34,28 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
+    public async Task Watches_that_share_a_notice_keep_their_own_number_state_and_view()
+    {
+        using var stream = _hub.OpenStream();
+        for (var id = 0; id < 5; id++)
+        {
+            stream.Create(new(KeyRange.All) { State = $"state {id}", WithViews = id == 2 });
+            await stream.ReadAsync(Patience);
+        }
+
+        Put("a");
+
+        for (var id = 0; id < 5; id++)
+        {
+            var events = Assert.IsType<WatchNotice.Events>(await stream.ReadAsync(Patience));
+            Assert.Equal(
+                (id, $"state {id}", id == 2),
+                (events.WatchId, (string?)events.State, events.View is not null)
+            );
+        }
+    }
+
+    [Fact]
     public void Cancelled_watches_leave_no_large_tables()
     {
         using var stream = _hub.OpenStream();

@@ -11,9 +11,9 @@ namespace Concord.Server.Http.Http2;
 internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill) : IThreadPoolWorkItem
 {
     /// <summary>Larger writes save nothing. It is also what the transport keeps for a slow client.</summary>
-    private const int BatchBytes = 64 << 10;
+    public const int BatchBytes = 64 << 10;
 
-    private PooledBytes _sending = new();
+    private PooledBytes _sending = new(BatchBytes);
     private int _sendingBytes;
     private bool _isSending;
     private bool _isQueued;
@@ -23,7 +23,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
     private TaskCompletionSource<FlushResult>? _room;
     private TaskCompletionSource? _ended;
 
-    public PooledBytes Outgoing { get; private set; } = new();
+    public PooledBytes Outgoing { get; private set; } = new(BatchBytes);
 
     /// <summary>Without the lock, this is only a hint.</summary>
     public bool IsFull => Outgoing.Length >= BatchBytes;

@@ -38,7 +38,7 @@ internal sealed class BypassOutput : PipeWriter
     private readonly BatchSender _sender;
 
     /// <summary>What Kestrel has written since its last flush. Only Kestrel uses it, so it needs no lock.</summary>
-    private readonly PooledBytes _written = new();
+    private readonly PooledBytes _written = new(BatchSender.BatchBytes);
 
     /// <summary>Frames of Kestrel that wait for the window.</summary>
     private readonly PooledBytes _heldBack = new();

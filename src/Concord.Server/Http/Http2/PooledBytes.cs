@@ -7,7 +7,10 @@ namespace Concord.Server.Http.Http2;
 /// A queue of bytes in one piece. It borrows its memory and gives it back when it becomes empty, so that thousands of
 /// idle connections need no buffers.
 /// </summary>
-internal sealed class PooledBytes : IBufferWriter<byte>
+/// <param name="grownBytesMin">
+/// The least size after the first buffer is full. Doubling up to this size would copy all bytes once more.
+/// </param>
+internal sealed class PooledBytes(int grownBytesMin = 0) : IBufferWriter<byte>
 {
     private const int BytesMin = 4096;
 
@@ -87,6 +90,7 @@ internal sealed class PooledBytes : IBufferWriter<byte>
         if (_array.Length - _end < count)
         {
             var size = Math.Max(BytesMin, Length + Math.Max(count, Length));
+            size = IsEmpty ? size : Math.Max(size, grownBytesMin);
             Replace(size > PooledMax ? new byte[size] : ArrayPool<byte>.Shared.Rent(size));
         }
     }
