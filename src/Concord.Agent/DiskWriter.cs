@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Concord.Agent;
 
 /// <summary>Writes on a thread of its own, so that a hanging disk stops no calls. Thread-safe.</summary>
@@ -7,9 +9,16 @@ internal sealed class DiskWriter(Action write)
     /// <summary>A working disk needs far less, and a call has five seconds.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(2);
 
-    private readonly Lock _lock = new();
-    private Thread? _running;
-    private bool _isWanted;
+    /// <summary>Kubernetes gives a process 30 seconds to stop, and the agent has two writers.</summary>
+    private static readonly TimeSpan FinishMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>The thread stays for so long, because starting one for each answer would slow down reads.</summary>
+    private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(10);
+
+    private readonly object _lock = new();
+    private bool _hasThread;
+    private long _wanted;
+    private long _written;
 
     /// <summary>
     /// Has the changes written. Only a caller that finds the disk idle waits for it. So an answer is usually saved
@@ -17,45 +26,75 @@ internal sealed class DiskWriter(Action write)
     /// </summary>
     public void Write()
     {
-        Thread started;
         lock (_lock)
         {
-            _isWanted = true;
-            if (_running is not null)
+            if (!_hasThread)
             {
-                return;
+                new Thread(Run) { IsBackground = true, Name = "Disk writer" }.UnsafeStart();
+                _hasThread = true;
             }
 
-            started = Start();
+            if (_wanted++ == _written)
+            {
+                Monitor.PulseAll(_lock);
+                WaitFor(_wanted, WaitMax);
+            }
         }
-
-        started.Join(WaitMax);
     }
 
-    /// <summary>Waits a limited time for the running write, and for the one that follows it.</summary>
+    /// <summary>Waits a limited time until all changes so far are written.</summary>
     public void Finish()
     {
-        if (Volatile.Read(ref _running)?.Join(WaitMax) == true)
+        lock (_lock)
         {
-            Volatile.Read(ref _running)?.Join(WaitMax);
+            WaitFor(_wanted, FinishMax);
         }
     }
 
     /// <summary>Requires the lock.</summary>
-    private Thread Start()
+    private void WaitFor(long number, TimeSpan timeLimit)
     {
-        var thread = new Thread(Run) { IsBackground = true, Name = "Disk writer" };
-        thread.UnsafeStart();
-        (_running, _isWanted) = (thread, false);
-        return thread;
+        var started = Stopwatch.GetTimestamp();
+        while (_written < number && timeLimit - Stopwatch.GetElapsedTime(started) is { Ticks: > 0 } rest)
+        {
+            Monitor.Wait(_lock, rest);
+        }
     }
 
     private void Run()
     {
-        write();
+        while (TryTake(out var number))
+        {
+            try
+            {
+                write();
+            }
+            catch (OutOfMemoryException)
+            {
+                // A burst of calls can fill the memory for a moment. The write is still wanted, so it is repeated.
+                Thread.Sleep(WaitMax);
+                continue;
+            }
+
+            lock (_lock)
+            {
+                _written = number;
+                Monitor.PulseAll(_lock);
+            }
+        }
+    }
+
+    private bool TryTake(out long number)
+    {
         lock (_lock)
         {
-            _running = _isWanted ? Start() : null;
+            if (_wanted == _written)
+            {
+                Monitor.Wait(_lock, IdleMax);
+            }
+
+            number = _wanted;
+            return _hasThread = _wanted > _written;
         }
     }
 }

@@ -174,7 +174,14 @@ internal sealed class AnswerStore
     }
 
     /// <inheritdoc cref="DiskWriter.Finish"/>
-    public void Finish() => _disk.Finish();
+    public void Finish()
+    {
+        _disk.Finish();
+        if (Volatile.Read(ref _hasForbiddenFiles))
+        {
+            _log.NotForgotten(_folder, "the agent stops before the disk has deleted them");
+        }
+    }
 
     /// <summary>Null: the request was never made, or its answer was not kept.</summary>
     public T? Recall<T>(string kind, IMessage question, MessageParser<T> parser)

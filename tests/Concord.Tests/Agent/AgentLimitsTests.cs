@@ -110,10 +110,12 @@ public sealed class AgentLimitsTests
             {
                 var time = new FakeTimeProvider();
                 var answers = new LongAnswers(0, time);
-                var prefixes = Enumerable
-                    .Range(0, LongAnswers.PlacesMin + 1)
-                    .Select(_ => answers.Wrap(new MemoryStream([0, 1, 0, 0, 0])).ReadAsync(new byte[5], Stop).AsTask())
-                    .ToList();
+                List<Task<int>> prefixes = [];
+                while (prefixes.Count <= LongAnswers.PlacesMin)
+                {
+                    prefixes.Add(answers.Wrap(new MemoryStream([0, 1, 0, 0, 0])).ReadAsync(new byte[5], Stop).AsTask());
+                }
+
                 Assert.False(CallRoom.Current!.TryHoldViews(LongAnswers.ShortBytes));
 
                 time.Advance(LongAnswers.TurnMax);

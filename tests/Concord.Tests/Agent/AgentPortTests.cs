@@ -85,7 +85,19 @@ public sealed class AgentPortTests : IAsyncLifetime
                 // The headers of "POST http://a/".
                 byte[] header = [0, 0, 6, Headers, (byte)(ends ? 5 : 4), 0, 0, (byte)(id >> 8), (byte)id];
                 await connection.WriteAsync((byte[])[.. header, 0x83, 0x86, 0x84, 1, 1, (byte)'a'], Stop);
-                await ReadFrameAsync(connection, Headers);
+
+                // A refused stream counts only for seconds, so a busy machine must not need a round trip for each.
+                for (
+                    var answers =
+                        ends ? 1
+                        : id % 40 == 39 ? 20
+                        : 0;
+                    answers > 0;
+                    answers--
+                )
+                {
+                    await ReadFrameAsync(connection, Headers);
+                }
             }
         }
     }
