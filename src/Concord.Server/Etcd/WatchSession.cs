@@ -199,7 +199,7 @@ internal sealed class WatchSession(
             while (true)
             {
                 notices.Add(new(await stream.ReadAsync(cancellation).ConfigureAwait(false)));
-                stream.TryRead(notices, NoticesMax);
+                stream.TryReadShared(notices, NoticesMax);
                 var historyBytes = HistoryBytes(notices);
                 if (share?.TryHoldList(historyBytes) == false)
                 {

@@ -200,7 +200,7 @@ public sealed class WatchStream : IDisposable
     /// takes the lock once for many notices. It also ends after a long piece of history, because a slow reader keeps
     /// all that it has taken.
     /// </summary>
-    public void TryRead(List<WatchDelivery> notices, int max)
+    public void TryReadShared(List<WatchDelivery> notices, int max)
     {
         var (changes, bytes, examinedMax) = (0L, 0L, _examined + ExaminedMax);
         while (notices.Count < max && _examined < examinedMax)
@@ -228,11 +228,11 @@ public sealed class WatchStream : IDisposable
         }
     }
 
-    /// <inheritdoc cref="TryRead(List{WatchDelivery}, int)"/>
+    /// <inheritdoc cref="TryReadShared(List{WatchDelivery}, int)"/>
     public void TryRead(List<WatchNotice> notices, int max)
     {
         List<WatchDelivery> deliveries = [];
-        TryRead(deliveries, max - notices.Count);
+        TryReadShared(deliveries, max - notices.Count);
         notices.AddRange(deliveries.Select(static one => one.ToNotice()));
     }
 
