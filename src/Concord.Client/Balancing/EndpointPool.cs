@@ -106,7 +106,7 @@ public sealed class EndpointPool : IDisposable
     public bool TryPick(in SelectionContext context, out EndpointPick pick)
     {
         var now = Now;
-        if (Volatile.Read(ref _table).Select(context with { Now = now }, _random) is { } endpoint)
+        if (Volatile.Read(ref _table).SelectForAttempt(context with { Now = now }, _random) is { } endpoint)
         {
             pick = Begin(endpoint, now);
             return true;

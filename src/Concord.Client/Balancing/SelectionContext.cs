@@ -12,16 +12,13 @@ public readonly record struct SelectionContext
     /// <summary>The name of the split to use. Null or unknown: a split is drawn by the shares.</summary>
     public string? Split { get; init; }
 
-    /// <summary>
-    /// Instances that have already got this call. They are chosen again only if there are no others. A pool prefers
-    /// instances on other hosts.
-    /// </summary>
+    /// <summary>Instances that have already got this call. They are chosen again only if there are no others.</summary>
     public IReadOnlyList<PoolEndpoint>? Avoid { get; init; }
 
     /// <summary>The time since the pool was created. The pool sets it.</summary>
     public TimeSpan Now { get; init; }
 
-    /// <summary>The other instances on the hosts of <see cref="Avoid"/> are avoided too.</summary>
+    /// <summary>A host is avoided as a whole if two of its instances are in <see cref="Avoid"/>.</summary>
     internal bool AvoidsHosts { get; init; }
 
     /// <summary>The context for a key that is text, such as a user name.</summary>
@@ -29,10 +26,15 @@ public readonly record struct SelectionContext
 
     public bool Avoids(PoolEndpoint endpoint)
     {
+        var ofSameHost = 0;
+
         // The loop uses an index because the enumerator of an interface would be allocated.
         for (var i = 0; Avoid is not null && i < Avoid.Count; i++)
         {
-            if (ReferenceEquals(Avoid[i], endpoint) || (AvoidsHosts && Avoid[i].SharesHostWith(endpoint)))
+            if (
+                ReferenceEquals(Avoid[i], endpoint)
+                || (AvoidsHosts && Avoid[i].SharesHostWith(endpoint) && ++ofSameHost == 2)
+            )
             {
                 return true;
             }

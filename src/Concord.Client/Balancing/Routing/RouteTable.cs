@@ -35,7 +35,7 @@ internal sealed record RouteTable(
             return null;
         }
 
-        var chosen = SelectOnOtherHost(split, context, random) ?? Select(split, context, random);
+        var chosen = Select(split, context, random);
         if (!context.Avoids(chosen) || context.Split == split.Name)
         {
             return chosen;
@@ -59,28 +59,21 @@ internal sealed record RouteTable(
     }
 
     /// <summary>
-    /// The instances of a host fail together, and a call has only a few attempts. Null for a first attempt, or if the
-    /// split has no other host.
+    /// The endpoint for an attempt of a call. If two attempts have failed on one host, the whole host is probably down.
+    /// The next one then goes to a healthy instance on another host, because a call has only a few attempts.
     /// </summary>
-    private PoolEndpoint? SelectOnOtherHost(Split split, in SelectionContext context, BalancingRandom random)
+    public PoolEndpoint? SelectForAttempt(in SelectionContext context, BalancingRandom random)
     {
-        if (context.Avoid is not { Count: > 0 })
-        {
-            return null;
-        }
-
-        // A selector searches its whole table if all endpoints are avoided. So the shorter list is searched first.
         var elsewhere = context with { AvoidsHosts = true };
-        for (var i = 0; i < Candidates.Count; i++)
+        var chosen = Select(context, random);
+        if (chosen is null || context.Avoids(chosen) || !elsewhere.Avoids(chosen))
         {
-            if (!elsewhere.Avoids(Candidates[i]))
-            {
-                var chosen = Select(split, elsewhere, random);
-                return elsewhere.Avoids(chosen) ? null : chosen;
-            }
+            return chosen;
         }
 
-        return null;
+        return Select(elsewhere, random) is { } other && !elsewhere.Avoids(other) && RouteBuilder.IsHealthy(other)
+            ? other
+            : chosen;
     }
 
     private static PoolEndpoint Select(Split split, in SelectionContext context, BalancingRandom random)

@@ -582,7 +582,7 @@ public sealed class EndpointPoolTests : IDisposable
 
     [Theory]
     [MemberData(nameof(PoliciesAndAddresses))]
-    public void A_retry_goes_to_another_host_as_long_as_there_is_one(string policy, bool hasOwnAddress)
+    public void A_call_leaves_a_host_after_two_attempts_as_long_as_there_is_another(string policy, bool hasOwnAddress)
     {
         var pool = Pool(options => options with { Policy = BalancingPolicies.Parse(policy) });
         ServiceInstance On(char host, int port) =>
@@ -597,12 +597,13 @@ public sealed class EndpointPoolTests : IDisposable
         Assert.All(Enumerable.Range(0, 20), key =>
         {
             List<PoolEndpoint> tried = [];
-            while (tried.Count < 6)
+            while (tried.Count < 9)
             {
-                tried.Add(pool.Peek(SelectionContext.ForKey($"{key}") with { Avoid = tried })!);
+                Assert.True(pool.TryPick(SelectionContext.ForKey($"{key}") with { Avoid = tried }, out var pick));
+                tried.Add(pick.Endpoint);
             }
 
-            Assert.Equal("abc", string.Concat(tried.Take(3).Select(one => one.Instance.Id[0]).Order()));
+            Assert.Equal("aabbcc", string.Concat(tried.Take(6).Select(one => one.Instance.Id[0]).Order()));
             Assert.Distinct(tried);
         });
     }
