@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Concord.Mvcc.Auth;
+using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Concord.Server.Http.InProcess;
 using Concord.Server.Tls;
@@ -55,8 +56,8 @@ internal sealed class CallerAuthenticator(
             return text.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)
                     ? ByPasswordAsync(text["Basic ".Length..], ForwardedClient.AddressOf(http), http.RequestAborted)
                 : text.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase)
-                    ? ByTokenAsync(tokens, text["Bearer ".Length..].Trim(), http.RequestAborted)
-                : ByTokenAsync(tokens, text, http.RequestAborted);
+                    ? ByTokenAsync(tokens, text["Bearer ".Length..].Trim(), http, http.RequestAborted)
+                : ByTokenAsync(tokens, text, http, http.RequestAborted);
         }
 
         return new(
@@ -114,7 +115,7 @@ internal sealed class CallerAuthenticator(
         var (caller, refusal) =
             session.Length > CredentialsCharactersMax
                 ? (null, AuthRefusal.InvalidToken)
-                : await ByTokenAsync(sessions.Tokens, session, cancellation).ConfigureAwait(false);
+                : await ByTokenAsync(sessions.Tokens, session, null, cancellation).ConfigureAwait(false);
         return caller is not null && sessions.IsOver(session, caller)
             ? (null, AuthRefusal.InvalidToken)
             : (caller, refusal);
@@ -123,10 +124,11 @@ internal sealed class CallerAuthenticator(
     private async ValueTask<(Caller?, AuthRefusal)> ByTokenAsync(
         TokenIssuer issuer,
         string token,
+        HttpContext? http,
         CancellationToken cancellation
     )
     {
-        var verdict = await issuer.RecogniseAsync(store.View.Auth, token).ConfigureAwait(false);
+        var verdict = await RecogniseAsync(issuer, token, http, cancellation).ConfigureAwait(false);
         if (!verdict.IsAhead)
         {
             return (verdict.Caller, verdict.Refusal);
@@ -136,8 +138,8 @@ internal sealed class CallerAuthenticator(
         {
             // A member that has applied more entries issued the token. One linearizable read makes this member catch
             // up.
-            var view = await store.ReadAsync(cancellation).ConfigureAwait(false);
-            verdict = await issuer.RecogniseAsync(view.Auth, token).ConfigureAwait(false);
+            await store.ReadAsync(cancellation).ConfigureAwait(false);
+            verdict = await RecogniseAsync(issuer, token, http, cancellation).ConfigureAwait(false);
             return (verdict.Caller, verdict.Refusal);
         }
         catch (StoreException)
@@ -145,6 +147,23 @@ internal sealed class CallerAuthenticator(
             return (null, AuthRefusal.Unavailable);
         }
     }
+
+    private ValueTask<TokenVerdict> RecogniseAsync(
+        TokenIssuer issuer,
+        string token,
+        HttpContext? http,
+        CancellationToken cancellation
+    ) =>
+        issuer.Places is null || http is null
+            ? issuer.RecogniseAsync(store.View.Auth, token)
+            : RecogniseInPlaceAsync(issuer, token, ForwardedClient.AddressOf(http), cancellation);
+
+    private ValueTask<TokenVerdict> RecogniseInPlaceAsync(
+        TokenIssuer issuer,
+        string token,
+        string address,
+        CancellationToken cancellation
+    ) => issuer.Places!.RunAsync(address, () => issuer.RecogniseAsync(store.View.Auth, token), cancellation);
 
     private async ValueTask<(Caller?, AuthRefusal)> ByPasswordAsync(
         string encoded,

@@ -32,6 +32,9 @@ internal sealed class JwtTokens : TokenIssuer
     public JwtTokens(AuthTokenOption option, TimeProvider time)
     {
         var (key, canSign, owned) = JwtKeys.Load(option);
+
+        // A signature with a key pair can take milliseconds, and anybody can have thousands of them checked at once.
+        Places = key is SymmetricSecurityKey ? null : new(Environment.ProcessorCount);
         _key = owned;
         _ttl = option.Ttl;
         _time = time;

@@ -1,4 +1,6 @@
+using Concord.Checks;
 using Concord.Mvcc.Auth;
+using Concord.Server.Calls;
 using Concord.Server.Errors;
 
 namespace Concord.Server.Auth;
@@ -26,9 +28,16 @@ internal abstract class TokenIssuer : IDisposable
     /// <summary>False if this server only recognises tokens.</summary>
     public virtual bool CanIssue => true;
 
+    /// <summary>The places in which signatures take turns. Null if a signature needs only microseconds.</summary>
+    public FairPlaces? Places { get; protected init; }
+
     public abstract string Issue(AuthState state, string user);
 
     public abstract ValueTask<TokenVerdict> RecogniseAsync(AuthState state, string token);
+
+    /// <summary>Makes a token when it is the turn of the client's address.</summary>
+    public ValueTask<string> IssueAsync(AuthState state, string user, string address, CancellationToken cancellation) =>
+        Places?.RunAsync<string>(address, () => new(Issue(state, user)), cancellation) ?? new(Issue(state, user));
 
     public virtual void Dispose() { }
 

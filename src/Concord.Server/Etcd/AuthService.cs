@@ -79,7 +79,10 @@ internal sealed class AuthService(
             }
 
             state = await keys.RenewAsync(state, context.CancellationToken).ConfigureAwait(false);
-            return new() { Header = store.Header(store.View.Revision), Token = tokens.Issue(state, request.Name) };
+            var token = await tokens
+                .IssueAsync(state, request.Name, AddressOf(context), context.CancellationToken)
+                .ConfigureAwait(false);
+            return new() { Header = store.Header(store.View.Revision), Token = token };
         }
         catch (TooManySignInsException)
         {

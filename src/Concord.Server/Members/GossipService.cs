@@ -1,3 +1,4 @@
+using Concord.Checks;
 using Concord.Gossip;
 using Concord.Members;
 using Concord.Members.Keys;
@@ -5,6 +6,7 @@ using Concord.Protocol.V1;
 using Concord.Server.Administration;
 using Concord.Server.Auth;
 using Concord.Server.Calls;
+using Concord.Server.Http.InProcess;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -36,6 +38,9 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
 
     private readonly ServerGossip? _gossip = services.GetService<ServerGossip>();
 
+    /// <summary>A list of thousands of members takes milliseconds, and a starting fleet asks for thousands.</summary>
+    public FairPlaces OfLists { get; } = new(Environment.ProcessorCount);
+
     private GossipMember Member =>
         _gossip?.Member
         ?? throw AdministrationErrors.Make(
@@ -48,7 +53,16 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
     public override Task<ListGossipMembersResponse> ListGossipMembers(
         ListGossipMembersRequest request,
         ServerCallContext context
-    )
+    ) =>
+        OfLists
+            .RunAsync<ListGossipMembersResponse>(
+                ForwardedClient.AddressOf(context.GetHttpContext()),
+                () => new(List(context)),
+                context.CancellationToken
+            )
+            .AsTask();
+
+    private ListGossipMembersResponse List(ServerCallContext context)
     {
         var member = Member;
         var answer = new ListGossipMembersResponse
@@ -58,7 +72,7 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
             Encrypted = member.IsEncrypted,
         };
         answer.Members.AddRange(Show(member.Members, context.GetHttpContext().Features.Get<CallReservation>()));
-        return Task.FromResult(answer);
+        return answer;
     }
 
     public override async Task<SendEventResponse> SendEvent(SendEventRequest request, ServerCallContext context)

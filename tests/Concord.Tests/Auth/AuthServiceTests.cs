@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Concord.Protocol.Etcd;
 using Concord.Server.Auth;
 using Concord.Server.Errors;
+using Concord.Tests.Client;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
@@ -359,6 +360,35 @@ public sealed class AuthServiceTests
         finally
         {
             File.Delete(key);
+        }
+    }
+
+    [Fact]
+    public async Task Tokens_with_a_key_pair_are_signed_and_checked_in_turns()
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            await File.WriteAllTextAsync(file, key.ExportPkcs8PrivateKeyPem());
+            await using var server = await AuthServer.EnabledAsync(options =>
+                options with
+                {
+                    AuthToken = $"jwt,sign-method=ES256,priv-key={file}",
+                }
+            );
+            var places = server.Server.Services.GetRequiredService<TokenIssuer>().Places!;
+
+            var root = await TakenPlaces.AssertWaitsAsync(places, Environment.ProcessorCount, async () =>
+                await server.AsAsync("root")
+            );
+            await TakenPlaces.AssertWaitsAsync(places, Environment.ProcessorCount, () =>
+                server.Kv(root).RangeAsync(new() { Key = Bytes("a") }).ResponseAsync
+            );
+        }
+        finally
+        {
+            File.Delete(file);
         }
     }
 

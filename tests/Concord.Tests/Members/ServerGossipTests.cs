@@ -27,6 +27,20 @@ public sealed class ServerGossipTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
+    public async Task A_list_of_members_waits_for_its_turn()
+    {
+        await using var server = await ConcordServer.StartAsync(Options(), cancellation: Patience);
+        await using var client = Client(server);
+        var places = server.Services.GetRequiredService<GossipService>().OfLists;
+
+        var list = await TakenPlaces.AssertWaitsAsync(places, Environment.ProcessorCount, async () =>
+            await client.Members.ListAsync(Patience)
+        );
+
+        Assert.Single(list.Members);
+    }
+
+    [Fact]
     public async Task A_server_shows_itself_and_tells_events()
     {
         await using var server = await ConcordServer.StartAsync(
