@@ -10,7 +10,13 @@ namespace Concord.Server.Redis;
 /// finished its commands. So the message that a copy is old never arrives before the answer that the copy is made from.
 /// </summary>
 /// <param name="memory">Counts the notices and unread answers. Null where memory is not counted.</param>
-internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider time, SharedReservation? memory = null)
+internal sealed class Outbox(
+    PipeReader input,
+    PipeWriter output,
+    TimeProvider time,
+    SharedReservation? memory = null,
+    LongTurns? turns = null
+)
 {
     /// <summary>
     /// Notices that may wait for a client. If a thousand applications import some settings in five environments, their
@@ -131,7 +137,18 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
     }
 
     /// <summary>Call this when there was nothing to do for a while.</summary>
-    public void BeginTurn() => _turnBegan = time.GetTimestamp();
+    public async ValueTask BeginTurnAsync()
+    {
+        if (turns is { IsBusy: true })
+        {
+            await turns.WaitAsync(memory?.Address ?? "").ConfigureAwait(false);
+        }
+
+        _turnBegan = time.GetTimestamp();
+    }
+
+    /// <summary>Call this before a wait that ends the turn.</summary>
+    public void EndTurn() => turns?.Note(time.GetElapsedTime(_turnBegan));
 
     /// <summary>
     /// Call this after each command. Waits for the client if much was written, and lets others use the thread now and
@@ -144,10 +161,12 @@ internal sealed class Outbox(PipeReader input, PipeWriter output, TimeProvider t
 
     private async ValueTask GiveWayAsync()
     {
+        EndTurn();
+
         // A flush does not wait for a fast client, so it does not end the turn.
         await FlushIfFullAsync().ConfigureAwait(false);
         await Task.Yield();
-        BeginTurn();
+        await BeginTurnAsync().ConfigureAwait(false);
     }
 
     /// <exception cref="TimeoutException">The client does not read.</exception>

@@ -55,7 +55,13 @@ internal sealed class RedisConnection : IDisposable
     {
         (_connection, _redisPort, _input) = (connection, redisPort, connection.Transport.Input);
         var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
-        _outbox = new(_input, connection.Transport.Output, redisPort.Time, new(redisPort.Memory, address));
+        _outbox = new(
+            _input,
+            connection.Transport.Output,
+            redisPort.Time,
+            new(redisPort.Memory, address),
+            redisPort.Turns
+        );
         var caller = new RedisCaller(
             redisPort.Callers,
             address,
@@ -124,7 +130,7 @@ internal sealed class RedisConnection : IDisposable
             var result = await _input
                 .ReadAsync(_isKnown ? CancellationToken.None : timeLimit.Token)
                 .ConfigureAwait(false);
-            _outbox.BeginTurn();
+            await _outbox.BeginTurnAsync().ConfigureAwait(false);
             var isBroken = !await TryAnswerAsync(commands, result.Buffer).ConfigureAwait(false);
             _input.AdvanceTo(result.Buffer.End);
             if (_outbox.HasNotices)

@@ -46,6 +46,8 @@ internal sealed class RedisPort(
 
     public HashesInUse InUse { get; } = new(memory);
 
+    public LongTurns Turns { get; } = new(time);
+
     public TimeProvider Time => time;
 
     public RedisLog Log { get; } = new(logger);

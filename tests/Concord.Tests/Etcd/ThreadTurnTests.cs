@@ -3,6 +3,7 @@ using Concord.Protocol.Etcd;
 using Concord.Server.Http;
 using Concord.Server.Http.Grpc;
 using Concord.Server.Redis;
+using Concord.Tests.Client;
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 
@@ -40,6 +41,28 @@ public sealed class ThreadTurnTests
         Assert.False(GivesWay(ReadAsync));
 
         Task ReadAsync() => reader.ReadAsync().AsTask();
+    }
+
+    [Fact]
+    public async Task Redis_clients_wait_for_their_turns_only_for_a_moment_after_a_long_command()
+    {
+        var (pipe, turns, command) = (new Pipe(), new LongTurns(_time), TimeSpan.FromMilliseconds(5));
+        var slow = new Outbox(pipe.Reader, pipe.Writer, _time, turns: turns);
+        var next = new Outbox(pipe.Reader, pipe.Writer, _time, turns: turns);
+        _time.Advance(ThreadTurn.Longest);
+        await slow.MakeRoomAsync();
+        Assert.False(turns.IsBusy);
+
+        _time.Advance(command);
+        await slow.MakeRoomAsync();
+        await TakenPlaces.AssertWaitsAsync(turns.Places, Environment.ProcessorCount, async () =>
+        {
+            await next.BeginTurnAsync();
+            return true;
+        });
+
+        _time.Advance(command);
+        Assert.False(GivesWay(() => next.BeginTurnAsync().AsTask()));
     }
 
     [Fact]
