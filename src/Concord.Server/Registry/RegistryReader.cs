@@ -41,13 +41,11 @@ internal sealed class RegistryReader(RegistryStore store)
     )
     {
         var query = InstanceQuery.From("", prefix, tag.Length == 0 ? [] : [tag], "", "", [], healthy: false, "");
-        return await store.Places.RunAsync(
-            store,
-            await store.ReadToServeAsync(cancellation),
-            query,
-            List,
-            cancellation
-        );
+        var count = Count(await store.ReadToServeAsync(cancellation));
+        return await store.Places.RunAsync(store, count, List, cancellation);
+
+        int Count(RegistryState state) =>
+            (int)Math.Max(state.CountListedFor(query), withZones ? state.CountZonesOut() : 0);
 
         ServicesPage List(RegistryState state)
         {

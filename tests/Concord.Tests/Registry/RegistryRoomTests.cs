@@ -1,6 +1,7 @@
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
 using Concord.Server.Calls;
+using Concord.Server.Configs.Model;
 using Concord.Server.Registry;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Planning;
@@ -210,6 +211,40 @@ public sealed class RegistryRoomTests : IAsyncDisposable
 
         Task<long?> MaintainAsync(string zone, string reason) =>
             _centre.Writer.MaintainZoneAsync(zone, true, reason, "", default);
+    }
+
+    [Fact]
+    public async Task One_instance_does_not_decode_the_maintenance_of_other_zones()
+    {
+        var (zones, reason) = (200, new string('r', RegistryLimits.ReasonCharacters));
+        var record = RegistryRecords.Encode(RegistryRecords.DecodeInstance(Record())! with { Zone = "z0" });
+        await _centre.Bare.ProposeAsync(
+            new WriteCommand(new PutOperation(RegistryKeys.Instance("web", "a"), record)),
+            default
+        );
+        for (var i = 0; i < zones; i++)
+        {
+            await _centre.Writer.MaintainZoneAsync($"z{i}", true, reason, "", default);
+        }
+
+        Assert.Equal(reason, _centre.Store.State().Instance("web", "a")!.Maintenance);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        _centre.Store.State().Instance("web", "a");
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, zones * reason.Length);
+    }
+
+    [Fact]
+    public async Task A_list_of_many_zones_waits_for_a_place()
+    {
+        for (var i = 0; i <= RegistryPlaces.InstancesWithoutPlace; i++)
+        {
+            await _centre.Writer.MaintainZoneAsync($"z{i}", true, "", "", default);
+        }
+
+        await TakenPlaces.AssertWaitsAsync(_centre.Store.Places.OfFewInstances, Environment.ProcessorCount, () =>
+            new RegistryReader(_centre.Store).ServicesAsync("", "", Page.All, default, withZones: true)
+        );
     }
 
     [Fact]

@@ -34,7 +34,7 @@ internal static class RegistryLimits
     /// <summary>Enough for a sentence that people read. Longer texts belong in a log.</summary>
     public const int ReasonCharacters = 512;
 
-    /// <summary>The number of zones in maintenance. Each list of instances reads all of them.</summary>
+    /// <summary>The number of zones in maintenance. Each long list of instances reads all of them.</summary>
     public const int ZonesOut = 1_000;
 
     public const int AuthorCharacters = 200;

@@ -72,6 +72,8 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
         return chosen.Instances;
     }
 
+    public long CountZonesOut() => Count(RegistryKeys.Zones);
+
     public long CountInstances(string service) => Count(RegistryKeys.Instances(service));
 
     /// <summary>
@@ -139,6 +141,12 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
     private List<RegistryInstance> Join(KeyRange instances, KeyRange beats, KeyRange maintenances)
     {
         var items = Range(instances);
+        if (items.Count > RegistryPlaces.InstancesWithoutPlace)
+        {
+            // The instances of a long list share the reasons of their zones.
+            _ = ZonesOut;
+        }
+
         var found = new List<RegistryInstance>(items.Count);
         var (beatsFound, maintenancesFound) = (Range(beats), Range(maintenances));
         var (beat, maintenance) = (0, 0);
@@ -229,7 +237,13 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
 
     private static string ZoneOf(KeyVersion item) => RegistryKeys.Tail(item, RegistryKeys.ZoneMaintenancePrefix);
 
-    private string? ZoneReason(string zone) => zone.Length > 0 ? ZonesOut.GetValueOrDefault(zone) : null;
+    /// <summary>A single instance reads only its own zone, because decoding a thousand takes milliseconds.</summary>
+    private string? ZoneReason(string zone) =>
+        zone.Length == 0 ? null
+        : _zones is { } all ? all.GetValueOrDefault(zone)
+        : Get(RegistryKeys.Zone(zone)) is { } item && !RegistryKeys.IsTooLong(item)
+            ? RegistryRecords.DecodeMaintenance(item.ValueSpan)
+        : null;
 }
 
 /// <summary>The revision that was asked for is compacted, or too much has changed since.</summary>
