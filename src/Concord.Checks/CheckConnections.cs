@@ -7,7 +7,8 @@ namespace Concord.Checks;
 /// of concurrent checks also limits those. An HTTP handler alone would go on connecting after its request has ended.
 /// </summary>
 /// <param name="longHandshakes">The places for checks whose targets send long certificates.</param>
-internal sealed class CheckConnections(CheckTargets targets, FairPlaces longHandshakes) : IAsyncDisposable
+internal sealed class CheckConnections(CheckTargets targets, FairPlaces longHandshakes, FairPlaces turns)
+    : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _ending = new();
@@ -29,7 +30,7 @@ internal sealed class CheckConnections(CheckTargets targets, FairPlaces longHand
 
     /// <summary>Connects for an HTTP handler, which must call <see cref="EndHandshake"/> before it uses HTTP.</summary>
     public async ValueTask<Stream> OpenAsync(string host, int port) =>
-        _newest = new(await ConnectAsync(host, port).ConfigureAwait(false), () => TakePlaceAsync(host));
+        _newest = new(await ConnectAsync(host, port).ConfigureAwait(false), () => TakePlaceAsync(host), turns, host);
 
     public void EndHandshake() => _newest?.EndHandshake();
 

@@ -6,25 +6,72 @@ namespace Concord.Checks;
 /// The stream below the TLS of a check. The TLS library keeps up to forty times the size of the target's certificates,
 /// outside of the heap. So a long handshake goes on only when its check has a place for that.
 /// </summary>
-internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace) : NetworkStream(socket, ownsSocket: true)
+/// <param name="turns">The TLS library has one of these places while it works on what it has read.</param>
+internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairPlaces turns, string host)
+    : NetworkStream(socket, ownsSocket: true)
 {
     /// <summary>A handshake with a usual chain of certificates has less than half of this.</summary>
     private const int ShortBytes = 16 << 10;
 
+#pragma warning disable CA2213 // It has no timer, and a read may use it after the disposal.
+    private readonly CancellationTokenSource _closed = new();
+#pragma warning restore CA2213
     private long _readBytes;
+    private int _hasTurn;
     private volatile bool _isEstablished;
 
     /// <summary>The handshake has ended, or the connection has none.</summary>
-    public void EndHandshake() => _isEstablished = true;
+    public void EndHandshake()
+    {
+        _isEstablished = true;
+        EndTurn();
+    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        var count = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        var read = base.ReadAsync(buffer, cancellationToken);
+        if (!read.IsCompleted)
+        {
+            EndTurn();
+        }
+
+        var count = await read.ConfigureAwait(false);
         if (!_isEstablished && (_readBytes += count) > ShortBytes)
         {
+            EndTurn();
             await takePlace().WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
+        if (!_isEstablished && count > 0 && Volatile.Read(ref _hasTurn) == 0)
+        {
+            await turns.EnterToWorkAsync(host, _closed.Token).ConfigureAwait(false);
+            Interlocked.Exchange(ref _hasTurn, 1);
+            if (_closed.IsCancellationRequested)
+            {
+                EndTurn();
+                throw new OperationCanceledException(_closed.Token);
+            }
+        }
+
         return count;
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+        {
+            _closed.Cancel();
+            EndTurn();
+        }
+
+        base.Dispose(disposing);
+    }
+
+    private void EndTurn()
+    {
+        if (Interlocked.Exchange(ref _hasTurn, 0) == 1)
+        {
+            turns.Leave();
+        }
     }
 }

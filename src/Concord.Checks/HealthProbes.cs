@@ -31,6 +31,12 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
     /// <summary>The places for checks whose targets send long certificates. Each can take 4 MB.</summary>
     public FairPlaces LongHandshakes { get; init; } = new(4);
 
+    /// <summary>
+    /// The places in which the TLS library works on handshakes. The signatures of a target's certificates can take a
+    /// second, also if they are not trusted. One processor stays free.
+    /// </summary>
+    public FairPlaces HandshakeTurns { get; init; } = new(Math.Max(1, Environment.ProcessorCount - 1));
+
     /// <summary>No check can begin afterwards. Running checks close their connections themselves.</summary>
     public void Dispose() => _isDisposed = true;
 
@@ -45,7 +51,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
             return ProbeResult.Critical($"the URL of the check has more than {TargetCharactersMax} characters");
         }
 
-        await using var connections = new CheckConnections(targets, LongHandshakes);
+        await using var connections = new CheckConnections(targets, LongHandshakes, HandshakeTurns);
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeLimit.CancelAfter(check.TimeoutMs);
         try

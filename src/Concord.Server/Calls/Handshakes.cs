@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
+using Concord.Checks;
 using Concord.Server.Http.InProcess;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -51,6 +52,14 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
     /// </summary>
     public CallMemory OfLong { get; } = new(memory.Most);
 
+    /// <summary>
+    /// The places in which the TLS library works on handshakes with client certificates. It checks each signature of a
+    /// chain before it knows whether the chain is trusted, and that can take a second. One processor stays free.
+    /// </summary>
+    public FairPlaces Places { get; } = new(PlaceCount);
+
+    public static int PlaceCount => Math.Max(1, Environment.ProcessorCount - 1);
+
     /// <summary>The connection middleware before TLS.</summary>
     public async Task LimitAsync(ConnectionDelegate next, ConnectionContext connection, bool demandsCertificate)
     {
@@ -59,6 +68,7 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
         var handshake = new Handshake(connection.Transport, address, most, this)
         {
             Closed = connection.ConnectionClosed,
+            Places = demandsCertificate ? Places : null,
         };
         connection.Transport = handshake;
         connection.Features.Set(handshake);
@@ -111,6 +121,10 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
         );
     }
 
+    /// <summary>Call this last before the TLS library begins. Its first bytes may have certificates.</summary>
+    public static Task WaitForTurnAsync(ConnectionContext connection) =>
+        connection.Features.Get<Handshake>()!.EnterPlaceAsync();
+
     /// <summary>The connection middleware after TLS.</summary>
     public Task ServeAsync(ConnectionDelegate next, ConnectionContext connection)
     {
@@ -142,6 +156,7 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
     private void End(ConnectionContext connection)
     {
         var handshake = connection.Features.Get<Handshake>()!;
+        handshake.LeavePlace();
         if (handshake.TimeLimit is { } timeLimit)
         {
             timeLimit.Dispose();
@@ -167,6 +182,7 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
         private readonly PipeReader _input = inner.Input;
         private ReadOnlySequence<byte> _shown;
         private long _read;
+        private bool _hasPlace;
 
         public string Address => address;
 
@@ -174,6 +190,9 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
         public ITimer? TimeLimit { get; set; }
 
         public CancellationToken Closed { get; init; }
+
+        /// <summary>Null if the client sends no certificate.</summary>
+        public FairPlaces? Places { get; init; }
 
         /// <summary>It counts in <see cref="OfLong"/>.</summary>
         public bool IsLong { get; set; }
@@ -189,6 +208,26 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
         public PipeReader Input => this;
 
         public PipeWriter Output => inner.Output;
+
+        /// <summary>The library does no work before the handshake has room, so no place is needed until then.</summary>
+        public async Task EnterPlaceAsync()
+        {
+            if (Places is not null && TimeLimit is not null && !_hasPlace)
+            {
+                await Places.EnterToWorkAsync(address, CancellationToken.None).ConfigureAwait(false);
+                _hasPlace = true;
+            }
+        }
+
+        /// <summary>Call this before each wait. The writes of a handshake are too short to wait.</summary>
+        public void LeavePlace()
+        {
+            if (_hasPlace)
+            {
+                _hasPlace = false;
+                Places!.Leave();
+            }
+        }
 
         public override bool TryRead(out ReadResult result)
         {
@@ -252,11 +291,19 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
 
             if (_read >= SentMax && !IsLong)
             {
+                LeavePlace();
                 await owner.TakeAsync(owner.OfLong, LongBytesEach, this, cancellation).ConfigureAwait(false);
                 IsLong = true;
             }
 
-            var result = await _input.ReadAsync(cancellation).ConfigureAwait(false);
+            var read = _input.ReadAsync(cancellation);
+            if (!read.IsCompleted)
+            {
+                LeavePlace();
+            }
+
+            var result = await read.ConfigureAwait(false);
+            await EnterPlaceAsync().ConfigureAwait(false);
             _shown = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, (IsLong ? most : SentMax) - _read));
             return new(_shown, result.IsCanceled, result.IsCompleted && _shown.Length == result.Buffer.Length);
         }

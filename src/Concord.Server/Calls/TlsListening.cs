@@ -18,9 +18,11 @@ internal static class TlsListening
                 OnConnection = async context =>
                 {
                     await handshakes.BeginAsync(context.Connection, context.CancellationToken).ConfigureAwait(false);
-                    return port.ForAccept(context.Connection.RemoteEndPoint?.ToString() ?? "?", bytes =>
+                    var options = port.ForAccept(context.Connection.RemoteEndPoint?.ToString() ?? "?", bytes =>
                         handshakes.TryKeepCertificates(context.Connection, bytes)
                     );
+                    await Handshakes.WaitForTurnAsync(context.Connection).ConfigureAwait(false);
+                    return options;
                 },
             }
         );

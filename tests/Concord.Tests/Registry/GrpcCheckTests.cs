@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Checks;
 using Concord.Server.Registry.Model;
+using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
 using Concord.Tests.Tls;
 using Grpc.Health.V1;
@@ -117,6 +118,22 @@ public sealed class GrpcCheckTests : IAsyncDisposable
         probes.LongHandshakes.Leave();
         Assert.Contains("certificate", (await probes.RunAsync(check, default)).Reason, StringComparison.Ordinal);
         Assert.True(probes.LongHandshakes.EnterAsync("", default).IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public async Task The_handshake_of_a_check_waits_for_its_turn()
+    {
+        using var probes = new HealthProbes(new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []))
+        {
+            HandshakeTurns = new(1),
+        };
+        await ServeAsync(_authority.Issue("target"));
+
+        var result = await TakenPlaces.AssertWaitsAsync(probes.HandshakeTurns, 1, () =>
+            probes.RunAsync(Check(HealthCheckKind.Http, ""), default)
+        );
+
+        Assert.Contains("certificate", result.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -6,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using Concord.Server.Calls;
 using Concord.Server.Settings;
 using Concord.Server.Tls;
+using Concord.Tests.Client;
 using Concord.Tests.Replica;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
@@ -50,6 +51,24 @@ public sealed class HandshakeLimitTests
         }
 
         await ReplicaGroup.UntilAsync(() => memory.Taken == 0);
+    }
+
+    [Fact]
+    public async Task A_handshake_with_a_client_certificate_waits_for_its_turn()
+    {
+        using var authority = new TestAuthority();
+        await using var server = await TlsServer.StartAsync(Demanding(authority));
+        var handshakes = server.Server.Services.GetRequiredService<Handshakes>();
+        using var silent = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await silent.ConnectAsync(IPAddress.Loopback, server.Url.Port, TlsServer.Patience);
+        byte[] begun = [0x16, 3, 1, 0, 64, 1, 1, 0xf4, 0, 3, 3, .. new byte[58]];
+        await silent.SendAsync(begun, TlsServer.Patience);
+        await ReplicaGroup.UntilAsync(() => handshakes.Memory.Taken == Handshakes.BytesEach);
+        using var client = server.Client(authority, authority.Issue("usual"));
+
+        await TakenPlaces.AssertWaitsAsync(handshakes.Places, Handshakes.PlaceCount, () =>
+            client.GetStringAsync("/version", TlsServer.Patience)
+        );
     }
 
     [Fact]
