@@ -38,11 +38,11 @@ internal sealed class StorageRecovery(
         }
 
         var check = new SnapshotCheck(snapshots, files, reading);
-        LogContents log = LogReader.Read(disk, identity, segments, allData: false);
+        LogContents log = LogReader.Read(disk, identity, segments, files.Count > 0 ? files[0].Index : LogIndex.Zero);
         SnapshotChoice choice = SnapshotChoice.Make(check, files, log);
         if (choice.Position.Index < log.Replay.DataAfter)
         {
-            log = LogReader.Read(disk, identity, segments, allData: true);
+            log = LogReader.Read(disk, identity, segments, choice.Position.Index);
         }
 
         HardState hardState = CheckedHardState(log, options);

@@ -31,14 +31,13 @@ internal static class LogReader
     }
 
     /// <param name="names">From <see cref="List"/>, at least one.</param>
-    /// <param name="allData">Keeps the data of all entries, including those that the newest snapshot covers. These are
-    /// most of the log, and are needed only if that snapshot cannot be used.</param>
-    public static LogContents Read(IDisk disk, MemberIdentity identity, List<SegmentName> names, bool allData)
+    /// <param name="dataAfter">Only later entries are kept. A snapshot covers most of the log.</param>
+    public static LogContents Read(IDisk disk, MemberIdentity identity, List<SegmentName> names, LogIndex dataAfter)
     {
         int start = NewestRun(names);
         List<SegmentName> run = names[start..];
         List<SegmentHeader> headers = run.ConvertAll(name => ReadHeader(disk, name, identity));
-        var replay = new LogReplay(headers[0], allData ? LogIndex.Zero : headers[^1].Snapshot.Index);
+        var replay = new LogReplay(headers[0], dataAfter);
         for (int i = 0; i < headers.Count - 1; i++)
         {
             using IDiskFile file = disk.Open(run[i].Path, writable: false);

@@ -8,10 +8,14 @@ namespace Concord.Storage;
 /// The content of a log, after its records were applied in order. It has the entries from <see cref="Start"/> to
 /// <see cref="Last"/>. A record of entry i replaces entry i and everything after it.
 /// </summary>
-/// <param name="dataAfter">The data of entries up to this index is checked but not kept.</param>
+/// <param name="dataAfter">Entries up to this index are checked but not kept. There can be millions of them.</param>
 internal sealed class LogReplay(in SegmentHeader first, LogIndex dataAfter)
 {
+    /// <summary>The entries after <see cref="DataAfter"/>.</summary>
     private readonly List<LogEntry> _entries = [];
+
+    /// <summary>The first entry of each term, also among those that are not kept.</summary>
+    private readonly List<LogPosition> _terms = [];
 
     public uint Chain { get; private set; } = first.Chain;
 
@@ -22,15 +26,17 @@ internal sealed class LogReplay(in SegmentHeader first, LogIndex dataAfter)
     /// <summary>The index of the first entry; one more than <see cref="Last"/> if there is none.</summary>
     public LogIndex Start { get; private set; } = first.Name.FirstIndex;
 
-    public LogIndex Last => Start + (_entries.Count - 1);
+    public LogIndex Last { get; private set; } = first.Name.FirstIndex.Previous;
 
-    /// <summary>Entries up to this index have no data.</summary>
+    /// <summary>Entries up to this index are not kept.</summary>
     public LogIndex DataAfter { get; } = dataAfter;
 
     public bool Holds(LogPosition position) =>
-        position.Index >= Start && position.Index <= Last && _entries[IndexOf(position.Index)].Term == position.Term;
+        position.Index >= Start
+        && position.Index <= Last
+        && _terms.FindLast(start => start.Index <= position.Index).Term == position.Term;
 
-    public List<LogEntry> EntriesAfter(LogIndex index) => index >= Last ? [] : _entries[IndexOf(index.Next)..];
+    public List<LogEntry> EntriesAfter(LogIndex index) => index >= Last ? [] : _entries[^(int)(Last - index)..];
 
     /// <summary>Applies the records of one batch. Returns what is wrong with them, or null.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
@@ -88,7 +94,8 @@ internal sealed class LogReplay(in SegmentHeader first, LogIndex dataAfter)
             case RecordKind.Reset when body.Length == LogRecord.PositionSize:
                 Snapshot = LogRecord.ReadPosition(body);
                 _entries.Clear();
-                Start = Snapshot.Index.Next;
+                _terms.Clear();
+                (Start, Last) = (Snapshot.Index.Next, Snapshot.Index);
                 return null;
             default:
                 return $"a record has the unknown kind {body[0]} with {body.Length} bytes.";
@@ -102,20 +109,30 @@ internal sealed class LogReplay(in SegmentHeader first, LogIndex dataAfter)
             return $"entry {entry.Index} follows entry {Last}; those between are missing.";
         }
 
-        if (entry.Index <= Start)
+        if (entry.Index <= Last)
         {
-            _entries.Clear();
-            Start = entry.Index;
-        }
-        else
-        {
-            int kept = IndexOf(entry.Index);
-            _entries.RemoveRange(kept, _entries.Count - kept);
+            DropFrom(entry.Index);
         }
 
-        _entries.Add(entry.Index > DataAfter ? entry with { Data = data.ToArray() } : entry);
+        if (_terms.Count == 0 || _terms[^1].Term != entry.Term)
+        {
+            _terms.Add(new(entry.Index, entry.Term));
+        }
+
+        if (entry.Index > DataAfter)
+        {
+            _entries.Add(entry with { Data = data.ToArray() });
+        }
+
+        Last = entry.Index;
         return null;
     }
 
-    private int IndexOf(LogIndex index) => (int)(index - Start);
+    private void DropFrom(LogIndex index)
+    {
+        int dropped = (int)Math.Min(_entries.Count, Last.Next - index);
+        _entries.RemoveRange(_entries.Count - dropped, dropped);
+        _terms.RemoveAll(start => start.Index >= index);
+        Start = index < Start ? index : Start;
+    }
 }

@@ -47,6 +47,45 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    public void A_start_needs_no_memory_for_the_entries_that_the_snapshot_covers()
+    {
+        const int Many = 50_000;
+        long few = AllocatedAtStart(1000);
+
+        // An entry without data takes 40 bytes. A debug build makes some garbage for each sector.
+        Assert.InRange(AllocatedAtStart(Many), 0, few + (30 * Many));
+
+        static long AllocatedAtStart(int entries)
+        {
+            // A simulated disk would allocate memory for its own copies.
+            var disk = new FileDisk(Directory.CreateTempSubdirectory("concord-test-").FullName);
+            var options = new StorageOptions { SegmentBytes = 4 << 20 };
+            try
+            {
+                using (var storage = ReplicaStorage.Open(disk, Sample.Identity, options, out _))
+                {
+                    foreach (LogEntry[] batch in Sample.Entries(1, entries + 1, bytes: 8).Chunk(100))
+                    {
+                        storage.Log.Append(Sample.State(1), batch);
+                    }
+
+                    storage.AdoptSnapshot(Sample.WriteSnapshot(storage, entries));
+                }
+
+                long before = GC.GetAllocatedBytesForCurrentThread();
+                using var again = ReplicaStorage.Open(disk, Sample.Identity, options, out StoredState found);
+                long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+                Sample.Equal([Sample.Entry(entries + 1, bytes: 8)], found.Entries);
+                return allocated;
+            }
+            finally
+            {
+                Directory.Delete(disk.Root, recursive: true);
+            }
+        }
+    }
+
+    [Fact]
     public void A_writer_that_is_not_committed_leaves_nothing()
     {
         using ReplicaStorage storage = Sample.Open(_disk);
