@@ -239,9 +239,14 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
                 _facts.Encode(answer);
                 return null;
             case PeerConnectionKind.Inquiry:
-                answer.Begin();
-                answer.Write(Tell().Span);
-                answer.End();
+                // Clients decide how long the answer is. If it does not fit, this member counts as silent.
+                if (Tell() is { Length: <= FrameBuffer.PayloadBytesMax } told)
+                {
+                    answer.Begin();
+                    answer.Write(told.Span);
+                    answer.End();
+                }
+
                 return null;
             case PeerConnectionKind.Snapshot:
                 return PeerConnectionKind.Snapshot;

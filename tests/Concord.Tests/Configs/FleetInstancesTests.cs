@@ -1,4 +1,5 @@
 using Concord.Protocol.V1;
+using Concord.Replica.Peers;
 using Concord.Server.Configs;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Push;
@@ -69,6 +70,30 @@ public sealed class FleetInstancesTests
         }
 
         async Task<WeakReference> AskAsync() => new(await fleet.OthersAsync());
+    }
+
+    [Fact]
+    public async Task The_answer_for_other_members_fits_into_a_frame_also_with_long_reasons()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/prod", "a=1\n");
+        var key = ConfigCentre.Key("orders", "prod");
+        var report = new ApplyReport("v", 1, Applied: false, new('語', ConfigLimits.ReasonCharacters), 0);
+        for (var i = 0; i < 4500; i++)
+        {
+            var connection = new Mute();
+            centre.Hub.Add(connection);
+            centre.Hub.Subscribe(connection, centre.Store, 0, key, "", new($"i{i}", "", 1, "")).Take(report);
+        }
+
+        var nobody = new OtherServers(
+            static _ => Task.FromResult<IReadOnlyList<(string, ReadOnlyMemory<byte>?)>>([]),
+            static _ => { },
+            static () => 0
+        );
+        var told = new FleetInstances(centre.Hub, centre.Store, nobody, centre.Time).Tell();
+
+        Assert.InRange(told.Length, 1 << 20, FrameBuffer.PayloadBytesMax);
     }
 
     [Fact]

@@ -31,6 +31,21 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
+    public async Task A_member_whose_answer_is_too_long_for_a_frame_counts_as_silent()
+    {
+        using PeerEnd a = new(1),
+            b = new(2);
+        PeerEnd.Connect(a, b);
+        await a.ExpectAsync(b.Id, PeerEvent.Connected);
+
+        b.Network.Tell = static () => new byte[FrameBuffer.PayloadBytesMax + 1];
+        Assert.Null(a.Network.Ask(b.Id, Patience));
+
+        b.Network.Tell = static () => new byte[3];
+        Assert.Equal(3, a.Network.Ask(b.Id, Patience)?.Length);
+    }
+
+    [Fact]
     public async Task A_member_that_ends_is_reported_refused_and_one_that_is_back_connected()
     {
         using PeerEnd a = new(1);

@@ -26,6 +26,12 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
     /// </summary>
     private const int ToldMax = 30_000;
 
+    /// <summary>
+    /// The size of that answer. Clients choose its texts, and it is copied several times on both sides. With the
+    /// lengths of its entries, it must stay below the 24 MiB of a message between members.
+    /// </summary>
+    private static readonly long ToldBytesMax = Math.Min(ProcessLimits.MemoryBytes / 32, 23 << 20);
+
     private readonly Lock _lock = new();
     private Task<Others>? _asked;
     private volatile Others? _last;
@@ -44,12 +50,13 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
     /// <summary>What this member answers to the others.</summary>
     public ReadOnlyMemory<byte> Tell()
     {
-        var room = ProcessLimits.MemoryBytes / 8;
+        var (room, bytes) = (ProcessLimits.MemoryBytes / 8, 0L);
         var own = hub.Instances(store, null, null)
             .Take(ToldMax)
             .Select(one => ConnectedInstance.Of(one, store.MemberName(), null))
             .TakeWhile(one => (room -= one.AnswerBytes) >= 0)
-            .Select(Messages.Instance);
+            .Select(Messages.Instance)
+            .TakeWhile(one => (bytes += one.CalculateSize()) <= ToldBytesMax);
         return new ListInstancesResponse { Entries = { own } }.ToByteArray();
     }
 
