@@ -24,7 +24,7 @@ public sealed class KeySpace
     public const int LeaseBytes = 256;
 
     /// <summary>A lease has a copy of each of its keys. This is the memory of a copy beyond its bytes.</summary>
-    internal const int LeasedKeyOverheadBytes = 80;
+    public const int LeasedKeyOverheadBytes = 80;
 
     private readonly KeySpaceEditor _editor;
     private readonly Trimmer _trimmer;

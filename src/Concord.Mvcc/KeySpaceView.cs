@@ -145,6 +145,18 @@ public sealed class KeySpaceView
     /// <summary>The number of changes of all keys from one revision to the one before another.</summary>
     public long CountChanges(long fromRevision, long endRevision) => _log.Find(endRevision) - _log.Find(fromRevision);
 
+    /// <summary>What the tombstones of the newest revision add to <see cref="SizeBytes"/>. It reads each.</summary>
+    public long MeasureNewestTombstones()
+    {
+        var bytes = 0L;
+        for (var position = _log.Find(Revision); position < _log.End; position++)
+        {
+            bytes += _log[position] is { IsTombstone: true } tombstone ? tombstone.SizeBytes : 0;
+        }
+
+        return bytes;
+    }
+
     /// <summary>Runs a read-only transaction.</summary>
     /// <exception cref="ArgumentException">A chosen branch has a put or a delete.</exception>
     public CommandResult Read(TransactionOperation transaction)

@@ -22,6 +22,25 @@ internal static class CommandGrowth
     public static long CopiedBytes(Command command, KeySpaceView view) =>
         command is WriteCommand write ? CopiedBytes(write.Operation, view) : 0;
 
+    /// <summary>
+    /// The memory that the puts of a transaction take besides their keys and values. For short puts, this is thirty
+    /// times the command. Single puts do not count, because their number is limited.
+    /// </summary>
+    public static long VersionBytes(Command command) =>
+        command is WriteCommand { Operation: TransactionOperation transaction } ? VersionBytes(transaction) : 0;
+
+    private static long VersionBytes(Operation operation) =>
+        operation switch
+        {
+            PutOperation put => KeySpace.VersionOverheadBytes
+                + (put.Lease.IsNone ? 0 : KeySpace.LeasedKeyOverheadBytes + put.Key.Length),
+            TransactionOperation transaction => Math.Max(
+                transaction.Success.Sum(VersionBytes),
+                transaction.Failure.Sum(VersionBytes)
+            ),
+            _ => 0,
+        };
+
     private static long CopiedBytes(Operation operation, KeySpaceView view) =>
         operation switch
         {

@@ -318,8 +318,18 @@ internal sealed class LeaderCalls
         var token = new RequestToken(number);
         switch (request.Kind)
         {
+            case RequestKind.Propose when _unapplied.IsOverloaded:
+                // Raft limits only the bytes of the entries, and not what they will store.
+                Refused(number, RequestOutcome.Overloaded);
+                break;
             case RequestKind.Propose:
+                var before = _node.LastIndex;
                 _node.Propose(token, request.Command);
+                if (_node.LastIndex > before)
+                {
+                    _unapplied.Add(_node.LastIndex, _node.Term, request.Bytes);
+                }
+
                 break;
             case RequestKind.KeepAlive:
                 _node.KeepAlive(token, request.Lease);

@@ -187,7 +187,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     internal bool HasJoined => _shared.Facts.AppliedIndex > 0;
 
     /// <summary>Writes are refused because the key space has reached its quota.</summary>
-    public bool IsOverQuota => _shared.Facts.SizeBytes > _options.QuotaBytes;
+    public bool IsOverQuota => _shared.IsOverQuota;
 
     /// <summary>
     /// Writes that make the data grow are refused because the disk is full. Other writes succeed as long as the log has
@@ -355,7 +355,9 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         }
 
         var request = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, encoded, default);
-        request.CopiedBytes = copied;
+
+        // The largest transaction must still find room beside other calls.
+        request.ExtraBytes = copied + Math.Min(CommandGrowth.VersionBytes(command), _options.PendingBytesMax / 2);
         request.IsBrief = isBrief;
         return Submit(request, cancellation);
     }

@@ -545,11 +545,12 @@ internal sealed class ReplicaLoop
 
         _network?.Flush();
         _shared.Inbox.MayBatch = LeadsAlone || (_node.IsLeading && _node.LastIndex > _node.CommitIndex);
+        _quota.Update(_node.SizeBytes, _node.View);
+        _shared.IsOverQuota = _quota.IsOver;
         _shared.Publish(_node);
         PublishFacts();
         _handOver.CheckProgress();
         _check?.HashIfReached(_node.View, _node.AppliedIndex);
-        _quota.Update(_node.SizeBytes);
         _exports.Update();
         _calls.Complete(_answeredHere);
     }

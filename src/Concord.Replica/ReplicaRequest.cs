@@ -41,11 +41,11 @@ internal abstract class ReplicaRequest
     /// <summary>The encoded command of a proposal.</summary>
     public ReadOnlyMemory<byte> Command { get; protected set; }
 
-    /// <summary>See <see cref="CommandGrowth.CopiedBytes(Mvcc.Command, KeySpaceView)"/>.</summary>
-    public long CopiedBytes { get; set; }
+    /// <summary>What the command stores besides its own bytes. See <see cref="CommandGrowth"/>.</summary>
+    public long ExtraBytes { get; set; }
 
     /// <summary>What the call counts towards <see cref="ReplicaOptions.PendingBytesMax"/>.</summary>
-    public long Bytes => Command.Length + CopiedBytes;
+    public long Bytes => Command.Length + ExtraBytes;
 
     public LeaseId Lease { get; protected set; }
 
@@ -199,7 +199,7 @@ internal sealed class ReplicaRequest<T> : ReplicaRequest, IValueTaskSource<T>
         _result = default!;
         _failure = null;
         Command = default;
-        CopiedBytes = 0;
+        ExtraBytes = 0;
         IsBrief = false;
         lock (PoolLock)
         {

@@ -35,6 +35,13 @@ internal sealed class ReplicaSharedState(
 
     public ReplicaStatus Facts => _facts;
 
+    /// <summary>The last result of <see cref="QuotaMonitor"/>.</summary>
+    public bool IsOverQuota
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public bool HasFailed => _failure is not null;
 
     /// <summary>Completes with the reason when the replica cannot continue.</summary>

@@ -1,3 +1,4 @@
+using Concord.Mvcc;
 using Concord.Node;
 using Concord.Raft;
 
@@ -10,14 +11,19 @@ namespace Concord.Replica;
 /// </summary>
 internal sealed class UnappliedCommands(NodeCore node, long bytesMax)
 {
-    /// <summary>The bytes that a command takes besides its data, so that tiny commands are limited too.</summary>
-    private const int OverheadBytes = 64;
+    /// <summary>A tiny command can make a version or a lease, and a lease is the larger one.</summary>
+    private const int OverheadBytes = KeySpace.LeaseBytes;
 
     private readonly Queue<(LogIndex Index, Term Term, long Bytes)> _accepted = new();
     private long _bytes;
 
     /// <summary>True if further commands have to wait until this member has applied some of the earlier ones.</summary>
-    public bool IsFull
+    public bool IsFull => Bytes > bytesMax;
+
+    /// <summary>True if there are far more than the calls in progress can have, so many have timed out.</summary>
+    public bool IsOverloaded => Bytes / 2 > bytesMax;
+
+    private long Bytes
     {
         get
         {
@@ -27,7 +33,7 @@ internal sealed class UnappliedCommands(NodeCore node, long bytesMax)
                 _bytes -= _accepted.Dequeue().Bytes;
             }
 
-            return _bytes > bytesMax;
+            return _bytes;
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Concord.Mvcc;
 using Concord.Node;
 using Concord.Raft;
@@ -132,6 +133,32 @@ public sealed class LeaderCallsTests : IDisposable
 
         var sent = Assert.Single(_network.Messages.OfType<PeerMessage.Change>());
         Assert.Equal(isNew ? new MemberInfo("", [], ["http://here:2"]) : announced, sent.Info[new(1)]);
+    }
+
+    [Fact]
+    public void A_leader_refuses_commands_while_its_unapplied_ones_would_store_too_much()
+    {
+        var group = new NodeGroup(1, 2, 3);
+        group.Elect(1);
+        var leader = new LeaderCalls(group[1], _calls, _network, Patience, BytesMax);
+        var command = new ArrayBufferWriter<byte>();
+        CommandCodec.Encode(new CompactCommand(1), command);
+
+        Assert.True(IsAppended());
+        Assert.True(IsAppended());
+        Assert.False(IsAppended());
+        group.Settle();
+        Assert.True(IsAppended());
+
+        bool IsAppended()
+        {
+            var before = group[1].LastIndex;
+            var request = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, command.WrittenMemory, default);
+            (request.ExtraBytes, request.Deadline) = (BytesMax, 1);
+            leader.Begin(_calls.Add(request), request);
+            _calls.TimeOut(now: 2, StoreFailures.NoLeaderInTime);
+            return group[1].LastIndex > before;
+        }
     }
 
     [Fact]

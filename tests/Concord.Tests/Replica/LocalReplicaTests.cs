@@ -35,6 +35,23 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
+    public async Task A_store_that_is_full_of_compacted_tombstones_takes_the_write_that_lets_it_drop_them()
+    {
+        await using var replica = await StartAsync(NewDisk(), Options with { QuotaBytes = 1000 });
+        await replica.ProposeAsync(Put(new string('k', 2000), ""), Patience);
+        var deleted = await replica.ProposeAsync(new WriteCommand(new DeleteOperation(KeyRange.All)), Patience);
+        Assert.True(replica.IsOverQuota);
+
+        await replica.ProposeAsync(new CompactCommand(deleted.Revision), Patience);
+        await Until(() => !replica.IsOverQuota);
+        var written = await replica.ProposeAsync(Put("a", "1"), Patience);
+        Assert.True(replica.IsOverQuota);
+
+        await replica.ProposeAsync(new CompactCommand(written.Revision), Patience);
+        await Until(() => replica.View.SizeBytes < 1000);
+    }
+
+    [Fact]
     public async Task A_real_directory_holds_the_same_state_after_a_restart()
     {
         var directory = Directory.CreateTempSubdirectory("concord-test-").FullName;
@@ -323,6 +340,24 @@ public sealed class LocalReplicaTests
         Assert.Equal(StoreFailure.TooManyRequests, error.Failure);
         held.LetGo();
         Assert.True((await first).IsOk);
+    }
+
+    [Fact]
+    public async Task A_transaction_is_pending_with_its_versions_and_leaves_room_for_other_calls()
+    {
+        var disk = NewDisk();
+        await using var replica = await StartAsync(disk, Options with { PendingBytesMax = 10_000 });
+        var puts = Enumerable.Range(0, 100).Select(static i => new PutOperation(new[] { (byte)i }, default));
+        var many = new WriteCommand(new TransactionOperation([], [new TransactionOperation([], [.. puts], [])], []));
+        using var held = disk.HoldFlushes();
+        var first = replica.ProposeAsync(many, Patience).AsTask();
+        var other = replica.ProposeAsync(Put("other", "1"), Patience).AsTask();
+
+        var error = await Assert.ThrowsAsync<StoreException>(async () => await replica.ProposeAsync(many, Patience));
+
+        Assert.Equal(StoreFailure.TooManyRequests, error.Failure);
+        held.LetGo();
+        await Task.WhenAll(first, other);
     }
 
     [Fact]
