@@ -87,10 +87,11 @@ public sealed class AgentPortTests : IAsyncLifetime
                 await connection.WriteAsync((byte[])[.. header, 0x83, 0x86, 0x84, 1, 1, (byte)'a'], Stop);
 
                 // A refused stream counts only for seconds, so a busy machine must not need a round trip for each.
+                // A larger batch could exceed the limit while its streams start, before any is refused.
                 for (
                     var answers =
                         ends ? 1
-                        : id % 40 == 39 ? 20
+                        : id % 10 == 9 ? 5
                         : 0;
                     answers > 0;
                     answers--
