@@ -55,7 +55,7 @@ internal sealed partial class AgentLog(ILogger logger)
     [LoggerMessage(
         2111,
         LogLevel.Warning,
-        "This host has {Count} instances to check; only the first {Max} are checked"
+        "This host has {Count} instances to check; the agent has room for only {Max}"
     )]
     public partial void TooManyChecks(int count, int max);
 
@@ -90,4 +90,7 @@ internal sealed partial class AgentLog(ILogger logger)
         "Closed the connection from {Address}, because its streams took too much memory"
     )]
     public partial void TooManyStreams(System.Net.EndPoint? address);
+
+    [LoggerMessage(2117, LogLevel.Warning, "The agent had no memory for a write to its disk; trying again")]
+    public partial void RepeatingWrite();
 }

@@ -4,7 +4,7 @@ namespace Concord.Agent;
 
 /// <summary>Writes on a thread of its own, so that a hanging disk stops no calls. Thread-safe.</summary>
 /// <param name="write">Writes all changes so far. It never runs twice at the same time.</param>
-internal sealed class DiskWriter(Action write)
+internal sealed class DiskWriter(Action write, AgentLog log)
 {
     /// <summary>A working disk needs far less, and a call has five seconds.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(2);
@@ -24,7 +24,8 @@ internal sealed class DiskWriter(Action write)
     /// Has the changes written. Only a caller that finds the disk idle waits for it. So an answer is usually saved
     /// before a process gets it, and a slow disk takes at most one thread of the pool.
     /// </summary>
-    public void Write()
+    /// <param name="mayWait">False if the caller holds a lock that other calls need.</param>
+    public void Write(bool mayWait = true)
     {
         lock (_lock)
         {
@@ -37,7 +38,7 @@ internal sealed class DiskWriter(Action write)
             if (_wanted++ == _written)
             {
                 Monitor.PulseAll(_lock);
-                WaitFor(_wanted, WaitMax);
+                WaitFor(_wanted, mayWait ? WaitMax : TimeSpan.Zero);
             }
         }
     }
@@ -63,15 +64,24 @@ internal sealed class DiskWriter(Action write)
 
     private void Run()
     {
+        var hasFailed = false;
         while (TryTake(out var number))
         {
             try
             {
+                if (hasFailed)
+                {
+                    // Logging needs memory too, so it may fail like the write.
+                    log.RepeatingWrite();
+                }
+
                 write();
+                hasFailed = false;
             }
-            catch (OutOfMemoryException)
+            catch (Exception error) when (error.GetBaseException() is OutOfMemoryException)
             {
                 // A burst of calls can fill the memory for a moment. The write is still wanted, so it is repeated.
+                hasFailed = true;
                 Thread.Sleep(WaitMax);
                 continue;
             }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Concord.Checks;
 using Google.Protobuf;
 
 namespace Concord.Agent.Cache;
@@ -22,6 +23,14 @@ internal sealed class AnswerStore
     /// </summary>
     private const long WaitingBytesMax = 64 << 20;
 
+    /// <summary>So many files are read at the same time. Each needs a thread, and no call counts it yet.</summary>
+    private const int ReadsMax = 2;
+
+    /// <summary>A working disk needs far less, and a call has five seconds.</summary>
+    private static readonly TimeSpan SoonMax = TimeSpan.FromSeconds(2);
+
+    /// <summary>Files take turns, so a burst of reads for one answer does not delay the others.</summary>
+    private readonly FairPlaces _reading = new(ReadsMax);
     private readonly string _folder;
     private readonly AgentLog _log;
     private readonly DiskWriter _disk;
@@ -56,6 +65,10 @@ internal sealed class AnswerStore
     private bool _isRetryDue;
     private int _reportedEra;
     private int _era;
+    private int _reads;
+
+    /// <summary>A read was too late, and none has ended since.</summary>
+    private volatile bool _isSlow;
 
     /// <summary>
     /// Files of an earlier era are left. Until they are deleted, no file is read or written. A written file could be
@@ -75,7 +88,7 @@ internal sealed class AnswerStore
 
         HadAnswers = !_files.IsEmpty;
         _waitingBytesMax = Math.Min(WaitingBytesMax, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
-        _disk = new(WriteWaiting);
+        _disk = new(WriteWaiting, log);
     }
 
     /// <summary>Earlier runs have left answers.</summary>
@@ -91,7 +104,8 @@ internal sealed class AnswerStore
     /// <param name="question">The request. Equal requests have equal answers.</param>
     /// <param name="era">The era in which the request was made. An answer to a request from an earlier era is not
     /// stored. Null: the present era.</param>
-    public void Remember(string kind, IMessage question, IMessage answer, int? era = null)
+    /// <param name="mayWait">False if the caller holds a lock that other calls need.</param>
+    public void Remember(string kind, IMessage question, IMessage answer, int? era = null, bool mayWait = true)
     {
         var path = PathOf(kind, question);
         var bytes = answer.ToByteArray();
@@ -104,7 +118,7 @@ internal sealed class AnswerStore
             }
         }
 
-        _disk.Write();
+        _disk.Write(mayWait);
     }
 
     /// <summary>Deletes an answer, because the servers refuse the request now.</summary>
@@ -184,10 +198,79 @@ internal sealed class AnswerStore
     }
 
     /// <summary>Null: the request was never made, or its answer was not kept.</summary>
-    public T? Recall<T>(string kind, IMessage question, MessageParser<T> parser)
+    public async Task<T?> RecallAsync<T>(
+        string kind,
+        IMessage question,
+        MessageParser<T> parser,
+        CancellationToken cancellation
+    )
         where T : class, IMessage<T>
     {
-        var path = PathOf(kind, question);
+        var (path, era) = (PathOf(kind, question), Era);
+        lock (_lock)
+        {
+            if (_waiting.TryGetValue(path, out var waiting) || _hasForbiddenFiles || !_files.ContainsKey(path))
+            {
+                return waiting is null ? null : parser.ParseFrom(waiting);
+            }
+        }
+
+        await _reading.EnterAsync(path, cancellation);
+        var answer = await ReadAsync(path, parser).WaitAsync(cancellation);
+        return era == Era ? answer : null;
+    }
+
+    /// <summary>The same for a caller that can ask the servers instead. A slow disk gives it null.</summary>
+    public async Task<T?> RecallSoonAsync<T>(
+        string kind,
+        IMessage question,
+        MessageParser<T> parser,
+        CancellationToken cancellation
+    )
+        where T : class, IMessage<T>
+    {
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(_isSlow && Volatile.Read(ref _reads) == ReadsMax ? TimeSpan.Zero : SoonMax);
+        try
+        {
+            return await RecallAsync(kind, question, parser, timeLimit.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            _isSlow = true;
+            return null;
+        }
+    }
+
+    /// <summary>The same for the start of the agent. It blocks its thread while the disk hangs.</summary>
+    public T? Recall<T>(string kind, IMessage question, MessageParser<T> parser)
+        where T : class, IMessage<T> => Read(PathOf(kind, question), parser);
+
+    /// <summary>A read cannot be cancelled, so it keeps its thread and its place when its caller leaves.</summary>
+    private async Task<T?> ReadAsync<T>(string path, MessageParser<T> parser)
+        where T : class, IMessage<T>
+    {
+        Interlocked.Increment(ref _reads);
+        try
+        {
+            return await Task.Factory.StartNew(
+                () => Read(path, parser),
+                CancellationToken.None,
+                TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,
+                TaskScheduler.Default
+            );
+        }
+        finally
+        {
+            _isSlow = false;
+            Interlocked.Decrement(ref _reads);
+            _reading.Leave();
+        }
+    }
+
+    private T? Read<T>(string path, MessageParser<T> parser)
+        where T : class, IMessage<T>
+    {
         try
         {
             lock (_lock)

@@ -86,6 +86,12 @@ internal sealed class ConfigTable
         return view.Id;
     }
 
+    /// <summary>The view that a difference applies to, if the table lacks its content. Otherwise null.</summary>
+    public ViewId? MissingFor(WatchConfigResponse response) =>
+        response.Delta is not null && !_contents.ContainsKey(response.Subscription)
+            ? _views.GetValueOrDefault(response.Subscription).Id
+            : null;
+
     /// <summary>Notes an answer of the server.</summary>
     /// <param name="known">Finds the stored view, in case a difference applies to a view of an earlier stream.</param>
     /// <param name="era">The era of the answer store. If the stored view was deleted, a heartbeat makes it count as

@@ -21,7 +21,7 @@ internal sealed class InstanceTable
 
     public int Count => _instances.Count;
 
-    /// <summary>An estimate of the memory of the instances.</summary>
+    /// <summary>An estimate of the memory of the instances and services.</summary>
     public long Bytes { get; private set; }
 
     public long Revision { get; private set; }
@@ -43,7 +43,7 @@ internal sealed class InstanceTable
 
         foreach (var one in full.Services)
         {
-            _services[one.Name] = one;
+            Put(one);
         }
 
         (Revision, View) = (full.Revision, full.View);
@@ -65,11 +65,11 @@ internal sealed class InstanceTable
         {
             if (one.Total == 0)
             {
-                _services.Remove(one.Name);
+                Remove(one.Name);
             }
             else
             {
-                _services[one.Name] = one;
+                Put(one);
             }
         }
 
@@ -85,6 +85,13 @@ internal sealed class InstanceTable
             View = View,
         };
 
+    /// <summary>An estimate of the memory of a change.</summary>
+    public static long BytesOf(WatchServicesResponse.Types.Delta delta) =>
+        delta.Set.Sum(BytesOf) + delta.Services.Sum(BytesOf) + delta.Removed.Sum(static one => ParsedSize.Of(one, 1));
+
+    /// <summary>A service has the tags of all its instances, also of those that the filter does not select.</summary>
+    private static long BytesOf(ServiceSummary service) => ParsedSize.Of(service, 2 + service.Tags.Count);
+
     private static long BytesOf(ServiceInstance instance) =>
         ParsedSize.Of(
             instance,
@@ -96,6 +103,21 @@ internal sealed class InstanceTable
         Remove(instance.Service, instance.Id);
         _instances[(instance.Service, instance.Id)] = instance;
         Bytes += BytesOf(instance);
+    }
+
+    private void Put(ServiceSummary service)
+    {
+        Remove(service.Name);
+        _services[service.Name] = service;
+        Bytes += BytesOf(service);
+    }
+
+    private void Remove(string service)
+    {
+        if (_services.Remove(service, out var old))
+        {
+            Bytes -= BytesOf(old);
+        }
     }
 
     private void Remove(string service, string id)

@@ -193,8 +193,15 @@ internal sealed class CheckTable
     /// </summary>
     public const int InstancesMax = 10_000;
 
+    /// <summary>A usual check is far shorter. Such checks are limited only by their number.</summary>
+    private const int ShortBytes = 1 << 10;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Service, string Id), Entry> _entries = [];
+    private long _longBytes;
+
+    /// <summary>The memory for long checks. An escaped URL can take 36 KB.</summary>
+    public long LongBytesMax { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8;
 
     /// <summary>The number of instances that are not checked because there are too many.</summary>
     public int Beyond { get; private set; }
@@ -209,6 +216,10 @@ internal sealed class CheckTable
             }
         }
     }
+
+    /// <summary>The memory of a long check, or 0 for a short one.</summary>
+    public static long LongBytesOf(AssignedCheck one) =>
+        one.Check?.CalculateSize() is > ShortBytes and int size ? (long)sizeof(char) * size : 0;
 
     /// <summary>Takes a whole list or changes.</summary>
     /// <returns>The instances whose checks begin, and those whose checks end.</returns>
@@ -227,6 +238,7 @@ internal sealed class CheckTable
                 if (_entries.Remove(key, out var entry))
                 {
                     ended.Add(entry);
+                    _longBytes -= LongBytesOf(entry.Assigned);
                 }
             }
 
@@ -246,24 +258,28 @@ internal sealed class CheckTable
                     // may have been restored.
                     if (message.Full || one.Revision >= known.Assigned.Revision)
                     {
-                        known.Assigned = one;
+                        // The running check keeps the earlier copy of its URL anyway.
+                        known.Assigned = new(one) { Check = known.Assigned.Check };
                         known.Pending = known.Pending?.State == (CheckState)one.State ? null : known.Pending;
                     }
 
                     continue;
                 }
 
-                if (known is null && _entries.Count >= InstancesMax)
+                if (known is not null)
+                {
+                    ended.Add(known);
+                    _entries.Remove(key);
+                    _longBytes -= LongBytesOf(known.Assigned);
+                }
+
+                if (_entries.Count >= InstancesMax || _longBytes + LongBytesOf(one) > LongBytesMax)
                 {
                     Beyond++;
                     continue;
                 }
 
-                if (known is not null)
-                {
-                    ended.Add(known);
-                }
-
+                _longBytes += LongBytesOf(one);
                 begun.Add(_entries[key] = new(one, spec));
             }
         }

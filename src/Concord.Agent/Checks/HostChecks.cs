@@ -50,6 +50,7 @@ internal sealed class HostChecks : BackgroundService
         _isFresh;
     private volatile bool _isNews;
     private int _hidden,
+        _dropped,
         _beyond;
     private string _refusal = "";
 
@@ -143,7 +144,7 @@ internal sealed class HostChecks : BackgroundService
 
     private async Task FollowAsync(CancellationToken stop)
     {
-        await using var list = new CheckList(_upstream);
+        await using var list = new CheckList(_upstream, _checker.Table.LongBytesMax);
         var signIns = 0;
         while (true)
         {
@@ -153,7 +154,8 @@ internal sealed class HostChecks : BackgroundService
                 signIns = 0;
                 _upstream.Back();
                 _checker.ServersAreBack();
-                await TakeAsync(news, isFresh: true, stop);
+                _dropped = news.Dropped + (news.Message.Full ? 0 : _dropped);
+                await TakeAsync(news.Message, isFresh: true, stop);
             }
             else if (lost!.IsFinal || (lost.NeedsToken && ++signIns > SignInsMax))
             {
@@ -190,9 +192,10 @@ internal sealed class HostChecks : BackgroundService
                 _log.ChecksHidden(_hidden);
             }
 
-            if (_checker.Table.Beyond != _beyond && (_beyond = _checker.Table.Beyond) > 0)
+            var beyond = _checker.Table.Beyond + _dropped;
+            if (beyond != _beyond && (_beyond = beyond) > 0)
             {
-                _log.TooManyChecks(_checker.Table.Count + _beyond, CheckTable.InstancesMax);
+                _log.TooManyChecks(_checker.Table.Count + _beyond, _checker.Table.Count);
             }
 
             await _gossip.SayChecksAsync(true);
@@ -229,7 +232,10 @@ internal sealed class HostChecks : BackgroundService
     private async Task OfferKnownAsync(CancellationToken stop)
     {
         await Task.Delay(FreshWithin, _time, stop);
-        if (!_isFresh && _store.Recall(Kind, new WatchChecksRequest(), WatchChecksResponse.Parser) is { } known)
+        if (
+            !_isFresh
+            && await _store.RecallAsync(Kind, new WatchChecksRequest(), WatchChecksResponse.Parser, stop) is { } known
+        )
         {
             await TakeAsync(known, isFresh: false, stop);
         }
@@ -254,7 +260,8 @@ internal sealed class HostChecks : BackgroundService
 }
 
 /// <summary>The instances that the servers leave to this agent: the whole list first, then changes.</summary>
-internal sealed class CheckList(Upstream upstream) : ReconnectingStream<WatchChecksResponse>(upstream.Servers)
+internal sealed class CheckList(Upstream upstream, long longBytesMax)
+    : ReconnectingStream<WatchChecksResponse>(upstream.Servers)
 {
     /// <summary>While no server sends the list, the servers run the checks after ten seconds.</summary>
     protected override TimeSpan PauseMax => TimeSpan.FromSeconds(5);
@@ -263,9 +270,9 @@ internal sealed class CheckList(Upstream upstream) : ReconnectingStream<WatchChe
     /// Returns the next list or change, joined if it comes in several messages. If the stream was lost, it returns the
     /// reason instead.
     /// </summary>
-    public async Task<(WatchChecksResponse? News, LostStream? Lost)> NextAsync(CancellationToken stop)
+    public async Task<(JoinedChecks? News, LostStream? Lost)> NextAsync(CancellationToken stop)
     {
-        WatchChecksResponse? begun = null;
+        var joined = new JoinedChecks(longBytesMax);
         while (true)
         {
             var (message, lost) = await ReadAsync(stop);
@@ -274,10 +281,10 @@ internal sealed class CheckList(Upstream upstream) : ReconnectingStream<WatchChe
                 return (null, lost);
             }
 
-            begun = Joined(begun, message);
-            if (!begun.More)
+            joined.Add(message);
+            if (!message.More)
             {
-                return (begun, null);
+                return (joined, null);
             }
         }
     }
@@ -289,18 +296,5 @@ internal sealed class CheckList(Upstream upstream) : ReconnectingStream<WatchChe
             new CallOptions([.. FailoverInvoker.RequireLeader, .. upstream.Headers], cancellationToken: end.Token)
         );
         return new(call.ResponseStream, call, Task.CompletedTask);
-    }
-
-    private static WatchChecksResponse Joined(WatchChecksResponse? begun, WatchChecksResponse next)
-    {
-        if (begun is null)
-        {
-            return next;
-        }
-
-        begun.Set.Add(next.Set);
-        begun.Removed.Add(next.Removed);
-        begun.More = next.More;
-        return begun;
     }
 }

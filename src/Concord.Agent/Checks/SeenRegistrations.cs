@@ -38,7 +38,7 @@ internal sealed class SeenRegistrations
     {
         _path = Path.Combine(options.DataDir, "registrations.json");
         _log = log;
-        _disk = new(Write);
+        _disk = new(Write, log);
         try
         {
             foreach (

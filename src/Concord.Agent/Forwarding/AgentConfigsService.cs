@@ -183,13 +183,18 @@ internal sealed class AgentConfigsService(
     {
         var token = upstream.Servers.Tokens?.Version ?? 0;
         var member = upstream.Servers.Ring.CurrentIndex;
+        room.PassesMessages = true;
         using var call = _servers.Watch(new CallOptions(upstream.Headers, cancellationToken: stop));
         var table = new ConfigTable();
         var gate = new Lock();
-        await Pump.RunAsync(requests, responses, call, Asked, Seen, stop);
+        await Pump.RunAsync(requests, responses, call, AskedAsync, SeenAsync, stop);
 
-        void Asked(WatchConfigRequest request)
+        async ValueTask AskedAsync(WatchConfigRequest request)
         {
+            var era = store.Era;
+            var known = request.Subscribe is { KnownVersion.Length: > 0 }
+                ? await RecallAsync(request.Subscribe.View ?? new())
+                : null;
             lock (gate)
             {
                 table.Asked(request);
@@ -203,9 +208,8 @@ internal sealed class AgentConfigsService(
                     return;
                 }
 
-                var era = store.Era;
                 if (
-                    Recall(asked.View ?? new()) is { } known
+                    known is not null
                     && known.Version == asked.KnownVersion
                     && room.TryHoldViews(table.Bytes + ConfigTable.BytesOf(known))
                 )
@@ -221,7 +225,7 @@ internal sealed class AgentConfigsService(
             }
         }
 
-        void Seen(WatchConfigResponse response)
+        async ValueTask SeenAsync(WatchConfigResponse response)
         {
             upstream.RequireToken(response.Refusal?.Error, token);
             if (response.Refusal?.Error is { Code: CallErrors.NoLeader } uncertain)
@@ -231,14 +235,21 @@ internal sealed class AgentConfigsService(
                 throw new RpcException(new Status(StatusCode.Unavailable, uncertain.Message));
             }
 
+            ViewId? missing;
             lock (gate)
             {
-                var era = store.Era;
+                missing = table.MissingFor(response);
+            }
+
+            var era = store.Era;
+            var known = missing is null ? null : await RecallAsync(missing);
+            lock (gate)
+            {
                 if (response.Refusal is { } refusal && table.Refused(response.Subscription) is { } refused)
                 {
                     upstream.Refused(View, refused, CallErrors.From(refusal.Error));
                 }
-                else if (table.Answered(response, Recall, era) is { } changed)
+                else if (table.Answered(response, view => view.Equals(missing) ? known : null, era) is { } changed)
                 {
                     store.Remember(View, changed.View, changed.Content, era);
                 }
@@ -249,9 +260,10 @@ internal sealed class AgentConfigsService(
                 }
             }
         }
-    }
 
-    private EffectiveConfiguration? Recall(ViewId view) => store.Recall(View, view, EffectiveConfiguration.Parser);
+        Task<EffectiveConfiguration?> RecallAsync(ViewId view) =>
+            store.RecallSoonAsync(View, view, EffectiveConfiguration.Parser, stop);
+    }
 
     /// <summary>
     /// Answers with the last known views until the servers are back. Then the process has to open its stream again.
@@ -304,7 +316,7 @@ internal sealed class AgentConfigsService(
                 var request = requests.Current;
                 if (request.RequestCase == WatchConfigRequest.RequestOneofCase.Subscribe)
                 {
-                    await WriteAsync(Known(request.Subscribe, revisions));
+                    await WriteAsync(await KnownAsync(request.Subscribe, revisions, ending.Token));
                 }
                 else if (request.RequestCase == WatchConfigRequest.RequestOneofCase.Unsubscribe)
                 {
@@ -331,13 +343,14 @@ internal sealed class AgentConfigsService(
     /// The answer to a subscription while the servers are unreachable. If the view is unknown, the process gets an
     /// error and does not wait for it.
     /// </summary>
-    private WatchConfigResponse Known(
+    private async Task<WatchConfigResponse> KnownAsync(
         WatchConfigRequest.Types.Subscribe asked,
-        System.Collections.Concurrent.ConcurrentDictionary<int, long> revisions
+        System.Collections.Concurrent.ConcurrentDictionary<int, long> revisions,
+        CancellationToken stop
     )
     {
         var view = asked.View ?? new ViewId();
-        if (Recall(view) is not { } known)
+        if (await store.RecallAsync(View, view, EffectiveConfiguration.Parser, stop) is not { } known)
         {
             return Away(asked, $"the agent has never seen {view.Application}/{view.Environment}");
         }

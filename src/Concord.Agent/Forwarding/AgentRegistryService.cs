@@ -37,7 +37,11 @@ internal sealed class AgentRegistryService(
                 responseStream,
                 call,
                 null,
-                response => upstream.RequireToken(response.Refused, token),
+                response =>
+                {
+                    upstream.RequireToken(response.Refused, token);
+                    return ValueTask.CompletedTask;
+                },
                 ending.Token
             );
         }
@@ -121,7 +125,8 @@ internal sealed class AgentRegistryService(
             request.Filter ?? new InstanceFilter(),
             request.KnownRevision,
             request.KnownView,
-            TryHold
+            TryHold,
+            room.TryHoldUnread
         );
         try
         {

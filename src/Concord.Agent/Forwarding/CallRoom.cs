@@ -171,6 +171,9 @@ internal sealed class CallRoom(long bytesMax)
 
         public PipeReader Reader => this;
 
+        /// <summary>The process gets each message of the servers, or the call ends.</summary>
+        public bool PassesMessages { get; set; }
+
         public bool HasAnswer => _answerBytes > 0;
 
         public bool TryHoldRequest(long bytes) => TrySet(ref _requestBytes, Math.Max(_requestBytes, bytes));
@@ -180,7 +183,7 @@ internal sealed class CallRoom(long bytesMax)
             _requestType is null
             || TryHoldRequest((RequestCopies * message.Length) + ParsedSize.OfFields(message, _requestType));
 
-        /// <summary>Replaces the count for what the servers can send while the agent does not read.</summary>
+        /// <summary>Replaces the count for messages of the servers that wait in the agent.</summary>
         public bool TryHoldUnread(long bytes) => TrySet(ref _unreadBytes, bytes);
 
         /// <summary>Replaces the count for the views that the agent keeps for this call.</summary>

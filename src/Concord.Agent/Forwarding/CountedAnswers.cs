@@ -11,7 +11,7 @@ internal sealed class CountedAnswers : Interceptor
     private const int ShortBytes = 16 << 10;
 
     /// <summary>The parsed message, and its bytes in a buffer that may be twice as large as they are.</summary>
-    private const long Copies = 4;
+    internal const long Copies = 4;
 
     /// <summary>The names of the methods that change nothing begin with these.</summary>
     private static readonly string[] Reads = ["/Get", "/List", "/Explain", "/Diff", "/Search"];

@@ -1,14 +1,16 @@
 using System.Buffers.Binary;
-using System.Threading.Channels;
+using System.Threading.RateLimiting;
+using Concord.Client;
+using Grpc.Core;
 
 namespace Concord.Agent.Forwarding;
 
 /// <summary>
-/// Lets the agent receive only a few long messages of the servers at the same time. A message counts for its call only
-/// when it is complete, and all processes of a host may ask for their views at once. Thread-safe.
+/// Lets the agent receive only a few long messages of the servers at the same time. Most messages count for a call only
+/// when they are complete, and all processes of a host may ask for their views at once. Thread-safe.
 /// </summary>
 /// <param name="callBytesMax">The memory that the open calls of all processes may take.</param>
-internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
+internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDisposable
 {
     internal const int PlacesMin = 4;
 
@@ -27,13 +29,31 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
     /// </summary>
     internal const int WindowBytesMax = 256 << 10;
 
+    /// <summary>A longer message takes several places, because parsing multiplies its size.</summary>
+    internal const int MessageBytesPerPlace = 1 << 20;
+
+    private const string TooLong = "The answer is too long for the agent. Ask for less, or give the agent more memory.";
+
     /// <summary>A server that freezes within a message must not delay the messages of the other servers.</summary>
     internal static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(2);
 
-    /// <summary>Has one item for each taken place.</summary>
-    private readonly Channel<bool> _taken = Channel.CreateBounded<bool>(
-        (int)Math.Clamp(callBytesMax / BytesPerPlace, PlacesMin, int.MaxValue)
+    private static readonly AsyncLocal<Action<long>> UnreadCounter = new();
+
+    private readonly int _placeCount = PlacesOf(callBytesMax);
+
+    /// <summary>A longer message would take a large part of the memory before any call can count it.</summary>
+    private readonly long _messageBytesMax = Math.Max(PlacesMin * BytesPerPlace, callBytesMax) / 8;
+
+    private readonly ConcurrencyLimiter _places = new(
+        new() { PermitLimit = PlacesOf(callBytesMax), QueueLimit = int.MaxValue }
     );
+
+    /// <summary>Says how the waiting messages of the running code count, if it belongs to no single call.</summary>
+    public static void CountUnreadWith(Action<long> count) => UnreadCounter.Value = count;
+
+    /// <summary>The agent itself has refused the message. The gRPC library passes on only the status.</summary>
+    public static bool IsTooLong(ConcordException error) =>
+        error.InnerException is RpcException { Status.Detail: TooLong };
 
     /// <summary>.NET has only this setting for the whole process, and reads it before the first connection.</summary>
     public static void LimitWindows() =>
@@ -50,36 +70,65 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
     /// <param name="inner">The messages of one call, each with the prefix of gRPC.</param>
     internal Stream Wrap(Stream inner) => new Body(this, inner);
 
-    private async ValueTask<Place> EnterAsync(long windowBytes, CancellationToken cancellation)
-    {
-        if (!_taken.Writer.TryWrite(true))
-        {
-            // The beginning of the message arrives meanwhile, and thousands of calls may wait.
-            var call = CallRoom.Current;
-            if (call?.TryHoldUnread(windowBytes) == false)
-            {
-                call.Reset();
-            }
+    public void Dispose() => _places.Dispose();
 
-            try
-            {
-                await _taken.Writer.WriteAsync(true, cancellation);
-            }
-            finally
-            {
-                call?.TryHoldUnread(0);
-            }
+    private static int PlacesOf(long bytes) => (int)Math.Clamp(bytes / BytesPerPlace, PlacesMin, int.MaxValue);
+
+    private static void CountUnread(long bytes)
+    {
+        if (UnreadCounter.Value is { } count)
+        {
+            count(bytes);
+        }
+        else if (CallRoom.Current is { } call && !call.TryHoldUnread(bytes))
+        {
+            call.Reset();
+        }
+    }
+
+    private async ValueTask<Place> EnterAsync(long messageBytes, long windowBytes, CancellationToken cancellation)
+    {
+        if (messageBytes > _messageBytesMax)
+        {
+            throw Refusal();
         }
 
-        return new(_taken.Reader, time);
+        var count = (int)Math.Min(_placeCount, 1 + (messageBytes / MessageBytesPerPlace));
+        var entering = _places.AcquireAsync(count, cancellation).AsTask();
+        if (!entering.IsCompleted)
+        {
+            // The beginning of the message arrives meanwhile, and thousands of calls may wait.
+            CountUnread(windowBytes);
+            await ((Task)entering).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // Otherwise a thread would serve all waiting messages before any other work.
+            await Task.Yield();
+            CountUnread(0);
+        }
+
+        var taken = await entering;
+        if (
+            CallRoom.Current is { PassesMessages: true } call
+            && !call.TryHoldAnswer(CountedAnswers.Copies * messageBytes)
+        )
+        {
+            // The call would end anyway, after the work of receiving and parsing the message.
+            taken.Dispose();
+            throw Refusal();
+        }
+
+        return new(taken, time);
+
+        // With this status, the client does not move its streams to another server.
+        static RpcException Refusal() => new(new Status(StatusCode.FailedPrecondition, TooLong));
     }
 
     private sealed class Place : IDisposable
     {
         private readonly ITimer _timeLimit;
-        private ChannelReader<bool>? _taken;
+        private RateLimitLease? _taken;
 
-        public Place(ChannelReader<bool> taken, TimeProvider time)
+        public Place(RateLimitLease taken, TimeProvider time)
         {
             _taken = taken;
             _timeLimit = time.CreateTimer(_ => Leave(), null, TurnMax, Timeout.InfiniteTimeSpan);
@@ -91,7 +140,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
             Leave();
         }
 
-        private void Leave() => Interlocked.Exchange(ref _taken, null)?.TryRead(out _);
+        private void Leave() => Interlocked.Exchange(ref _taken, null)?.Dispose();
     }
 
     private sealed class Handler(LongAnswers all, HttpMessageHandler inner) : DelegatingHandler(inner)
@@ -159,7 +208,9 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time)
                 // The gRPC library takes the memory for a message as soon as it has the prefix.
                 (_prefixRead, _left) = (0, BinaryPrimitives.ReadUInt32BigEndian(_prefix.AsSpan(1)));
                 _place =
-                    _left > ShortBytes ? await all.EnterAsync(WindowAfter(_earlierBytes), cancellationToken) : null;
+                    _left > ShortBytes
+                        ? await all.EnterAsync(_left, WindowAfter(_earlierBytes), cancellationToken)
+                        : null;
                 _earlierBytes += _left;
             }
 

@@ -11,8 +11,8 @@ internal static class Pump
         IAsyncStreamReader<TRequest> requests,
         IServerStreamWriter<TResponse> responses,
         AsyncDuplexStreamingCall<TRequest, TResponse> server,
-        Action<TRequest>? asked,
-        Action<TResponse>? seen,
+        Func<TRequest, ValueTask>? asked,
+        Func<TResponse, ValueTask> seen,
         CancellationToken process
     )
     {
@@ -22,7 +22,7 @@ internal static class Pump
         {
             while (await server.ResponseStream.MoveNext(process))
             {
-                seen?.Invoke(server.ResponseStream.Current);
+                await seen(server.ResponseStream.Current);
                 await responses.WriteAsync(server.ResponseStream.Current, process);
             }
         }
@@ -36,13 +36,13 @@ internal static class Pump
     private static async Task UpAsync<TRequest>(
         IAsyncStreamReader<TRequest> requests,
         IClientStreamWriter<TRequest> server,
-        Action<TRequest>? asked,
+        Func<TRequest, ValueTask>? asked,
         CancellationToken stop
     )
     {
         while (await requests.MoveNext(stop))
         {
-            asked?.Invoke(requests.Current);
+            await (asked?.Invoke(requests.Current) ?? ValueTask.CompletedTask);
             await server.WriteAsync(requests.Current, stop);
         }
 

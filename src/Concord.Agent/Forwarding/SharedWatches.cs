@@ -38,6 +38,12 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     /// </summary>
     private const int FewWaitingInstances = 1_000;
 
+    /// <summary>The same for their memory, so that a slow watch leaves room for other calls.</summary>
+    private const int FewWaitingBytes = 256 << 10;
+
+    /// <summary>A single watch without followers may be larger, because a large view takes long to get again.</summary>
+    private static readonly long LastIdleBytesMax = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8;
+
     /// <summary>How long to wait for a view from the servers before the one on disk is used.</summary>
     private static readonly TimeSpan FreshWithin = TimeSpan.FromSeconds(2);
 
@@ -80,11 +86,13 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     /// <param name="knownRevision">The revision of the view that the process has; 0: none.</param>
     /// <param name="knownView">The fingerprint of that view.</param>
     /// <param name="tryHold">Counts the view for the call. If there is no room, it must end the call.</param>
+    /// <param name="tryHoldWaiting">Counts the changes that wait for the process.</param>
     public Reader Open(
         InstanceFilter filter,
         long knownRevision = 0,
         ulong knownView = 0,
-        Func<long, bool>? tryHold = null
+        Func<long, bool>? tryHold = null,
+        Func<long, bool>? tryHoldWaiting = null
     )
     {
         lock (_lock)
@@ -92,10 +100,19 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             if (!_open.TryGetValue(filter, out var shared))
             {
                 _open.Add(filter, shared = new(filter));
-                shared.Running = FollowAsync(shared);
+
+                // The watch outlives the call of its first follower, so it must not keep or use that call.
+                using (ExecutionContext.SuppressFlow())
+                {
+                    shared.Running = Task.Run(() => FollowAsync(shared));
+                }
             }
 
-            var reader = new Reader(this, shared, knownRevision, knownView) { TryHold = tryHold };
+            var reader = new Reader(this, shared, knownRevision, knownView)
+            {
+                TryHold = tryHold,
+                TryHoldWaiting = tryHoldWaiting,
+            };
             shared.Readers.Add(reader);
             shared.CountView();
             EndIdle(shared);
@@ -141,14 +158,21 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
 
             shared.Idle = time.CreateTimer(_ => Forget(shared), null, Linger, Timeout.InfiniteTimeSpan);
             _idle.Add(shared);
-            while (
-                _idle.Count > IdleMax
-                || (_idle.Count > 1 && _idle.Sum(static one => one.Table.Count) > IdleInstancesMax)
-                || (_idle.Count > 1 && _idle.Sum(static one => one.FilterBytes + one.Table.Bytes) > IdleBytesMax)
-            )
-            {
-                Forget(_idle[0]);
-            }
+            LimitIdle();
+        }
+    }
+
+    /// <summary>No call counts a view without followers, and it can still grow. Requires the lock.</summary>
+    private void LimitIdle()
+    {
+        while (
+            _idle.Count > IdleMax
+            || (_idle.Count > 1 && _idle.Sum(static one => one.Table.Count) > IdleInstancesMax)
+            || _idle.Sum(static one => one.FilterBytes + one.Table.Bytes)
+                > (_idle.Count > 1 ? IdleBytesMax : LastIdleBytesMax)
+        )
+        {
+            Forget(_idle[0]);
         }
     }
 
@@ -177,25 +201,23 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
 
     private async Task FollowAsync(Shared shared)
     {
-        await Task.Yield();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(shared.Stop.Token, _stopping.Token);
         await using var follower = new InstancesFollower(upstream.Servers, shared.Filter, upstream.Headers);
 
-        // A member without a leader refuses a follower that has a newer view, but only if the follower names it.
-        if (store.Recall(Kind, shared.Filter, ListServiceInstancesResponse.Parser) is { View: not 0 } known)
+        LongAnswers.CountUnreadWith(bytes =>
         {
-            follower.ContinueFrom(known);
             lock (_lock)
             {
-                shared.Table.Set(known);
+                shared.UnreadBytes = bytes;
                 shared.CountView();
             }
-        }
-
-        _ = OfferKnownAsync(shared, stop.Token);
-        _ = KeepAsync(shared, stop.Token);
+        });
         try
         {
+            await ContinueAsync(shared, follower, stop.Token);
+            _ = OfferKnownAsync(shared, stop.Token);
+            _ = SendHeartbeatsAsync(shared, stop.Token);
+            _ = KeepAsync(shared, stop.Token);
             while (true)
             {
                 var (message, interrupted) = await follower.NextAsync(stop.Token);
@@ -217,20 +239,42 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         catch (ConcordException error)
         {
             // The filter is wrong or a permission is missing, which concerns all followers.
-            Refuse(shared, error);
+            Refuse(shared, LongAnswers.IsTooLong(error) ? CallRoom.NoRoom() : Upstream.Translate(error));
+            upstream.Refused(Kind, shared.Filter, error);
+        }
+        catch (OutOfMemoryException)
+        {
+            // Otherwise the followers would keep a view that gets no more changes.
+            Refuse(shared, CallRoom.NoRoom());
         }
     }
 
-    /// <summary>
-    /// Sends the view of an earlier run if the servers do not answer soon. It also sends heartbeats while there are no
-    /// messages.
-    /// </summary>
+    /// <summary>A member without a leader refuses a follower that has a newer view, if the follower names it.</summary>
+    private async Task ContinueAsync(Shared shared, InstancesFollower follower, CancellationToken stop)
+    {
+        var known = await store.RecallSoonAsync(Kind, shared.Filter, ListServiceInstancesResponse.Parser, stop);
+        if (known is { View: not 0 })
+        {
+            follower.ContinueFrom(known);
+            lock (_lock)
+            {
+                shared.Table.Set(known);
+                shared.CountView();
+                LimitIdle();
+            }
+        }
+    }
+
+    /// <summary>Sends the view of an earlier run if the servers do not answer soon.</summary>
     private async Task OfferKnownAsync(Shared shared, CancellationToken stop)
     {
         try
         {
             await Task.Delay(FreshWithin, time, stop);
-            if (!shared.HasView && store.Recall(Kind, shared.Filter, ListServiceInstancesResponse.Parser) is { } known)
+            if (
+                !shared.HasView
+                && await store.RecallAsync(Kind, shared.Filter, ListServiceInstancesResponse.Parser, stop) is { } known
+            )
             {
                 lock (_lock)
                 {
@@ -244,11 +288,22 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                         }
 
                         (shared.HasView, shared.IsFromDisk) = (true, true);
+                        LimitIdle();
                         shared.Readers.ForEach(static reader => reader.SendWhole());
                     }
                 }
             }
+        }
+        catch (OperationCanceledException)
+        {
+            // No process needs it any more.
+        }
+    }
 
+    private async Task SendHeartbeatsAsync(Shared shared, CancellationToken stop)
+    {
+        try
+        {
             while (true)
             {
                 await Task.Delay(SignOfLife, time, stop);
@@ -289,7 +344,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         var era = store.Era;
         if (TakeNews(shared, era) is { } view)
         {
-            store.Remember(Kind, shared.Filter, view, era);
+            store.Remember(Kind, shared.Filter, view, era, mayWait: !_lock.IsHeldByCurrentThread);
         }
     }
 
@@ -309,7 +364,8 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                     shared.Table.Apply(message.Delta);
                     shared.CountView();
                     shared.Note();
-                    shared.Readers.ForEach(reader => reader.Send(message));
+                    var bytes = InstanceTable.BytesOf(message.Delta);
+                    shared.Readers.ForEach(reader => reader.Send(message, bytes));
                     break;
                 default:
                     if (shared.Era != store.Era)
@@ -329,6 +385,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             }
 
             (shared.HasView, shared.IsFromDisk) = (true, false);
+            LimitIdle();
         }
     }
 
@@ -347,9 +404,8 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         }
     }
 
-    private void Refuse(Shared shared, ConcordException error)
+    private void Refuse(Shared shared, RpcException refusal)
     {
-        var refusal = Upstream.Translate(error);
         lock (_lock)
         {
             // It may have been dropped for lack of followers, and been opened again since.
@@ -363,8 +419,6 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             shared.Stop.Cancel();
             shared.Readers.ForEach(reader => reader.Refuse(refusal));
         }
-
-        upstream.Refused(Kind, shared.Filter, error);
     }
 
     /// <summary>One watch at the servers. Its fields are guarded by the shared lock.</summary>
@@ -375,6 +429,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         public long FilterBytes { get; } = ParsedSize.OfRequest(filter);
 
         public InstanceTable Table { get; } = new();
+
+        /// <summary>What the servers can send while a long message waits for its place.</summary>
+        public long UnreadBytes { get; set; }
 
         public List<Reader> Readers { get; } = [];
 
@@ -401,7 +458,8 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
         /// <summary>The view counts once, for the oldest follower that has room for it.</summary>
-        public void CountView() => _ = Readers.Exists(reader => reader.TryHold?.Invoke(Table.Bytes) ?? true);
+        public void CountView() =>
+            _ = Readers.Exists(reader => reader.TryHold?.Invoke(Table.Bytes + UnreadBytes) ?? true);
 
         public void Note()
         {
@@ -416,13 +474,19 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         private readonly Channel<bool> _wish = Channel.CreateBounded<bool>(
             new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
         );
-        private readonly Queue<WatchServicesResponse> _waiting = new();
+        private readonly Queue<(WatchServicesResponse Message, long Bytes)> _waiting = new();
         private int _waitingInstances;
+        private long _waitingBytes;
+
+        /// <summary>The call is writing a message. Otherwise it takes the next one at once.</summary>
+        private bool _isBusy;
         private RpcException? _refusal;
 
         public Shared Shared => shared;
 
         public Func<long, bool>? TryHold { get; init; }
+
+        public Func<long, bool>? TryHoldWaiting { get; init; }
 
         /// <summary>The next message is the whole view, which includes the waiting changes.</summary>
         public bool Whole { get; set; }
@@ -432,12 +496,13 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         public void SendWhole()
         {
             _waiting.Clear();
-            _waitingInstances = 0;
+            (_waitingInstances, _waitingBytes) = (0, 0);
+            TryHoldWaiting?.Invoke(0);
             Whole = true;
             Wake();
         }
 
-        public void Send(WatchServicesResponse message)
+        public void Send(WatchServicesResponse message, long bytes = 0)
         {
             if (Whole)
             {
@@ -451,8 +516,10 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                 return;
             }
 
-            _waiting.Enqueue(message);
+            _waiting.Enqueue((message, bytes));
             _waitingInstances += InstancesOf(message);
+            _waitingBytes += bytes;
+            CountWaiting();
             Wake();
         }
 
@@ -470,6 +537,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                 lock (all._lock)
                 {
                     cancellation.ThrowIfCancellationRequested();
+                    _isBusy = true;
                     if (_refusal is not null)
                     {
                         throw _refusal;
@@ -493,11 +561,15 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                         return new() { Full = shared.Table.Full() };
                     }
 
-                    if (_waiting.TryDequeue(out var message))
+                    if (_waiting.TryDequeue(out var next))
                     {
-                        _waitingInstances -= InstancesOf(message);
-                        return message;
+                        _waitingInstances -= InstancesOf(next.Message);
+                        _waitingBytes -= next.Bytes;
+                        CountWaiting();
+                        return next.Message;
                     }
+
+                    _isBusy = false;
                 }
 
                 await _wish.Reader.ReadAsync(cancellation);
@@ -505,6 +577,21 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         }
 
         public void Dispose() => all.Close(this);
+
+        /// <summary>The whole view replaces changes without room, because it takes no memory while it waits.</summary>
+        private void CountWaiting()
+        {
+            if (
+                _isBusy
+                && (
+                    _waitingBytes > Math.Max(FewWaitingBytes, shared.Table.Bytes)
+                    || TryHoldWaiting?.Invoke(_waitingBytes) == false
+                )
+            )
+            {
+                SendWhole();
+            }
+        }
 
         private static int InstancesOf(WatchServicesResponse message) =>
             message.Delta is { } delta ? delta.Set.Count + delta.Removed.Count : 0;

@@ -1,5 +1,5 @@
-using System.Threading.Channels;
 using Concord.Agent.Cache;
+using Concord.Checks;
 using Concord.Client;
 using Concord.Client.Connection;
 using Concord.Protocol.V1;
@@ -15,10 +15,10 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Has one item for each read at the servers. The beginning of an answer arrives before it can be counted, and
-    /// these may take an eighth as much as the calls.
+    /// The places for reads at the servers. The beginning of an answer arrives before it can be counted, and
+    /// these may take an eighth as much as the calls. Connections take turns, so a burst delays only its own process.
     /// </summary>
-    private readonly Channel<bool> _reading = Channel.CreateBounded<bool>(
+    private readonly FairPlaces _reading = new(
         (int)Math.Clamp(options.CallBytesMax / 8 / LongAnswers.ShortBytes, LongAnswers.PlacesMin, int.MaxValue)
     );
 
@@ -84,9 +84,17 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     {
         var era = store.Era;
 
-        // The wait is part of the time limit. The reads before this one reach theirs earlier.
+        // The wait is part of the time limit.
         var soon = DateTime.UtcNow + ReadTimeout;
-        await _reading.Writer.WriteAsync(true, context.CancellationToken);
+        if (!await TryEnterAsync(context))
+        {
+            return await store.RecallAsync(kind, request, parser, context.CancellationToken)
+                ?? throw new RpcException(
+                    new Status(StatusCode.DeadlineExceeded, "The servers did not answer in time.")
+                );
+        }
+
+        ConcordException outage;
         try
         {
             var deadline = Deadline(context) is { } asked && asked < soon ? asked : soon;
@@ -98,7 +106,7 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         catch (ConcordException error) when (IsAway(error))
         {
             Away(error.Message);
-            return store.Recall(kind, request, parser) ?? throw Translate(error);
+            outage = error;
         }
         catch (ConcordException error)
         {
@@ -107,8 +115,11 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         }
         finally
         {
-            _reading.Reader.TryRead(out _);
+            _reading.Leave();
         }
+
+        // The place is free again, so a hanging disk stops no reads when the servers are back.
+        return await store.RecallAsync(kind, request, parser, context.CancellationToken) ?? throw Translate(outage);
     }
 
     /// <summary>
@@ -151,9 +162,9 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     /// the process: it only has to open the stream again.
     /// </summary>
     public RpcException TranslateEnd(ConcordException error) =>
-        error is ConcordServerException { IsTokenRefusal: true } && Servers.Tokens is not null
-            ? SignInAgain()
-            : Translate(error);
+        error is ConcordServerException { IsTokenRefusal: true } && Servers.Tokens is not null ? SignInAgain()
+        : LongAnswers.IsTooLong(error) ? CallRoom.NoRoom()
+        : Translate(error);
 
     /// <summary>The servers cannot be reached, or have no leader. A refusal does not count.</summary>
     public static bool IsAway(ConcordException error) =>
@@ -188,6 +199,21 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
                 )
             );
 
+    private async Task<bool> TryEnterAsync(ServerCallContext context)
+    {
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        timeLimit.CancelAfter(ReadTimeout);
+        try
+        {
+            await _reading.EnterToWorkAsync(context.Peer, timeLimit.Token);
+            return true;
+        }
+        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
     private static RpcException SignInAgain() =>
         new(new Status(StatusCode.Unavailable, "The agent has to sign in again."));
 
@@ -197,6 +223,7 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     /// </summary>
     private static bool IsTrouble(ConcordServerException refusal) =>
         refusal.IsTransient
+        || LongAnswers.IsTooLong(refusal)
         || refusal.Status is StatusCode.Internal or StatusCode.Unknown or StatusCode.DataLoss
         || refusal.Code is "unreadable" or "too_large";
 

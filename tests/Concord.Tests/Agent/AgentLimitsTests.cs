@@ -24,7 +24,7 @@ public sealed class AgentLimitsTests
     {
         const int Long = LongAnswers.ShortBytes + 1;
         var time = new FakeTimeProvider();
-        var answers = new LongAnswers(callBytesMax, time);
+        using var answers = new LongAnswers(callBytesMax, time);
         var bodies = Enumerable.Range(0, places + 2).Select(_ => Body(Long)).ToList();
         var prefixes = bodies.ConvertAll(body => body.ReadAsync(new byte[5], Stop).AsTask());
         Assert.Equal(places, prefixes.Count(static prefix => prefix.IsCompleted));
@@ -43,6 +43,44 @@ public sealed class AgentLimitsTests
             BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), length);
             return answers.Wrap(new MemoryStream(bytes));
         }
+    }
+
+    [Fact]
+    public async Task A_very_long_answer_takes_all_places()
+    {
+        var time = new FakeTimeProvider();
+        using var answers = new LongAnswers(0, time);
+        await answers.Wrap(new MemoryStream([0, 1, 0, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
+        var next = answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadAsync(new byte[5], Stop).AsTask();
+        Assert.False(next.IsCompleted);
+
+        time.Advance(LongAnswers.TurnMax);
+        await next;
+    }
+
+    [Fact]
+    public Task A_stream_does_not_receive_a_message_that_it_has_no_room_for() =>
+        new CallRoom(2 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
+        {
+            using var answers = new LongAnswers(0, new FakeTimeProvider());
+            CallRoom.Current!.PassesMessages = true;
+            await answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
+
+            var longer = answers.Wrap(new MemoryStream([0, 0, 8, 0, 0]));
+            await Assert.ThrowsAsync<RpcException>(() => longer.ReadAsync(new byte[5], Stop).AsTask());
+        });
+
+    [Fact]
+    public void A_view_of_instances_counts_the_tags_of_its_services()
+    {
+        var table = new InstanceTable();
+        var service = new ServiceSummary { Total = 1, Tags = { new string('t', 1000) } };
+        table.Set(new() { Services = { service } });
+        table.Apply(new() { Services = { service } });
+        Assert.InRange(table.Bytes, 2000, 3000);
+
+        table.Apply(new() { Services = { new ServiceSummary() } });
+        Assert.Equal(0, table.Bytes);
     }
 
     [Fact]
@@ -109,11 +147,11 @@ public sealed class AgentLimitsTests
             async _ =>
             {
                 var time = new FakeTimeProvider();
-                var answers = new LongAnswers(0, time);
+                using var answers = new LongAnswers(0, time);
                 List<Task<int>> prefixes = [];
                 while (prefixes.Count <= LongAnswers.PlacesMin)
                 {
-                    prefixes.Add(answers.Wrap(new MemoryStream([0, 1, 0, 0, 0])).ReadAsync(new byte[5], Stop).AsTask());
+                    prefixes.Add(answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadAsync(new byte[5], Stop).AsTask());
                 }
 
                 Assert.False(CallRoom.Current!.TryHoldViews(LongAnswers.ShortBytes));

@@ -5,6 +5,7 @@ using Concord.Client;
 using Concord.Protocol.V1;
 using Concord.Tests.Client;
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Agent;
@@ -131,6 +132,50 @@ public sealed class AgentMemoryTests : IDisposable
             Assert.Equal(3, store.Recall("ConfigView", view, EffectiveConfiguration.Parser)?.Release);
             store.ForgetAll();
             Assert.Null(store.Recall("ConfigView", view, EffectiveConfiguration.Parser));
+        }
+    }
+
+    [Fact]
+    public async Task A_hanging_read_stops_no_caller_that_can_ask_the_servers()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The test needs mkfifo.");
+        var (store, view, parser) = (Store(), new ViewId(), EffectiveConfiguration.Parser);
+        var stop = TestContext.Current.CancellationToken;
+        store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 1 });
+        store.Finish();
+
+        // Opening a pipe hangs until it has a writer.
+        var file = Directory.GetFiles(Path.Combine(_folder.FullName, "answers")).Single();
+        var pipe = Path.Combine(_folder.FullName, "pipe");
+        using var making = System.Diagnostics.Process.Start("mkfifo", [pipe]);
+        await making.WaitForExitAsync(stop);
+        File.Delete(file);
+        File.CreateSymbolicLink(file, pipe);
+
+        var reading = Task.Run(() => store.RecallSoonAsync("ConfigView", view, parser, stop), stop);
+        Assert.Null(await reading.WaitAsync(Wait.Bound, stop));
+
+        File.OpenHandle(pipe, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite).Dispose();
+    }
+
+    [Fact]
+    public async Task A_write_without_memory_is_logged_and_repeated()
+    {
+        var (attempts, written, logger) = (0, new TaskCompletionSource(), new Events());
+
+        new DiskWriter(Write, new(logger)).Write();
+
+        await written.Task.WaitAsync(Wait.Bound);
+        Assert.Equal([nameof(AgentLog.RepeatingWrite)], logger.Names);
+
+        void Write()
+        {
+            if (++attempts == 1)
+            {
+                throw new InsufficientMemoryException();
+            }
+
+            written.SetResult();
         }
     }
 
@@ -391,4 +436,22 @@ public sealed class AgentMemoryTests : IDisposable
             GossipListen = new(System.Net.IPAddress.Loopback, 0),
             DataDir = _folder.FullName,
         };
+
+    private sealed class Events : ILogger
+    {
+        public List<string?> Names { get; } = [];
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => Names.Add(eventId.Name);
+    }
 }

@@ -1,0 +1,37 @@
+using Concord.Protocol.V1;
+
+namespace Concord.Agent.Checks;
+
+/// <summary>Joins the messages of one list or change. It drops checks for which the agent has no room.</summary>
+/// <param name="longBytesMax">The memory for long checks.</param>
+internal sealed class JoinedChecks(long longBytesMax)
+{
+    /// <summary>Above the limit of the table, so that running checks stay when a list is a little too long.</summary>
+    private const int InstancesMax = 2 * CheckTable.InstancesMax;
+
+    private long _longBytes;
+
+    public WatchChecksResponse Message { get; } = new();
+
+    public int Dropped { get; private set; }
+
+    public void Add(WatchChecksResponse part)
+    {
+        Message.Full |= part.Full;
+        Message.Hidden = Math.Max(Message.Hidden, part.Hidden);
+        Message.Removed.Add(part.Removed);
+        foreach (var one in part.Set)
+        {
+            var longBytes = _longBytes + CheckTable.LongBytesOf(one);
+            if (Message.Set.Count < InstancesMax && longBytes <= longBytesMax)
+            {
+                _longBytes = longBytes;
+                Message.Set.Add(one);
+            }
+            else
+            {
+                Dropped++;
+            }
+        }
+    }
+}
