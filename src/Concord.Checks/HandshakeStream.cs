@@ -42,7 +42,38 @@ internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairP
             await takePlace().WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        if (!_isEstablished && count > 0 && Volatile.Read(ref _hasTurn) == 0)
+        if (count > 0)
+        {
+            await BeginTurnAsync().ConfigureAwait(false);
+        }
+
+        return count;
+    }
+
+    /// <summary>A target can make the library repeat a cookie of 20 KB, and then read none of it.</summary>
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var write = base.WriteAsync(buffer, cancellationToken);
+        var waits = !write.IsCompleted;
+        if (waits)
+        {
+            EndTurn();
+        }
+
+        await write.ConfigureAwait(false);
+        if (waits)
+        {
+            // The library may have read certificates already.
+            await BeginTurnAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask BeginTurnAsync()
+    {
+        if (!_isEstablished && Volatile.Read(ref _hasTurn) == 0)
         {
             await turns.EnterToWorkAsync(host, _closed.Token).ConfigureAwait(false);
             Interlocked.Exchange(ref _hasTurn, 1);
@@ -52,8 +83,6 @@ internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairP
                 throw new OperationCanceledException(_closed.Token);
             }
         }
-
-        return count;
     }
 
     protected override void Dispose(bool disposing)
