@@ -52,8 +52,8 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// </summary>
     public CallMemory OfStreams { get; } = new(memory.Most);
 
-    /// <summary>Thousands of compressed requests in the thread pool would delay all other calls.</summary>
-    public FairPlaces OfCompressed { get; } = new(Environment.ProcessorCount);
+    /// <summary>Thousands of long or compressed requests in the thread pool would delay all other calls.</summary>
+    public FairPlaces OfParsing { get; } = new(Environment.ProcessorCount);
 
     /// <summary>The first middleware. It tells <see cref="HeldStreams"/> what the stream of a call keeps.</summary>
     public static RequestDelegate WeighStream(RequestDelegate next) =>
@@ -151,7 +151,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         // The share is disposed when the service has ended and the client has read a long answer. Over HTTP/2, a short
         // answer can still wait for its client after that. It then counts with its stream.
         http.Response.RegisterForDispose(share);
-        await using var body = share.Count(http, isGrpc, OfCompressed);
+        await using var body = share.Count(http, isGrpc, OfParsing);
         http.Features.Set(share);
         var answer = CountedAnswer.Begin(http, share, () => _log.AnswerRefused(address, room.Taken, room.Most));
         await next(http).ConfigureAwait(false);

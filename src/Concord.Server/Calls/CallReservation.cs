@@ -52,6 +52,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     /// <summary>Within the process, those bytes count with the call.</summary>
     private ReadAhead? _ahead;
     private long _unreadBytes;
+    private FairPlaces? _turns;
 
     /// <summary>The address of the client.</summary>
     public string Address => address;
@@ -83,10 +84,11 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     }
 
     /// <summary>From now on the body is counted while it is read.</summary>
-    /// <param name="turns">The places in which compressed messages take turns.</param>
+    /// <param name="turns">The places in which long or compressed messages take turns.</param>
     /// <returns>If it is not null, dispose of it before the call ends.</returns>
     public IAsyncDisposable? Count(HttpContext http, bool isGrpc, FairPlaces? turns = null)
     {
+        _turns = turns;
         _streams = http.Features.Get<Bypass>()?.Streams;
         _stream = http.Features.Get<IHttp2StreamIdFeature>()?.StreamId ?? 0;
         var isSingle =
@@ -119,6 +121,20 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     /// <summary>Sets how many bytes from the client are still in memory. False if there is no room for them.</summary>
     public bool TryHold(long messageBytes) =>
         TrySet(ref _request, messageBytes > LeanCall.SmallBytes ? messageBytes : 0);
+
+    /// <summary>
+    /// Call this before a text is parsed. A few kilobytes of small objects take milliseconds, so addresses take turns.
+    /// The place is held only in the queue of the pool, because the parser may wait for its client afterwards.
+    /// </summary>
+    /// <param name="countedBytes">The bytes that count for the text with its objects.</param>
+    public async ValueTask WaitToParseAsync(long countedBytes, CancellationToken cancellation)
+    {
+        if (countedBytes > LeanCall.SmallBytes && _turns is { } turns)
+        {
+            await turns.EnterToWorkAsync(address, cancellation).ConfigureAwait(false);
+            turns.Leave();
+        }
+    }
 
     /// <summary>The same for a request that has left the pipe. The requests behind it go on counting.</summary>
     public bool TryHoldParsed(long requestBytes) => TryHold(requestBytes + (_pipe?.LeftBytes ?? 0));
@@ -259,6 +275,9 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
         : PipeReader,
             IRequestBodyPipeFeature
     {
+        /// <summary>Such a message has at most two thousand fields, which take less than a millisecond.</summary>
+        private const uint BytesWithoutTurn = 4 << 10;
+
         private ReadOnlySequence<byte> _shown;
         private bool _hasWaitedForEnd;
         private FairPlaces? _place;
@@ -278,6 +297,14 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
             }
 
             Hold(result);
+            if (NeedsTurn(result.Buffer))
+            {
+                // Only an asynchronous read can wait for its turn.
+                AdvanceTo(result.Buffer.Start);
+                result = default;
+                return false;
+            }
+
             return true;
         }
 
@@ -290,7 +317,7 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
             }
 
             var result = read.Result;
-            if (LacksEnd(result) || IsCompressed(result.Buffer))
+            if (LacksEnd(result) || NeedsTurn(result.Buffer))
             {
                 return WaitAsync(new(result), cancellationToken);
             }
@@ -317,8 +344,8 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
 
         public override ValueTask CompleteAsync(Exception? exception = null) => inner.CompleteAsync(exception);
 
-        private static bool IsCompressed(ReadOnlySequence<byte> buffer) =>
-            LeanCall.FirstMessage(buffer) is { IsCompressed: true };
+        private static bool NeedsTurn(ReadOnlySequence<byte> buffer) =>
+            LeanCall.FirstMessage(buffer) is { IsCompressed: true } or { Length: > BytesWithoutTurn };
 
         /// <summary>
         /// The framework would parse a single message at once, and keep it until the client ends the request. It can
@@ -346,9 +373,9 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
                 Hold(result);
             }
 
-            if (turns is not null && IsCompressed(result.Buffer))
+            if (turns is not null && NeedsTurn(result.Buffer))
             {
-                // A few hundred bytes can take long to parse, and megabytes that do not count yet. The reader advances
+                // A compressed message can also take megabytes that do not count yet. The reader advances
                 // as soon as it has parsed the message, so no client can keep the place.
                 await turns.EnterToWorkAsync(share.Address, CancellationToken.None).ConfigureAwait(false);
                 _place = turns;

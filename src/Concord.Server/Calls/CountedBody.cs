@@ -87,9 +87,13 @@ internal sealed class CountedBody(Stream inner, CallReservation share, int copie
 
         _held += BytesOf(buffer.Span[..read], copies);
         _heldMax = Math.Max(_heldMax, _held);
-        return share.TryHold(_heldMax)
-            ? read
-            : throw new BadHttpRequestException(CallGate.Message, StatusCodes.Status429TooManyRequests);
+        if (!share.TryHold(_heldMax))
+        {
+            throw new BadHttpRequestException(CallGate.Message, StatusCodes.Status429TooManyRequests);
+        }
+
+        await share.WaitToParseAsync(_held, cancellationToken).ConfigureAwait(false);
+        return read;
     }
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>

@@ -67,9 +67,15 @@ internal sealed class WebSocketExchange(WebSocket socket, CallReservation? share
                 }
             }
 
-            if (share?.TryHold(CountedBody.BytesOf(buffer.AsSpan(0, length), CallReservation.CopiesOfJson)) == false)
+            var bytes = CountedBody.BytesOf(buffer.AsSpan(0, length), CallReservation.CopiesOfJson);
+            if (share?.TryHold(bytes) == false)
             {
                 throw EtcdErrors.TooManyRequests();
+            }
+
+            if (share is not null)
+            {
+                await share.WaitToParseAsync(bytes, cancellation);
             }
 
             yield return JsonSerializer.Deserialize(buffer.AsSpan(0, length), GatewayJson.Default.JsonElement);

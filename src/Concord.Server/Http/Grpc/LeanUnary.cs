@@ -296,9 +296,9 @@ internal static partial class LeanCall
         buffer.Length >= PrefixBytes && Prefix(buffer) is (0, var length) && length == buffer.Length - PrefixBytes;
 
     /// <summary>Describes the first message. Null if it is not complete.</summary>
-    public static (bool IsCompressed, bool HasMore)? FirstMessage(ReadOnlySequence<byte> buffer) =>
+    public static (bool IsCompressed, bool HasMore, uint Length)? FirstMessage(ReadOnlySequence<byte> buffer) =>
         buffer.Length - PrefixBytes is >= 0 and var rest && Prefix(buffer) is var (compressed, length) && length <= rest
-            ? (compressed != 0, length < rest)
+            ? (compressed != 0, length < rest, length)
             : null;
 
     private static (byte Compressed, uint Length) Prefix(ReadOnlySequence<byte> buffer)
