@@ -216,7 +216,8 @@ internal sealed class PeerListener : IDisposable
 
         _events.Displaced(displaced.Value.From.ToString(), ConnectionsMax);
 
-        // Its thread ends at once. Waiting for it keeps the number of threads within the limit.
+        // Its thread ends at once, or after its turn. Waiting for it keeps the number of threads within the limit.
+        _options.Tls?.DropClosed();
         displaced.Key.Join();
     }
 

@@ -17,7 +17,11 @@ internal sealed class PeerTls(
     Func<string, SslServerAuthenticationOptions> forAccept
 )
 {
-    private readonly LongHandshakes _accepting = new();
+    /// <summary>One processor stays free for the replica and its clients.</summary>
+    private readonly LongHandshakes _accepting = new(new(Math.Max(1, Environment.ProcessorCount - 1)));
+
+    /// <inheritdoc cref="HandshakeTurns.DropClosed"/>
+    public void DropClosed() => _accepting.Turns.DropClosed();
 
     /// <summary>The handshake of the connecting side.</summary>
     /// <exception cref="AuthenticationException">The other member's certificate is not trusted.</exception>
@@ -28,6 +32,11 @@ internal sealed class PeerTls(
         {
             secure.AuthenticateAsClient(forConnect(host));
             return secure;
+        }
+        catch (Exception error) when (IsUnexpected(error))
+        {
+            secure.Dispose();
+            throw new AuthenticationException(error.Message, error);
         }
         catch
         {
@@ -47,6 +56,11 @@ internal sealed class PeerTls(
             secure.AuthenticateAsServer(forAccept(address));
             return secure;
         }
+        catch (Exception error) when (IsUnexpected(error))
+        {
+            secure.Dispose();
+            throw new AuthenticationException(error.Message, error);
+        }
         catch
         {
             secure.Dispose();
@@ -57,4 +71,11 @@ internal sealed class PeerTls(
             stream.EndHandshake();
         }
     }
+
+    /// <summary>
+    /// The library passes on whatever its parsers throw for a malformed certificate. Anybody can send one, and an
+    /// exception that the thread of a connection does not expect ends the process.
+    /// </summary>
+    private static bool IsUnexpected(Exception error) =>
+        error is not (AuthenticationException or IOException or ObjectDisposedException or OutOfMemoryException);
 }

@@ -1,3 +1,6 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Concord.Replica.Peers;
 using Concord.Server.Settings;
 using Concord.Server.Tls;
@@ -77,6 +80,42 @@ public sealed class PeerTlsTests
         var error = Assert.ThrowsAny<IOException>(() => Open(a, stranger));
 
         Assert.Contains("TLS", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_malformed_certificate_ends_only_its_connection_on_both_sides()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=malformed", key, HashAlgorithmName.SHA256);
+
+        // The policies must be a sequence, and this is a null.
+        request.CertificateExtensions.Add(new("2.5.29.32", [5, 0], critical: false));
+        using var certificate = request.CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UtcNow.AddDays(1));
+        var shown = SslStreamCertificateContext.Create(certificate, null, offline: true);
+        using var authority = new TestAuthority("ca");
+        var port = new TlsPort(
+            Options(authority, authority.Issue("n")),
+            TlsFlagNames.Peers,
+            new(),
+            NullLogger.Instance
+        );
+        var malformed = new PeerTls(
+            host =>
+            {
+                var options = port.ForConnect(host);
+                options.ClientCertificateContext = shown;
+                return options;
+            },
+            _ => new() { ServerCertificateContext = shown }
+        );
+        var member = Member(authority, "concord");
+        using PeerEnd a = new(1, tls: member),
+            b = new(2, tls: malformed);
+
+        Assert.ThrowsAny<IOException>(() => Open(b, member));
+        Assert.ThrowsAny<IOException>(() => Open(a, malformed));
+
+        using (Open(a, member)) { }
     }
 
     [Fact]
