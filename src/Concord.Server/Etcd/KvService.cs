@@ -330,8 +330,8 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         var keys = LongReads.KeysOf(store.View, transaction);
         var proposal =
             keys > LongReads.FewKeys ? ProposeAsLongAsync()
-            : UnseenWrites.KeptLists(transaction) is var lists && (lists > 0 || keys > LongReads.KeysWithoutPlace)
-                ? store.ListingWrites.WriteAsync(lists, http, ProposeListingAsync, cancellation)
+            : UnseenWrites.Passes(transaction) is var passes && (passes > 0 || keys > LongReads.KeysWithoutPlace)
+                ? store.ListingWrites.WriteAsync(passes, http, ProposeListingAsync, cancellation)
             : ProposeAsync(cancellation);
         return await proposal.ConfigureAwait(false);
 

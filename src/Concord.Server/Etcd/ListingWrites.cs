@@ -12,22 +12,22 @@ internal sealed class ListingWrites
 {
     public const int AtOnceMax = 32;
 
-    /// <summary>The same for transactions that may list a key more often than once in each branch.</summary>
+    /// <summary>The same for transactions that may examine a key more often than once in each branch.</summary>
     public const int OverlappingAtOnceMax = 2;
 
     private readonly FairPlaces _plain = new(AtOnceMax);
     private readonly FairPlaces _overlapping = new(OverlappingAtOnceMax);
 
     /// <summary>Keeps a place until the write is applied. The write must measure in its place.</summary>
-    /// <param name="lists">How many lists of the result may have the same key.</param>
+    /// <param name="passes">How often the transaction may examine the same key.</param>
     public async ValueTask<CommandResult> WriteAsync(
-        int lists,
+        int passes,
         HttpContext? http,
         Func<ValueTask<CommandResult>> write,
         CancellationToken cancellation
     )
     {
-        var places = lists <= 2 ? _plain : _overlapping;
+        var places = passes <= 2 ? _plain : _overlapping;
 
         // The frequent calls have no token of their own, so their wait ends with their request.
         var waiting = cancellation.CanBeCanceled || http is null ? cancellation : http.RequestAborted;

@@ -12,6 +12,9 @@ internal static class UnseenWrites
     /// <summary>So many ranges of a proposed transaction may list the same key, whatever else is written.</summary>
     public const int FewOverlaps = 16;
 
+    /// <summary>A lock looks for its oldest key once in each branch.</summary>
+    private const int FewPasses = 2;
+
     /// <summary>A key takes so much in the list of a range, including the room that the list keeps free.</summary>
     private const int ListedKeyBytes = 16;
 
@@ -57,12 +60,21 @@ internal static class UnseenWrites
         }
     }
 
-    /// <summary>The most lists of the result that may have the same key. Short pages do not count.</summary>
-    public static int KeptLists(TransactionOperation transaction)
+    /// <summary>
+    /// How often a transaction may examine the same key. 0 if it makes no list and only a few passes, as a lock does.
+    /// </summary>
+    public static int Passes(TransactionOperation transaction)
     {
-        List<KeyRange> kept = [];
-        CollectKept(transaction, kept);
-        return kept.Count <= 1 ? kept.Count : MostAtOneKey(kept);
+        List<RangeOperation> reads = [];
+        CollectReads(transaction, reads);
+
+        // A read of one key at an earlier revision passes all later versions of that key.
+        var passes =
+            reads.Count <= 1
+                ? reads.Count
+                : reads.Count(static read => read.Range.IsSingle)
+                    + MostAtOneKey(reads.ConvertAll(static read => read.Range));
+        return passes > FewPasses || reads.Exists(MakesList) ? passes : 0;
     }
 
     /// <summary>The answer has objects for each pair, so it is measured again before it is made.</summary>
@@ -135,27 +147,35 @@ internal static class UnseenWrites
         }
     }
 
-    private static void CollectKept(TransactionOperation transaction, List<KeyRange> kept)
+    /// <summary>Collects what takes longer after other writes. Comparisons and deletions are like counts.</summary>
+    private static void CollectReads(TransactionOperation transaction, List<RangeOperation> reads)
     {
+        foreach (var comparison in transaction.Comparisons.Where(static one => !one.Range.IsSingle))
+        {
+            reads.Add(new(comparison.Range) { CountOnly = true });
+        }
+
         foreach (var operation in transaction.Success.Concat(transaction.Failure))
         {
-            if (operation is TransactionOperation nested)
+            switch (operation)
             {
-                CollectKept(nested, kept);
-            }
-            else if (
-                operation is RangeOperation
-                {
-                    Range.IsSingle: false,
-                    CountOnly: false,
-                    Limit: <= 0 or > ShortPage
-                } range
-            )
-            {
-                kept.Add(range.Range);
+                case TransactionOperation nested:
+                    CollectReads(nested, reads);
+                    break;
+                case DeleteOperation { Range.IsSingle: false } delete:
+                    reads.Add(new(delete.Range) { CountOnly = true });
+                    break;
+                case RangeOperation range
+                    when range is { Revision: > 0 } or { Range.IsSingle: false, CountOnly: false }:
+                    reads.Add(range);
+                    break;
             }
         }
     }
+
+    /// <summary>The oldest or newest of the present keys is found without a list.</summary>
+    private static bool MakesList(RangeOperation range) =>
+        !IsShort(range) && range is not ({ Range.IsSingle: true } or { Limit: 1, Revision: <= 0 });
 
     /// <summary>A sorted or filtered range lists all its keys, also for a short page.</summary>
     private static bool IsShort(RangeOperation range) =>

@@ -20,12 +20,17 @@ public sealed class ListingWriteTests
     [InlineData(2, 1000, ListingWrites.AtOnceMax)]
     [InlineData(16, 0, ListingWrites.OverlappingAtOnceMax)]
     [InlineData(1, 1, Calls)]
-    [InlineData(1, 2, ListingWrites.AtOnceMax, LongReads.KeysWithoutPlace + 1)]
+    [InlineData(2, 1, Calls)]
+    [InlineData(1, 2, ListingWrites.AtOnceMax)]
+    [InlineData(16, 1, ListingWrites.OverlappingAtOnceMax)]
+    [InlineData(0, 0, ListingWrites.OverlappingAtOnceMax, 0, 16)]
+    [InlineData(1, 1, ListingWrites.AtOnceMax, LongReads.KeysWithoutPlace + 1)]
     public async Task Writes_that_list_more_than_a_short_page_wait_for_a_place(
         int ranges,
         int limit,
         int proposed,
-        int keys = 0
+        int keys = 0,
+        int comparisons = 0
     )
     {
         using var store = new SlowStore(TimeProvider.System);
@@ -45,6 +50,7 @@ public sealed class ListingWriteTests
         };
         var transaction = new TxnRequest
         {
+            Compare = { Enumerable.Repeat(new Compare { Key = range.Key, RangeEnd = range.RangeEnd }, comparisons) },
             Success =
             {
                 new RequestOp { RequestPut = new() { Key = EtcdServer.Bytes("z") } },
