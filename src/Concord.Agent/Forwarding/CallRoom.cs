@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Concord.Agent.Cache;
 using Concord.Agent.Streams;
+using Concord.Checks;
 using Concord.Protocol.V1;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -41,6 +42,9 @@ internal sealed class CallRoom(long bytesMax)
 
     /// <summary>Reads wait when the answers of a connection take this much, so other calls keep room.</summary>
     private long AnswerBytesMax => bytesMax / 4;
+
+    /// <summary>The places for long steps. One processor stays free for short calls.</summary>
+    internal FairPlaces Turns { get; init; } = new(Math.Max(1, Environment.ProcessorCount - 1));
 
     /// <summary>The call that has started the running code. It may have ended.</summary>
     public static Call? Current => Running.Value;
@@ -176,6 +180,30 @@ internal sealed class CallRoom(long bytesMax)
 
         public bool HasAnswer => _answerBytes > 0;
 
+        public string Connection => _connection;
+
+        /// <summary>Precedes a long step. Thousands of them in the thread pool would delay all other calls.</summary>
+        /// <remarks>The turn ends when the caller waits again, so a slow process cannot keep it.</remarks>
+        public Task TakeTurnAsync(CancellationToken cancellation)
+        {
+            var turn = new TaskCompletionSource();
+            _ = RunAsync();
+            return turn.Task;
+
+            async Task RunAsync()
+            {
+                var entering = room.Turns.EnterToWorkAsync(_connection, cancellation);
+                await entering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+                // A waiting caller continues within this call.
+                turn.SetFromTask(entering);
+                if (entering.IsCompletedSuccessfully)
+                {
+                    room.Turns.Leave();
+                }
+            }
+        }
+
         public bool TryHoldRequest(long bytes) => TrySet(ref _requestBytes, Math.Max(_requestBytes, bytes));
 
         /// <summary>Counts a complete request before it is parsed.</summary>
@@ -251,8 +279,17 @@ internal sealed class CallRoom(long bytesMax)
             }
         }
 
-        public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
-            Count(await _body.ReadAsync(cancellationToken));
+        public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+        {
+            var result = Count(await _body.ReadAsync(cancellationToken));
+            if (!NextMessage(result.Buffer, isCompressed: true).IsEmpty)
+            {
+                // A short compressed message can take long. The read is complete, so it cannot be cancelled.
+                await TakeTurnAsync(CancellationToken.None);
+            }
+
+            return result;
+        }
 
         public override bool TryRead(out ReadResult result)
         {
@@ -270,12 +307,12 @@ internal sealed class CallRoom(long bytesMax)
 
         public override void Complete(Exception? exception = null) => _body.Complete(exception);
 
-        /// <summary>gRPC takes one message from each read. Empty if it is incomplete or compressed.</summary>
-        private static ReadOnlySequence<byte> NextMessage(ReadOnlySequence<byte> body)
+        /// <summary>gRPC takes one message from each read. Empty if it is incomplete or of the other kind.</summary>
+        private static ReadOnlySequence<byte> NextMessage(ReadOnlySequence<byte> body, bool isCompressed = false)
         {
             var reader = new SequenceReader<byte>(body);
             return
-                reader.IsNext(0, advancePast: true)
+                reader.IsNext((byte)(isCompressed ? 1 : 0), advancePast: true)
                 && reader.TryReadBigEndian(out int length)
                 && (uint)length <= reader.Remaining
                 ? reader.UnreadSequence.Slice(0, length)

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Threading.RateLimiting;
+using Concord.Checks;
 using Concord.Client;
+using Google.Protobuf.Reflection;
 using Grpc.Core;
 
 namespace Concord.Agent.Forwarding;
@@ -32,12 +34,21 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     /// <summary>A longer message takes several places, because parsing multiplies its size.</summary>
     internal const int MessageBytesPerPlace = 1 << 20;
 
+    /// <summary>
+    /// An answer may have one object for so many bytes of the longest message. They take a third of the memory then.
+    /// No call has room for a view with more.
+    /// </summary>
+    private const int MessageBytesPerObject = 8;
+
     private const string TooLong = "The answer is too long for the agent. Ask for less, or give the agent more memory.";
 
     /// <summary>A server that freezes within a message must not delay the messages of the other servers.</summary>
     internal static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(2);
 
-    private static readonly AsyncLocal<Action<long>> UnreadCounter = new();
+    private static readonly AsyncLocal<(string? Connection, Action<long>? Count)> Owner = new();
+
+    /// <summary>Only one message waits for the places themselves. Connections take turns before that.</summary>
+    private readonly FairPlaces _next = new(1);
 
     private readonly int _placeCount = PlacesOf(callBytesMax);
 
@@ -49,7 +60,8 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     );
 
     /// <summary>Says how the waiting messages of the running code count, if it belongs to no single call.</summary>
-    public static void CountUnreadWith(Action<long> count) => UnreadCounter.Value = count;
+    /// <param name="connection">They use the turns of this connection.</param>
+    public static void CountUnreadWith(string? connection, Action<long> count) => Owner.Value = (connection, count);
 
     /// <summary>The agent itself has refused the message. The gRPC library passes on only the status.</summary>
     public static bool IsTooLong(ConcordException error) =>
@@ -68,7 +80,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     public HttpMessageHandler Wrap(HttpMessageHandler inner) => new Handler(this, inner);
 
     /// <param name="inner">The messages of one call, each with the prefix of gRPC.</param>
-    internal Stream Wrap(Stream inner) => new Body(this, inner);
+    internal Stream Wrap(Stream inner, MethodDescriptor? method = null) => new Body(this, inner, method);
 
     public void Dispose() => _places.Dispose();
 
@@ -76,7 +88,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
 
     private static void CountUnread(long bytes)
     {
-        if (UnreadCounter.Value is { } count)
+        if (Owner.Value.Count is { } count)
         {
             count(bytes);
         }
@@ -94,7 +106,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         }
 
         var count = (int)Math.Min(_placeCount, 1 + (messageBytes / MessageBytesPerPlace));
-        var entering = _places.AcquireAsync(count, cancellation).AsTask();
+        var entering = TakePlacesAsync(count, cancellation);
         if (!entering.IsCompleted)
         {
             // The beginning of the message arrives meanwhile, and thousands of calls may wait.
@@ -118,10 +130,23 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         }
 
         return new(taken, time);
-
-        // With this status, the client does not move its streams to another server.
-        static RpcException Refusal() => new(new Status(StatusCode.FailedPrecondition, TooLong));
     }
+
+    private async Task<RateLimitLease> TakePlacesAsync(int count, CancellationToken cancellation)
+    {
+        await _next.EnterAsync(Owner.Value.Connection ?? CallRoom.Current?.Connection ?? "", cancellation);
+        try
+        {
+            return await _places.AcquireAsync(count, cancellation);
+        }
+        finally
+        {
+            _next.Leave();
+        }
+    }
+
+    /// <summary>With this status, the client does not move its streams to another server.</summary>
+    private static RpcException Refusal() => new(new Status(StatusCode.FailedPrecondition, TooLong));
 
     private sealed class Place : IDisposable
     {
@@ -151,7 +176,8 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         )
         {
             var response = await base.SendAsync(request, cancellationToken);
-            var content = new StreamContent(all.Wrap(await response.Content.ReadAsStreamAsync(CancellationToken.None)));
+            var body = await response.Content.ReadAsStreamAsync(CancellationToken.None);
+            var content = new StreamContent(all.Wrap(body, ServerCalls.MethodOf(request.RequestUri!.AbsolutePath)));
             foreach (var (name, values) in response.Content.Headers.NonValidated)
             {
                 content.Headers.TryAddWithoutValidation(name, values);
@@ -162,7 +188,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         }
     }
 
-    private sealed class Body(LongAnswers all, Stream inner) : Stream
+    private sealed class Body(LongAnswers all, Stream inner, MethodDescriptor? method) : Stream
     {
         /// <summary>A flag, and the length of the message.</summary>
         private readonly byte[] _prefix = new byte[1 + sizeof(uint)];
@@ -170,6 +196,12 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         private long _left;
         private long _earlierBytes;
         private Place? _place;
+
+        /// <summary>
+        /// Set for a very long message, whose objects can take fifteen times its size. Null for a forwarded stream,
+        /// because the servers limit its settings, and its next read may wait for the process.
+        /// </summary>
+        private ObjectCount? _objects;
 
         public override bool CanRead => true;
 
@@ -190,11 +222,23 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
             CancellationToken cancellationToken = default
         )
         {
+            if (_left == 0 && _objects is not null)
+            {
+                // The message has kept its places while it was parsed.
+                _objects = null;
+                _place?.Dispose();
+            }
+
             var most = _left > 0 ? _left : _prefix.Length - _prefixRead;
             var read = await inner.ReadAsync(buffer[..(int)Math.Min(buffer.Length, most)], cancellationToken);
             if (_left > 0)
             {
-                if ((_left -= read) == 0)
+                if (_objects?.Add(buffer.Span[..read]) > all._messageBytesMax / MessageBytesPerObject)
+                {
+                    throw Refusal();
+                }
+
+                if ((_left -= read) == 0 && _objects is null)
                 {
                     _place?.Dispose();
                 }
@@ -212,6 +256,10 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
                         ? await all.EnterAsync(_left, WindowAfter(_earlierBytes), cancellationToken)
                         : null;
                 _earlierBytes += _left;
+                if (_left > MessageBytesPerPlace && method is { IsClientStreaming: false })
+                {
+                    _objects = new(method.OutputType);
+                }
             }
 
             return read;

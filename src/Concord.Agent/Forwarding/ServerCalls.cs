@@ -19,9 +19,9 @@ internal static class ServerCalls
 
     private static readonly string[] Served = Array.ConvertAll(Services, static service => $"/{service.FullName}/");
 
-    private static readonly Dictionary<string, MessageDescriptor> Requests = Services
+    private static readonly Dictionary<string, MethodDescriptor> Methods = Services
         .SelectMany(static service => service.Methods)
-        .ToDictionary(static method => $"/{method.Service.FullName}/{method.Name}", static method => method.InputType);
+        .ToDictionary(static method => $"/{method.Service.FullName}/{method.Name}");
 
     private static readonly ErrorDetail Refusal = new()
     {
@@ -33,8 +33,11 @@ internal static class ServerCalls
     /// <summary>The type of the requests of a call. Null: no method will parse them.</summary>
     public static MessageDescriptor? RequestOf(HttpContext http) =>
         http.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is { } grpc
-            ? Requests[grpc.Method.FullName]
+            ? Methods[grpc.Method.FullName].InputType
             : null;
+
+    /// <summary>Null: the agent does not pass this method on.</summary>
+    public static MethodDescriptor? MethodOf(string path) => Methods.GetValueOrDefault(path);
 
     public static void Refuse(this IApplicationBuilder app) =>
         app.Use(

@@ -41,8 +41,8 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     /// <summary>The same for their memory, so that a slow watch leaves room for other calls.</summary>
     private const int FewWaitingBytes = 256 << 10;
 
-    /// <summary>A single watch without followers may be larger, because a large view takes long to get again.</summary>
-    private static readonly long LastIdleBytesMax = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8;
+    /// <summary>A message with less memory is encoded within a fraction of a millisecond.</summary>
+    private const int QuickBytes = 64 << 10;
 
     /// <summary>How long to wait for a view from the servers before the one on disk is used.</summary>
     private static readonly TimeSpan FreshWithin = TimeSpan.FromSeconds(2);
@@ -70,6 +70,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     /// <summary>The open watches without followers, the oldest first.</summary>
     private readonly List<Shared> _idle = [];
     private readonly CancellationTokenSource _stopping = new();
+
+    /// <summary>A single watch without followers may be larger, because a large view takes long to get again.</summary>
+    public long LastIdleBytesMax { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8;
 
     /// <summary>Watches at the servers.</summary>
     public int Count
@@ -100,11 +103,12 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             if (!_open.TryGetValue(filter, out var shared))
             {
                 _open.Add(filter, shared = new(filter));
+                var connection = CallRoom.Current?.Connection;
 
                 // The watch outlives the call of its first follower, so it must not keep or use that call.
                 using (ExecutionContext.SuppressFlow())
                 {
-                    shared.Running = Task.Run(() => FollowAsync(shared));
+                    shared.Running = Task.Run(() => FollowAsync(shared, connection));
                 }
             }
 
@@ -199,12 +203,12 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         _idle.Remove(shared);
     }
 
-    private async Task FollowAsync(Shared shared)
+    private async Task FollowAsync(Shared shared, string? connection)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(shared.Stop.Token, _stopping.Token);
         await using var follower = new InstancesFollower(upstream.Servers, shared.Filter, upstream.Headers);
 
-        LongAnswers.CountUnreadWith(bytes =>
+        LongAnswers.CountUnreadWith(connection, bytes =>
         {
             lock (_lock)
             {
@@ -534,6 +538,11 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         {
             while (true)
             {
+                if (CallRoom.Current is { } call && BeginLongMessage())
+                {
+                    await call.TakeTurnAsync(cancellation);
+                }
+
                 lock (all._lock)
                 {
                     cancellation.ThrowIfCancellationRequested();
@@ -577,6 +586,17 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         }
 
         public void Dispose() => all.Close(this);
+
+        /// <summary>Whether the next message is long. Further changes count while it waits for its turn.</summary>
+        private bool BeginLongMessage()
+        {
+            lock (all._lock)
+            {
+                var isLong = (Whole ? shared.Table.Bytes : _waitingBytes) > QuickBytes;
+                _isBusy |= isLong;
+                return isLong;
+            }
+        }
 
         /// <summary>The whole view replaces changes without room, because it takes no memory while it waits.</summary>
         private void CountWaiting()

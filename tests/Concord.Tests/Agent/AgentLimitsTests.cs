@@ -5,6 +5,7 @@ using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
 using Concord.Agent.Streams;
 using Concord.Protocol.V1;
+using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Compression;
 using Microsoft.AspNetCore.Http;
@@ -43,6 +44,77 @@ public sealed class AgentLimitsTests
             BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), length);
             return answers.Wrap(new MemoryStream(bytes));
         }
+    }
+
+    [Fact]
+    public async Task Connections_take_turns_for_long_answers()
+    {
+        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        List<Task<Stream>> burst = [BeginAsync("a"), BeginAsync("a"), BeginAsync("a"), BeginAsync("a")];
+        var other = BeginAsync("b");
+
+        foreach (var one in burst[..^1])
+        {
+            await (await one).DisposeAsync();
+        }
+
+        Assert.Same(other, await Task.WhenAny(burst[^1], other));
+        await (await other).DisposeAsync();
+        await burst[^1];
+
+        async Task<Stream> BeginAsync(string connection)
+        {
+            var body = answers.Wrap(new MemoryStream([0, 1, 0, 0, 0]));
+            await new CallRoom(1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = connection } }, _ =>
+                body.ReadExactlyAsync(new byte[5], Stop).AsTask()
+            );
+            return body;
+        }
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    public async Task Only_a_compressed_request_waits_for_a_turn(byte flag, bool waits)
+    {
+        var room = new CallRoom(1 << 20) { Turns = new(1) };
+        var http = new DefaultHttpContext { Connection = { Id = "one" } };
+        http.Request.Body = new MemoryStream([flag, 0, 0, 0, 1, 0]);
+        await room.Turns.EnterAsync("other", Stop);
+
+        var serving = room.ServeAsync(http, _ => CallRoom.Current!.ReadAsync(Stop).AsTask());
+
+        Assert.Equal(waits, room.Turns.HasWaitingBesides("other"));
+        room.Turns.Leave();
+        await serving;
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1000)]
+    public void The_objects_of_an_answer_are_counted_in_parts_of_any_size(int size)
+    {
+        var instance = new ServiceInstance { Id = new('*', 200), Weight = -1 };
+        instance.Metadata["k"] = "v";
+        var list = new ListServiceInstancesResponse { View = ulong.MaxValue, Next = "n" };
+        list.Instances.Add([instance, new(), instance]);
+        var objects = new ObjectCount(ListServiceInstancesResponse.Descriptor);
+
+        Assert.Equal(12, list.ToByteArray().Chunk(size).Max(part => objects.Add(part)));
+    }
+
+    [Fact]
+    public async Task A_very_long_answer_keeps_its_places_until_the_next_read()
+    {
+        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        byte[] bytes = [0, 0, 48, 0, 0, .. new byte[3 << 20]];
+        var body = answers.Wrap(new MemoryStream(bytes), ServerCalls.MethodOf("/concord.v1.Registry/Watch"));
+        await body.ReadExactlyAsync(new byte[bytes.Length], Stop);
+        var next = answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadAsync(new byte[5], Stop).AsTask();
+        Assert.False(next.IsCompleted);
+
+        Assert.Equal(0, await body.ReadAsync(new byte[5], Stop));
+        await next;
     }
 
     [Fact]

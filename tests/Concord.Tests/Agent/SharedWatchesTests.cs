@@ -15,7 +15,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Agent;
 
-/// <summary>The memory of shared watches. The tests write the stream of the server themselves.</summary>
+/// <summary>The limits of watches and reads. The tests write the stream of the server themselves.</summary>
 public sealed class SharedWatchesTests : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("concord-agent-");
@@ -27,6 +27,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     private readonly LongAnswers _answers = new(0, new FakeTimeProvider());
     private readonly ConcordClient _client;
     private readonly AnswerStore _store;
+    private readonly Upstream _upstream;
     private readonly SharedWatches _watches;
 
     public SharedWatchesTests()
@@ -49,7 +50,8 @@ public sealed class SharedWatchesTests : IAsyncDisposable
             }
         );
         _store = new(options, log);
-        _watches = new(new(_client, options, _store, log), _store, new FakeTimeProvider());
+        _upstream = new(_client, options with { CallBytesMax = 0 }, _store, log);
+        _watches = new(_upstream, _store, new FakeTimeProvider()) { LastIdleBytesMax = 20 << 20 };
     }
 
     private CancellationToken Stop => _patience.Token;
@@ -127,6 +129,91 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         Assert.Equal(1, _watches.Count);
     }
 
+    [Theory]
+    [InlineData(9 << 20, 1)]
+    [InlineData(11 << 20, 0)]
+    public async Task A_single_watch_without_followers_has_a_higher_limit(int characters, int kept)
+    {
+        var instance = new ServiceInstance { Id = new('i', characters) };
+        using (var reader = _watches.Open(new()))
+        {
+            await SendAsync(new() { Full = new() { Instances = { instance } } });
+            await reader.NextAsync(Stop);
+        }
+
+        Assert.Equal(kept, _watches.Count);
+    }
+
+    [Fact]
+    public async Task A_watch_without_memory_ends_the_calls_of_its_followers()
+    {
+        using var reader = _watches.Open(new(), tryHold: n => n == 0 ? true : throw new InsufficientMemoryException());
+
+        await SendAsync(new() { Full = new() { Instances = { new ServiceInstance() } } });
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => reader.NextAsync(Stop));
+        Assert.Equal((CallRoom.NoRoom().Status, 0), (refusal.Status, _watches.Count));
+    }
+
+    [Fact]
+    public async Task A_view_with_too_many_objects_is_refused()
+    {
+        var instance = new ServiceInstance { Tags = { Enumerable.Repeat("", 2 << 20) } };
+        await SendAsync(new() { Full = new() { Instances = { instance } } });
+
+        using var reader = _watches.Open(new());
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => reader.NextAsync(Stop));
+        Assert.Equal(CallRoom.NoRoom().Status, refusal.Status);
+    }
+
+    [Theory]
+    [InlineData(100, false)]
+    [InlineData(100_000, true)]
+    public async Task Only_a_long_view_waits_for_a_turn(int characters, bool waits)
+    {
+        using var first = _watches.Open(new());
+        using var second = _watches.Open(new());
+        await SendAsync(new() { Full = new() { Instances = { new ServiceInstance { Id = new('i', characters) } } } });
+        await first.NextAsync(Stop);
+        var room = new CallRoom(1 << 20) { Turns = new(1) };
+        await room.Turns.EnterAsync("other", Stop);
+
+        var call = room.ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, _ => second.NextAsync(Stop));
+
+        Assert.Equal(waits, room.Turns.HasWaitingBesides("other"));
+        room.Turns.Leave();
+        await call;
+    }
+
+    [Fact]
+    public async Task Connections_take_turns_for_single_reads()
+    {
+        var (first, others) = (new TaskCompletionSource<ViewId>(), new TaskCompletionSource<ViewId>());
+        var asked = new System.Collections.Concurrent.ConcurrentQueue<string>();
+        var slow = Enumerable.Range(1, LongAnswers.PlacesMin - 1).Select(_ => ReadAsync("slow", others.Task)).ToList();
+        var burst = "aaaab".Select(peer => ReadAsync($"{peer}", first.Task)).ToList();
+
+        // A cancelled read does not wait for the disk.
+        first.SetCanceled(Stop);
+        await Task.WhenAny(Task.WhenAll(burst));
+        others.SetCanceled(Stop);
+        await Task.WhenAny(Task.WhenAll(slow));
+
+        Assert.Equal("aabaa", string.Concat(asked.Where(static peer => peer != "slow")));
+
+        Task ReadAsync(string peer, Task<ViewId> answer)
+        {
+            return _upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new Caller(peer));
+
+            AsyncUnaryCall<ViewId> Ask(CallOptions options)
+            {
+                asked.Enqueue(peer);
+                return new(answer, Task.FromResult(Metadata.Empty), () => default, () => [], () => { });
+            }
+        }
+    }
+
     private async Task AnnounceAsync(int length)
     {
         var prefix = new byte[5];
@@ -138,6 +225,25 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     {
         await AnnounceAsync(message.CalculateSize());
         await _stream.Writer.WriteAsync(message.ToByteArray(), Stop);
+    }
+
+    private sealed class Caller(string peer) : ServerCallContext
+    {
+        protected override string PeerCore => peer;
+        protected override string MethodCore => "";
+        protected override string HostCore => "";
+        protected override DateTime DeadlineCore => DateTime.MaxValue;
+        protected override CancellationToken CancellationTokenCore => CancellationToken.None;
+        protected override Metadata RequestHeadersCore => [];
+        protected override Metadata ResponseTrailersCore => [];
+        protected override Status StatusCore { get; set; }
+        protected override WriteOptions? WriteOptionsCore { get; set; }
+        protected override AuthContext AuthContextCore => throw new NotSupportedException();
+
+        protected override Task WriteResponseHeadersAsyncCore(Metadata responseHeaders) => Task.CompletedTask;
+
+        protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) =>
+            throw new NotSupportedException();
     }
 
     /// <summary>Answers only the first call.</summary>
