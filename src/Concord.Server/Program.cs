@@ -10,6 +10,7 @@ using Concord.Server.Tls;
 using Concord.Storage;
 
 FatalErrorHandler.Watch();
+Preloading.Begin();
 
 // The web host handles signals: it stops accepting calls first. The parser must not end the process before that, and
 // must not report a bug as a wrong command line.

@@ -15,7 +15,6 @@ public sealed partial class PublishedFileTests
         using var published = new TemporaryFolder();
         using var empty = new TemporaryFolder();
 
-        // Not compiled ahead of time: that takes minutes and does not change which files there are.
         string[] publish =
         [
             "publish",
@@ -24,7 +23,6 @@ public sealed partial class PublishedFileTests
             "Release",
             "-r",
             "linux-x64",
-            "-p:PublishReadyToRun=false",
             "-p:RunAnalyzers=false",
             "-v",
             "quiet",
@@ -37,6 +35,7 @@ public sealed partial class PublishedFileTests
         var file = Assert.Single(Directory.GetFiles(published.Path, "*", SearchOption.AllDirectories));
         File.Move(file, empty["concord-server"]);
         var site = MemberSite.Loopback with { Program = empty["concord-server"] };
+        await AssertStartIsPrecompiledAsync(site);
         await UseTrimmedLibrariesAsync(site);
         await using var server = await ServerProcess.StartAsync(site, published["data"], 0);
 
@@ -68,6 +67,19 @@ public sealed partial class PublishedFileTests
         };
         using var saved = await http.PostAsync("new", new FormUrlEncodedContent(form), stop);
         Assert.Contains("Publish 1 change", await saved.Content.ReadAsStringAsync(stop), StringComparison.Ordinal);
+    }
+
+    /// <summary>A start runs almost twenty thousand methods. About two hundred cannot be compiled earlier.</summary>
+    private static async Task AssertStartIsPrecompiledAsync(MemberSite site)
+    {
+        using var folder = new TemporaryFolder();
+        site = site with { Prefix = ["env", "DOTNET_PerfMapEnabled=3", $"DOTNET_PerfMapJitDumpPath={folder.Path}"] };
+        await using var server = await ServerProcess.StartAsync(site, folder["data"], 0);
+
+        var map = Assert.Single(Directory.GetFiles(folder.Path, "perf-*.map"));
+        var compiled = File.ReadLines(map)
+            .Count(static line => line.EndsWith("[QuickJitted]", StringComparison.Ordinal));
+        Assert.True(compiled is > 0 and < 600, $"The start has compiled {compiled} methods. Run eng/precompile.sh.");
     }
 
     /// <summary>The project file trims three libraries that do not promise to work after that.</summary>

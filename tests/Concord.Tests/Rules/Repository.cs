@@ -15,9 +15,9 @@ internal static class Repository
 
     public static string Read(string relative) => File.ReadAllText(PathOf(relative));
 
-    /// <summary>Project files under src, tests, bench and samples, by project name.</summary>
+    /// <summary>Project files under src, tests, bench, eng and samples, by project name.</summary>
     public static IReadOnlyDictionary<string, string> Projects { get; } =
-        new[] { "src", "tests", "bench", "samples" }
+        new[] { "src", "tests", "bench", "eng", "samples" }
             .Select(PathOf)
             .Where(Directory.Exists)
             .SelectMany(folder => Directory.EnumerateFiles(folder, "*.csproj", SearchOption.AllDirectories))

@@ -19,7 +19,7 @@ public sealed partial class SourceRulesTests
 
     [Fact]
     public void Only_raw_strings_and_long_URLs_exceed_the_line_length() =>
-        Assert.All(new[] { "src", "tests", "bench", "samples" }.SelectMany(Repository.SourceFiles), file =>
+        Assert.All(new[] { "src", "tests", "bench", "eng", "samples" }.SelectMany(Repository.SourceFiles), file =>
             Assert.Empty(LongLines(File.ReadLines(file)))
         );
 

@@ -1,0 +1,43 @@
+using System.Runtime.CompilerServices;
+
+namespace Concord.Server.Hosting;
+
+/// <summary>
+/// Loads the types of logging and gRPC on a second processor. Most of a start is the loading of types, and that
+/// processor has no other work until the options are read.
+/// </summary>
+internal static class Preloading
+{
+    public static void Begin()
+    {
+        if (Environment.ProcessorCount > 1)
+        {
+            new Thread(Load) { IsBackground = true, Name = "concord preload" }.Start();
+        }
+    }
+
+    private static void Load()
+    {
+        LoggerFactory.Create(static _ => { }).Dispose();
+        Type[] services =
+        [
+            typeof(Protocol.V1.Cluster),
+            typeof(Protocol.V1.Configs),
+            typeof(Protocol.V1.Gossip),
+            typeof(Protocol.V1.Regions),
+            typeof(Protocol.V1.Registry),
+            typeof(Protocol.Etcd.KV),
+            typeof(Protocol.Etcd.Watch),
+            typeof(Protocol.Etcd.Lease),
+            typeof(Protocol.Etcd.Cluster),
+            typeof(Protocol.Etcd.Maintenance),
+            typeof(Protocol.Etcd.Auth),
+            typeof(Protocol.Etcd.Election),
+            typeof(Protocol.Etcd.Lock),
+        ];
+        foreach (var service in services)
+        {
+            RuntimeHelpers.RunClassConstructor(service.TypeHandle);
+        }
+    }
+}
