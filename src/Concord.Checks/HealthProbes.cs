@@ -79,8 +79,11 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
                         or IOException
                         or ForbiddenTargetException
                         or RpcException
+                        or UriFormatException
+                        or ArgumentException
             )
         {
+            // A URL can have a host that is not a valid name. Without a result, the instance would keep its state.
             return ProbeResult.Critical(ReasonOf(error));
         }
     }

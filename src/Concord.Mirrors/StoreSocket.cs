@@ -1,5 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
 
 namespace Concord.Mirrors;
 
@@ -10,8 +12,7 @@ internal static class StoreSocket
 
     /// <exception cref="IOException">No server answers there.</exception>
     /// <exception cref="SocketException">No server answers there.</exception>
-    /// <exception cref="System.Security.Authentication.AuthenticationException">Its certificate is not trusted, or it
-    /// speaks no TLS.</exception>
+    /// <exception cref="AuthenticationException">Its certificate is not trusted, or it speaks no TLS.</exception>
     public static async Task<Stream> ConnectAsync(string host, int port, bool isSecure, CancellationToken cancellation)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -33,6 +34,12 @@ internal static class StoreSocket
                 .AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = host }, cancellation)
                 .ConfigureAwait(false);
             return secure;
+        }
+        catch (CryptographicException error)
+        {
+            // The TLS library passes on the error of its parser.
+            socket.Dispose();
+            throw new AuthenticationException("The certificate is malformed.", error);
         }
         catch
         {

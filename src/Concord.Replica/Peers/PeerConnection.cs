@@ -142,13 +142,23 @@ internal sealed class PeerConnection : IDisposable
         Stream.Dispose();
     }
 
+    private static IPAddress[] Resolve(string host)
+    {
+        try
+        {
+            return IPAddress.TryParse(host, out var address) ? [address] : Dns.GetHostAddresses(host);
+        }
+        catch (ArgumentException)
+        {
+            // A URL can have a longer name than the resolver accepts.
+            throw new SocketException((int)SocketError.HostNotFound);
+        }
+    }
+
     private static Socket Connect(Uri url, TimeSpan timeout, CancellationToken cancellation)
     {
-        var addresses = IPAddress.TryParse(url.DnsSafeHost, out var address)
-            ? [address]
-            : Dns.GetHostAddresses(url.DnsSafeHost);
         SocketException? last = null;
-        foreach (var candidate in addresses)
+        foreach (var candidate in Resolve(url.DnsSafeHost))
         {
             var socket = new Socket(candidate.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -12,6 +12,18 @@ public sealed class PeerNetworkTests
     private static CancellationToken Patience => new CancellationTokenSource(TimeSpan.FromSeconds(30)).Token;
 
     [Fact]
+    public void A_name_that_is_too_long_to_resolve_is_an_unknown_host()
+    {
+        using PeerEnd a = new(1);
+        var url = new Uri($"http://{string.Concat(Enumerable.Repeat("long.", 60))}invalid:{a.Port}");
+        var hello = a.Options.HelloTo(new(2), PeerConnectionKind.Messages);
+
+        var error = Assert.Throws<SocketException>(() => PeerConnection.Open(url, hello, a.Options, Patience));
+
+        Assert.Equal(SocketError.HostNotFound, error.SocketErrorCode);
+    }
+
+    [Fact]
     public async Task Messages_arrive_once_and_in_order()
     {
         using PeerEnd a = new(1),

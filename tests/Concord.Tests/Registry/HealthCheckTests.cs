@@ -74,6 +74,17 @@ public sealed class HealthCheckTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_check_of_a_name_that_is_too_long_to_resolve_is_critical()
+    {
+        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        var target = $"{string.Concat(Enumerable.Repeat("long.", 60))}invalid:1";
+
+        var result = await probes.RunAsync(Spec(HealthCheckKind.Tcp, target), default);
+
+        Assert.Equal(CheckState.Critical, result.State);
+    }
+
+    [Fact]
     public async Task A_check_of_a_private_address_is_critical_and_says_which_flag_allows_it()
     {
         Serve();
@@ -105,6 +116,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
         "--check-redirect-hosts"
     )]
     [InlineData("HTTP/1.1 302 Found\r\nLocation: //\r\n\r\n", CheckState.Critical, "HTTP 302")]
+    [InlineData("HTTP/1.1 302 Found\r\nLocation: http://\u200d\ufffd.invalid/\r\n\r\n", CheckState.Critical, "")]
     [InlineData("secret\r\n\r\n", CheckState.Critical, "is not HTTP")]
     public async Task An_http_answer_decides_the_state(string answer, object state, string reason)
     {
@@ -436,7 +448,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
                     var stream = client.GetStream();
                     var read = await stream.ReadAsync(buffer);
                     _asked.Add(Encoding.ASCII.GetString(buffer, 0, read));
-                    await stream.WriteAsync(Encoding.ASCII.GetBytes(_answer));
+                    await stream.WriteAsync(Encoding.UTF8.GetBytes(_answer));
                 }
                 catch (IOException)
                 {
