@@ -31,6 +31,11 @@ internal sealed class JoinedChecks(long longBytesMax)
             else
             {
                 Dropped++;
+                if (!Message.Full && Dropped <= InstancesMax)
+                {
+                    // Otherwise an earlier check of this instance would go on with its old target.
+                    Message.Removed.Add(new WatchChecksResponse.Types.Removed { Service = one.Service, Id = one.Id });
+                }
             }
         }
     }

@@ -20,7 +20,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     /// </summary>
     internal const int IdleMax = 64;
 
-    /// <summary>The most instances in the views of these watches. The last watch stays with any number.</summary>
+    /// <summary>The most instances in the views of these watches. The last watch is limited only in bytes.</summary>
     private const int IdleInstancesMax = 10_000;
 
     /// <summary>The same for their memory, because instances and filters can be large.</summary>

@@ -17,6 +17,7 @@ public sealed class CheckTableTests
         Assert.Equal(["a", "c"], joined.Message.Set.Select(static one => one.Id));
         Assert.Equal(["a", "c"], table.Apply(list).Begun.Select(static one => one.Assigned.Id));
         Assert.Equal((1, 1), (joined.Dropped, table.Beyond));
+        Assert.Equal("b", Assert.Single(joined.Message.Removed).Id);
 
         // A removed or replaced check returns its room.
         Assert.Single(table.Apply(new() { Full = true, Set = { One("b", 2000) } }).Begun);
