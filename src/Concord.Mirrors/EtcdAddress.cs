@@ -31,16 +31,6 @@ public sealed record EtcdAddress(
             return null;
         }
 
-        foreach (var server in url.Servers)
-        {
-            // HTTP has stricter rules for hosts than other schemes.
-            if (!Uri.TryCreate($"http://{StoreUrl.Show([server])}", UriKind.Absolute, out _))
-            {
-                problem = $"'{server.Host}' is not a host name or an IP address";
-                return null;
-            }
-        }
-
         var (user, password) = url.User.Split(':', 2) is [var name, var secret] ? (name, secret) : (url.User, "");
         return new(url.Servers, url.Scheme == "etcds", Uri.UnescapeDataString(user), Uri.UnescapeDataString(password));
     }

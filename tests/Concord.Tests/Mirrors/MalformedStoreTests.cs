@@ -4,22 +4,12 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Concord.Engines;
 using Concord.Mirrors;
 
 namespace Concord.Tests.Mirrors;
 
 public sealed class MalformedStoreTests
 {
-    [Theory]
-    [InlineData("etcd://127.0.0..1:1")]
-    [InlineData("etcds://127.0.0.1:1,.invalid:1")]
-    public void An_etcd_address_with_a_malformed_host_is_refused(string url)
-    {
-        Assert.Null(EngineAddress.Parse(url, out var problem));
-        Assert.Contains("is not a host name", problem, StringComparison.Ordinal);
-    }
-
     [Fact]
     public async Task A_malformed_certificate_is_not_trusted()
     {

@@ -116,7 +116,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
         "--check-redirect-hosts"
     )]
     [InlineData("HTTP/1.1 302 Found\r\nLocation: //\r\n\r\n", CheckState.Critical, "HTTP 302")]
-    [InlineData("HTTP/1.1 302 Found\r\nLocation: http://\u200d\ufffd.invalid/\r\n\r\n", CheckState.Critical, "")]
+    [InlineData("HTTP/1.1 302 Found\r\nLocation: http://xn--\u00e9.invalid/\r\n\r\n", CheckState.Critical, "")]
     [InlineData("secret\r\n\r\n", CheckState.Critical, "is not HTTP")]
     public async Task An_http_answer_decides_the_state(string answer, object state, string reason)
     {
