@@ -286,6 +286,11 @@ internal sealed class CallRoom(long bytesMax)
             {
                 // A short compressed message can take long. The read is complete, so it cannot be cancelled.
                 await TakeTurnAsync(CancellationToken.None);
+                if (Volatile.Read(ref _hasEnded))
+                {
+                    // The bytes may belong to another call by now.
+                    throw new OperationCanceledException("The call has ended.");
+                }
             }
 
             return result;

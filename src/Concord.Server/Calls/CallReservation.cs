@@ -70,7 +70,6 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     /// <summary>A read may still be running at this time. That read reserves no more memory.</summary>
     public void Dispose()
     {
-        _pipe?.LeavePlace();
         lock (_lock)
         {
             DropShared();
@@ -81,6 +80,8 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
 
             (_taken, _isOver) = (0, true);
         }
+
+        _pipe?.LeavePlace();
     }
 
     /// <summary>From now on the body is counted while it is read.</summary>
@@ -378,10 +379,26 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
                 // A compressed message can also take megabytes that do not count yet. The reader advances
                 // as soon as it has parsed the message, so no client can keep the place.
                 await turns.EnterToWorkAsync(share.Address, CancellationToken.None).ConfigureAwait(false);
-                _place = turns;
+                KeepPlace(turns);
             }
 
             return result;
+        }
+
+        /// <summary>The call may have ended during the wait. Its bytes may belong to another call by now.</summary>
+        private void KeepPlace(FairPlaces place)
+        {
+            lock (share._lock)
+            {
+                if (!share._isOver)
+                {
+                    _place = place;
+                    return;
+                }
+            }
+
+            place.Leave();
+            throw new OperationCanceledException("The call has ended.");
         }
 
         private void Hold(in ReadResult result)

@@ -82,7 +82,7 @@ public sealed class AgentLimitsTests
         http.Request.Body = new MemoryStream([flag, 0, 0, 0, 1, 0]);
         await room.Turns.EnterAsync("other", Stop);
 
-        var serving = room.ServeAsync(http, _ => CallRoom.Current!.ReadAsync(Stop).AsTask());
+        var serving = room.ServeAsync(http, async _ => await CallRoom.Current!.ReadAsync(Stop));
 
         Assert.Equal(waits, room.Turns.HasWaitingBesides("other"));
         room.Turns.Leave();
@@ -131,6 +131,25 @@ public sealed class AgentLimitsTests
     }
 
     [Fact]
+    public async Task A_read_that_gets_its_turn_after_the_end_of_its_call_returns_no_bytes()
+    {
+        var room = new CallRoom(1 << 20) { Turns = new(1) };
+        var http = new DefaultHttpContext { Connection = { Id = "one" } };
+        http.Request.Body = new MemoryStream([1, 0, 0, 0, 1, 0]);
+        await room.Turns.EnterAsync("other", Stop);
+        var read = Task.CompletedTask;
+        await room.ServeAsync(http, _ =>
+        {
+            read = CallRoom.Current!.ReadAsync(Stop).AsTask();
+            return Task.CompletedTask;
+        });
+
+        room.Turns.Leave();
+
+        await Assert.ThrowsAsync<OperationCanceledException>(() => read);
+    }
+
+    [Fact]
     public Task A_stream_does_not_receive_a_message_that_it_has_no_room_for() =>
         new CallRoom(2 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
         {
@@ -139,7 +158,7 @@ public sealed class AgentLimitsTests
             await answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
 
             var longer = answers.Wrap(new MemoryStream([0, 0, 8, 0, 0]));
-            await Assert.ThrowsAsync<RpcException>(() => longer.ReadAsync(new byte[5], Stop).AsTask());
+            await Assert.ThrowsAsync<RpcException>(async () => await longer.ReadExactlyAsync(new byte[5], Stop));
         });
 
     [Fact]

@@ -179,7 +179,8 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         var room = new CallRoom(1 << 20) { Turns = new(1) };
         await room.Turns.EnterAsync("other", Stop);
 
-        var call = room.ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, _ => second.NextAsync(Stop));
+        var http = new DefaultHttpContext { Connection = { Id = "one" } };
+        var call = room.ServeAsync(http, async _ => await second.NextAsync(Stop));
 
         Assert.Equal(waits, room.Turns.HasWaitingBesides("other"));
         room.Turns.Leave();

@@ -105,6 +105,24 @@ public sealed class CountedObjectTests
         Assert.True(memory.Taken > Bytes);
     }
 
+    [Fact]
+    public async Task A_read_that_gets_its_turn_after_the_end_of_its_call_passes_the_turn_on()
+    {
+        var turns = new Concord.Checks.FairPlaces(1);
+        await turns.EnterAsync("other", _cancellation);
+        var share = new CallReservation(new CallMemory(1 << 20), "here");
+        var http = new Microsoft.AspNetCore.Http.DefaultHttpContext();
+        http.Request.Body = new MemoryStream([1, 0, 0, 0, 1, 0]);
+        share.Count(http, isGrpc: true, turns);
+        var read = http.Request.BodyReader.ReadAsync(_cancellation).AsTask();
+
+        share.Dispose();
+        turns.Leave();
+
+        await Assert.ThrowsAsync<OperationCanceledException>(() => read);
+        Assert.True(turns.EnterAsync("other", _cancellation).IsCompletedSuccessfully);
+    }
+
     private static async Task RefusedAsync(Func<Task> call) =>
         Assert.Equal("etcdserver: too many requests", (await Assert.ThrowsAsync<RpcException>(call)).Status.Detail);
 
