@@ -125,7 +125,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     public bool IsAlone => Members.Count <= 1;
 
-    public long PendingBytes => _shared.PendingBytes;
+    public long PendingBytes => _shared.CommandBytes;
 
     /// <summary>The leader that this member knows; 0 if there is none.</summary>
     public ulong LeaderId => _shared.Facts.LeaderId;
@@ -317,7 +317,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     public ValueTask<CommandResult> ProposeOverQuotaAsync(Command command, CancellationToken cancellation) =>
         !CommandGrowth.Grows(command) ? ProposeAnywayAsync(command, cancellation)
         : _engine.IsReserveLow && !MajorityHasRoom() ? ValueTask.FromException<CommandResult>(StoreFailures.DiskFull())
-        : _shared.Facts.SizeBytes - OverQuotaBytesMax > _options.QuotaBytes
+        : IsOverQuota && _shared.Facts.SizeBytes - OverQuotaBytesMax > _options.QuotaBytes
             ? ValueTask.FromException<CommandResult>(StoreFailures.NoSpace(_options.QuotaBytes))
         : ProposeAnywayAsync(command, cancellation);
 
@@ -639,7 +639,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             return ValueTask.FromCanceled<T>(cancellation);
         }
 
-        if (!_shared.TryReserve(request.Bytes, _options))
+        if (!_shared.TryReserve(request, _options))
         {
             return ValueTask.FromException<T>(StoreFailures.TooManyRequests());
         }

@@ -22,6 +22,7 @@ internal sealed class ReplicaSharedState(
     private volatile ReplicaStatus _facts = ReplicaStatus.None;
     private int _pending;
     private long _pendingBytes;
+    private long _commandBytes;
     private volatile Exception? _failure;
     private TaskCompletionSource _authChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -52,23 +53,30 @@ internal sealed class ReplicaSharedState(
 
     public int Pending => Volatile.Read(ref _pending);
 
-    public long PendingBytes => Volatile.Read(ref _pendingBytes);
+    /// <summary>The size of the pending commands, without what they will store.</summary>
+    public long CommandBytes => Volatile.Read(ref _commandBytes);
 
     /// <summary>Counts a new call. False if the limit is reached.</summary>
-    public bool TryReserve(long bytes, ReplicaOptions options)
+    public bool TryReserve(ReplicaRequest request, ReplicaOptions options)
     {
         var count = Interlocked.Increment(ref _pending);
-        var total = Interlocked.Add(ref _pendingBytes, bytes);
+        var total = Interlocked.Add(ref _pendingBytes, request.Bytes);
+        Interlocked.Add(ref _commandBytes, request.Command.Length);
         if (count <= options.PendingMax && (total <= options.PendingBytesMax || count == 1))
         {
             return true;
         }
 
-        Release(bytes);
+        Release(request);
         return false;
     }
 
-    public void Release(ReplicaRequest request) => Release(request.Bytes);
+    public void Release(ReplicaRequest request)
+    {
+        Interlocked.Decrement(ref _pending);
+        Interlocked.Add(ref _pendingBytes, -request.Bytes);
+        Interlocked.Add(ref _commandBytes, -request.Command.Length);
+    }
 
     public void Publish(KeySpaceView view)
     {
@@ -119,12 +127,6 @@ internal sealed class ReplicaSharedState(
         Failure.TrySetResult(error);
         Ready.TrySetException(error);
         Inbox.Stop();
-    }
-
-    private void Release(long bytes)
-    {
-        Interlocked.Decrement(ref _pending);
-        Interlocked.Add(ref _pendingBytes, -bytes);
     }
 }
 

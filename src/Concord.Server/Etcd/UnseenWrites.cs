@@ -70,10 +70,7 @@ internal static class UnseenWrites
 
         // A read of one key at an earlier revision passes all later versions of that key.
         var passes =
-            reads.Count <= 1
-                ? reads.Count
-                : reads.Count(static read => read.Range.IsSingle)
-                    + MostAtOneKey(reads.ConvertAll(static read => read.Range));
+            reads.Count <= 1 ? reads.Count : MostAtOneKey(reads.ConvertAll(static read => WithEnd(read.Range)));
         return passes > FewPasses || reads.Exists(MakesList) ? passes : 0;
     }
 
@@ -99,6 +96,9 @@ internal static class UnseenWrites
 
     /// <summary>The most ranges that have the same key. 0 if there are only a few ranges.</summary>
     private static int Overlaps(List<KeyRange> ranges) => ranges.Count <= FewOverlaps ? 0 : MostAtOneKey(ranges);
+
+    private static KeyRange WithEnd(KeyRange range) =>
+        range.IsSingle ? new(range.Start, (byte[])[.. range.Start.Span, 0]) : range;
 
     private static int MostAtOneKey(List<KeyRange> ranges)
     {

@@ -16,6 +16,19 @@ public sealed class ListingWriteTests
     private const int Calls = 100;
 
     [Theory]
+    [InlineData("abcd", 0)]
+    [InlineData("abaa", 3)]
+    public void Reads_of_an_earlier_revision_overlap_only_at_the_same_key(string keys, int passes)
+    {
+        var reads = keys.Select(static key => new RangeOperation(KeyRange.Single(new[] { (byte)key }))
+        {
+            Revision = 1,
+        });
+
+        Assert.Equal(passes, UnseenWrites.Passes(new([], [.. reads], [])));
+    }
+
+    [Theory]
     [InlineData(1, 0, ListingWrites.AtOnceMax)]
     [InlineData(2, 1000, ListingWrites.AtOnceMax)]
     [InlineData(16, 0, ListingWrites.OverlappingAtOnceMax)]

@@ -356,6 +356,7 @@ public sealed class LocalReplicaTests
         var error = await Assert.ThrowsAsync<StoreException>(async () => await replica.ProposeAsync(many, Patience));
 
         Assert.Equal(StoreFailure.TooManyRequests, error.Failure);
+        Assert.InRange(replica.PendingBytes, 600, 1000);
         held.LetGo();
         await Task.WhenAll(first, other);
     }
