@@ -356,7 +356,7 @@ public sealed class LocalReplicaTests
         var error = await Assert.ThrowsAsync<StoreException>(async () => await replica.ProposeAsync(many, Patience));
 
         Assert.Equal(StoreFailure.TooManyRequests, error.Failure);
-        Assert.InRange(replica.PendingBytes, 600, 1000);
+        Assert.InRange(replica.PendingBytes, 5 * 100, 6 * 100);
         held.LetGo();
         await Task.WhenAll(first, other);
     }
