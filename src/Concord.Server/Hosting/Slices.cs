@@ -77,6 +77,7 @@ internal static class Slices
         app.Use(CallGate.WeighStream);
         app.Use(next => app.Services.GetRequiredService<KvFastPath>().Answer(next));
         var calls = app.Services.GetRequiredService<CallGate>();
+        app.Use(HeaderLists.Shorten);
         app.Use(calls.WeighHttp1);
         var refusals = new WebRefusals(app.Services.GetRequiredService<ServerTelemetry>().Meter);
         app.Use(new WebGate(app.Services.GetRequiredService<ServerOptions>(), calls, refusals).Guard);

@@ -10,7 +10,7 @@ namespace Concord.Server.Configs.Rest;
 /// <summary>The REST API: its routes, their description at /openapi/v1.json, and a page to try them at /docs.</summary>
 internal static class ConfigsRest
 {
-    private const string Prefix = "/v1";
+    public const string Prefix = "/v1";
     private const string DocumentName = "v1";
 
     public static IServiceCollection AddConfigsRest(this IServiceCollection services)
