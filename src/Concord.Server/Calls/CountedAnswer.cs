@@ -81,6 +81,16 @@ internal sealed class CountedAnswer(
             : _output.FlushAsync(cancellationToken);
     }
 
+    public override ValueTask<FlushResult> WriteAsync(
+        ReadOnlyMemory<byte> source,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var isFurtherLongPart = WrittenBytes > 0 && source.Length > LeanCall.SmallBytes;
+        var write = base.WriteAsync(source, cancellationToken);
+        return isFurtherLongPart && write.IsCompleted ? GiveWayAsync(write) : write;
+    }
+
     public override void CancelPendingFlush() => _output.CancelPendingFlush();
 
     public override void Complete(Exception? exception = null)
@@ -106,6 +116,17 @@ internal sealed class CountedAnswer(
     {
         WriteRest();
         return inner.CompleteAsync();
+    }
+
+    /// <summary>
+    /// A write does not wait for a client that is fast or has left. So a call could unpack and copy a whole file in one
+    /// turn, while its own cancellation waits in the thread pool.
+    /// </summary>
+    private static async ValueTask<FlushResult> GiveWayAsync(ValueTask<FlushResult> write)
+    {
+        var result = await write.ConfigureAwait(false);
+        await Task.Yield();
+        return result;
     }
 
     /// <summary>If an answer is counted twice, only the inner writer cuts it. That one must see it whole.</summary>

@@ -101,6 +101,28 @@ public sealed class CountedAnswerTests : IDisposable
         Assert.Equal(CallMemory.BytesPerCall + 400_000, _memory.Taken);
     }
 
+    [Theory]
+    [InlineData(100, 0)]
+    [InlineData(30_000, 2)]
+    public void A_copy_gives_its_thread_back_after_each_further_long_part(int bytes, int turns)
+    {
+        var (before, counting) = (SynchronizationContext.Current, new CountedTurns());
+        SynchronizationContext.SetSynchronizationContext(counting);
+        try
+        {
+            for (var i = 0; i < 3; i++)
+            {
+                _ = _answer.Stream.WriteAsync(new byte[bytes], TestContext.Current.CancellationToken).AsTask();
+            }
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(before);
+        }
+
+        Assert.Equal((turns, 3L * bytes), (counting.Count, _answer.WrittenBytes));
+    }
+
     private void Write(byte[] bytes, bool isOnePiece)
     {
         if (isOnePiece)
@@ -110,6 +132,17 @@ public sealed class CountedAnswerTests : IDisposable
         else
         {
             _answer.Write(bytes);
+        }
+    }
+
+    private sealed class CountedTurns : SynchronizationContext
+    {
+        public int Count { get; private set; }
+
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+            Count++;
+            d(state);
         }
     }
 
