@@ -84,7 +84,13 @@ internal static class ClientPort
         }
 
         connection.Features.Get<ConnectionSlot>()?.Spoke();
-        await (isHttp2.Value ? ServeHttp2Async(next, connection, gate) : next(connection));
+        await (isHttp2.Value ? ServeHttp2Async(next, connection, gate) : ServeHttp1Async(next, connection));
+    }
+
+    private static Task ServeHttp1Async(ConnectionDelegate next, ConnectionContext connection)
+    {
+        connection.Transport = new ShortReads(connection.Transport);
+        return next(connection);
     }
 
     private static async Task ServeHttp2Async(ConnectionDelegate next, ConnectionContext connection, CallGate gate)
