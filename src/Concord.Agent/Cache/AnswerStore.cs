@@ -91,6 +91,9 @@ internal sealed class AnswerStore
         _disk = new(WriteWaiting, log);
     }
 
+    /// <summary>Answers that wait for the disk are parsed in turns, because thousands of calls may ask.</summary>
+    internal FairPlaces Parsing { get; } = new(1);
+
     /// <summary>Earlier runs have left answers.</summary>
     public bool HadAnswers { get; }
 
@@ -207,12 +210,29 @@ internal sealed class AnswerStore
         where T : class, IMessage<T>
     {
         var (path, era) = (PathOf(kind, question), Era);
-        lock (_lock)
+        var found = Find(path);
+        if (found.Waiting is not null)
         {
-            if (_waiting.TryGetValue(path, out var waiting) || _hasForbiddenFiles || !_files.ContainsKey(path))
+            // A newer answer may replace this one meanwhile.
+            found = default;
+            await Parsing.EnterToWorkAsync(path, cancellation);
+            try
             {
-                return waiting is null ? null : parser.ParseFrom(waiting);
+                found = Find(path);
+                if (found.Waiting is not null)
+                {
+                    return parser.ParseFrom(found.Waiting);
+                }
             }
+            finally
+            {
+                Parsing.Leave();
+            }
+        }
+
+        if (!found.IsOnDisk)
+        {
+            return null;
         }
 
         await _reading.EnterAsync(path, cancellation);
@@ -245,6 +265,16 @@ internal sealed class AnswerStore
     /// <summary>The same for the start of the agent. It blocks its thread while the disk hangs.</summary>
     public T? Recall<T>(string kind, IMessage question, MessageParser<T> parser)
         where T : class, IMessage<T> => Read(PathOf(kind, question), parser);
+
+    private (byte[]? Waiting, bool IsOnDisk) Find(string path)
+    {
+        lock (_lock)
+        {
+            return _waiting.TryGetValue(path, out var waiting)
+                ? (waiting, false)
+                : (null, !_hasForbiddenFiles && _files.ContainsKey(path));
+        }
+    }
 
     /// <summary>A read cannot be cancelled, so it keeps its thread and its place when its caller leaves.</summary>
     private async Task<T?> ReadAsync<T>(string path, MessageParser<T> parser)

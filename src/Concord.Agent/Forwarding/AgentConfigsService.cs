@@ -184,13 +184,16 @@ internal sealed class AgentConfigsService(
         var token = upstream.Servers.Tokens?.Version ?? 0;
         var member = upstream.Servers.Ring.CurrentIndex;
         room.PassesMessages = true;
+        using var window = upstream.Requests.Open();
         using var call = _servers.Watch(new CallOptions(upstream.Headers, cancellationToken: stop));
         var table = new ConfigTable();
         var gate = new Lock();
         await Pump.RunAsync(requests, responses, call, AskedAsync, SeenAsync, stop);
 
-        async ValueTask AskedAsync(WatchConfigRequest request)
+        async ValueTask AskedAsync(WatchConfigRequest request, CancellationToken ending)
         {
+            var subscription = request.Subscribe?.Subscription ?? request.Unsubscribe?.Subscription;
+            await window.EnterAsync(request.CalculateSize(), request.Subscribe is not null, subscription, ending);
             var era = store.Era;
             var known = request.Subscribe is { KnownVersion.Length: > 0 }
                 ? await RecallAsync(request.Subscribe.View ?? new())
@@ -259,6 +262,8 @@ internal sealed class AgentConfigsService(
                     throw CallRoom.NoRoom();
                 }
             }
+
+            window.Answered(response.Subscription);
         }
 
         Task<EffectiveConfiguration?> RecallAsync(ViewId view) =>

@@ -29,6 +29,7 @@ internal sealed class AgentRegistryService(
             lifetime.ApplicationStopping
         );
         var token = upstream.Servers.Tokens?.Version ?? 0;
+        using var window = upstream.Requests.Open();
         using var call = _servers.Register(new CallOptions(upstream.Headers, cancellationToken: ending.Token));
         try
         {
@@ -36,10 +37,11 @@ internal sealed class AgentRegistryService(
                 requestStream,
                 responseStream,
                 call,
-                null,
+                (request, stop) => window.EnterAsync(request.CalculateSize(), getsAnswer: true, null, stop),
                 response =>
                 {
                     upstream.RequireToken(response.Refused, token);
+                    window.Answered(null);
                     return ValueTask.CompletedTask;
                 },
                 ending.Token

@@ -11,7 +11,7 @@ internal static class Pump
         IAsyncStreamReader<TRequest> requests,
         IServerStreamWriter<TResponse> responses,
         AsyncDuplexStreamingCall<TRequest, TResponse> server,
-        Func<TRequest, ValueTask>? asked,
+        Func<TRequest, CancellationToken, ValueTask> asked,
         Func<TResponse, ValueTask> seen,
         CancellationToken process
     )
@@ -36,13 +36,13 @@ internal static class Pump
     private static async Task UpAsync<TRequest>(
         IAsyncStreamReader<TRequest> requests,
         IClientStreamWriter<TRequest> server,
-        Func<TRequest, ValueTask>? asked,
+        Func<TRequest, CancellationToken, ValueTask> asked,
         CancellationToken stop
     )
     {
         while (await requests.MoveNext(stop))
         {
-            await (asked?.Invoke(requests.Current) ?? ValueTask.CompletedTask);
+            await asked(requests.Current, stop);
             await server.WriteAsync(requests.Current, stop);
         }
 

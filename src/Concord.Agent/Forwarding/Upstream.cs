@@ -30,6 +30,8 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     /// </summary>
     public TimeSpan ProbeTimeout => Volatile.Read(ref _isAway) == 0 ? ReadTimeout : client.Options.ConnectTimeout;
 
+    public RequestWindow Requests { get; } = new();
+
     /// <summary>Fails over between the servers and retries reads.</summary>
     public CallInvoker Invoker => client.Invoker;
 

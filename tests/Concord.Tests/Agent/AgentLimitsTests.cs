@@ -175,6 +175,33 @@ public sealed class AgentLimitsTests
     }
 
     [Fact]
+    public async Task A_request_without_room_at_the_servers_waits_for_the_answers_of_its_stream()
+    {
+        var window = new RequestWindow();
+        List<RequestWindow.Share> stalled = [];
+        while (stalled.Count < RequestWindow.BytesMax / RequestWindow.StreamBytesMax)
+        {
+            stalled.Add(window.Open());
+            Assert.True(Send(stalled[^1], 1 << 20).IsCompleted);
+            Assert.True(Send(stalled[^1], RequestWindow.StreamBytesMax - RequestWindow.PrefixBytes).IsCompleted);
+            Assert.False(Send(stalled[^1]).IsCompleted);
+        }
+
+        using var other = window.Open();
+        Assert.True(Send(other).IsCompleted);
+        var second = Send(other);
+        Assert.False(second.IsCompleted);
+        other.Answered(null);
+        await second;
+
+        stalled[0].Dispose();
+        Assert.True(Send(other).IsCompleted);
+
+        static Task Send(RequestWindow.Share stream, int bytes = 0) =>
+            stream.EnterAsync(bytes, getsAnswer: true, null, Stop).AsTask();
+    }
+
+    [Fact]
     public void A_view_counts_until_its_subscription_ends()
     {
         var table = new ConfigTable();

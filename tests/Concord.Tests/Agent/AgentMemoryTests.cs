@@ -109,6 +109,23 @@ public sealed class AgentMemoryTests : IDisposable
     }
 
     [Fact]
+    public async Task An_answer_that_waits_for_the_disk_is_parsed_in_a_turn()
+    {
+        var (store, view, stop) = (Store(), new ViewId(), TestContext.Current.CancellationToken);
+        store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 1 });
+        store.Finish();
+        Directory.CreateDirectory(Directory.GetFiles(Path.Combine(_folder.FullName, "answers")).Single() + ".new");
+        store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 2 });
+        await store.Parsing.EnterAsync("other", stop);
+
+        var recalling = store.RecallAsync("ConfigView", view, EffectiveConfiguration.Parser, stop);
+        store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 3 });
+        store.Parsing.Leave();
+
+        Assert.Equal(3, (await recalling)?.Release);
+    }
+
+    [Fact]
     public async Task A_hanging_write_stops_no_caller()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The test needs mkfifo.");

@@ -5,6 +5,7 @@ using Concord.Agent;
 using Concord.Agent.Forwarding;
 using Concord.Protocol.V1;
 using Concord.Tests.Auth;
+using Concord.Tests.Client;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -122,6 +123,27 @@ public sealed class AgentPortTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_subscription_is_answered_before_its_end_is_passed_on()
+    {
+        using var channel = GrpcChannel.ForAddress($"http://{_agent.Address}");
+        var configs = new ConfigsClient(channel);
+        var view = await PublishAsync(configs, keys: 1);
+        using var call = configs.Watch(cancellationToken: Stop);
+
+        for (var i = 0; i < 100; i++)
+        {
+            var subscribe = new WatchConfigRequest.Types.Subscribe { Subscription = i, View = view };
+            await call.RequestStream.WriteAsync(new() { Subscribe = subscribe }, Stop);
+            await call.RequestStream.WriteAsync(new() { Unsubscribe = new() { Subscription = i } }, Stop);
+        }
+
+        for (var i = 0; i < 100; i++)
+        {
+            Assert.Equal(i, (await NextAsync(call.ResponseStream)).Subscription);
+        }
+    }
+
+    [Fact]
     public void Watches_without_followers_count_their_filters()
     {
         var watches = _agent.Services.GetRequiredService<SharedWatches>();
@@ -133,6 +155,43 @@ public sealed class AgentPortTests : IAsyncLifetime
         }
 
         Assert.Equal(1, watches.Count);
+    }
+
+    private static async Task<WatchConfigResponse> NextAsync(IAsyncStreamReader<WatchConfigResponse> stream)
+    {
+        do
+        {
+            Assert.True(await stream.MoveNext(Stop).WaitAsync(Wait.Bound, Stop));
+        } while (stream.Current.Heartbeat is not null);
+        return stream.Current;
+    }
+
+    private static async Task<ViewId> PublishAsync(ConfigsClient configs, int keys)
+    {
+        var id = new ConfigurationId
+        {
+            Application = "orders",
+            Environment = "dev",
+            Name = "main",
+        };
+        var text = string.Concat(Enumerable.Range(0, keys).Select(static i => $"k{i}=v\n"));
+        await configs.PutDraftAsync(
+            new()
+            {
+                Id = id,
+                Author = "me",
+                Document = new() { Format = Format.Properties, Content = text },
+            },
+            cancellationToken: Stop
+        );
+        var target = new Target { Application = id.Application, Environment = id.Environment };
+        await configs.PublishAsync(new() { Targets = { target }, Author = "me" }, cancellationToken: Stop);
+        return new()
+        {
+            Application = id.Application,
+            Environment = id.Environment,
+            Names = { id.Name },
+        };
     }
 
     private static byte[] UnknownFields(int count) =>
