@@ -146,6 +146,9 @@ public sealed class NodeCore
     /// <summary>This replica has waited for its snapshot so long that its clients should use another member.</summary>
     public bool IsStalled => _wait.IsLong;
 
+    /// <inheritdoc cref="SnapshotWait.UsesReserve"/>
+    public (bool IsUsed, bool IsLow) LogReserve => (_wait.UsesReserve, _wait.IsReserveLow);
+
     /// <summary>How many operations were applied, for metrics.</summary>
     public AppliedOperations Applied => _state.Applied;
 
@@ -439,6 +442,7 @@ public sealed class NodeCore
             _rest = step.Apply;
         }
 
+        _wait.Update();
         AnswerSuperseded(effects);
         FollowRole(effects);
         _state.Publish(effects);
@@ -470,14 +474,11 @@ public sealed class NodeCore
         }
     }
 
-    /// <summary>
-    /// Ends a snapshot that has failed although the disk has room. The log stays limited until a snapshot succeeds. On
-    /// a full disk, call <see cref="EndSnapshot"/> instead, because the deletions that make room must not wait.
-    /// </summary>
-    public void FailSnapshot(SnapshotMetadata snapshot)
+    /// <summary>Ends a snapshot that has failed. The log stays limited until a snapshot succeeds.</summary>
+    public void FailSnapshot(SnapshotMetadata snapshot, bool lacksRoom = false)
     {
         EndSnapshot(snapshot, succeeded: false);
-        Snapshots.IsFailing = true;
+        _wait.SnapshotFailed(lacksRoom);
     }
 
     /// <summary>

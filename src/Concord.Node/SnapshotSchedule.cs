@@ -33,7 +33,7 @@ public sealed class SnapshotSchedule
     /// <summary>Their bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The last snapshot has failed, and no command can help the next one.</summary>
+    /// <summary>The last snapshot has failed.</summary>
     internal bool IsFailing { get; set; }
 
     /// <summary>

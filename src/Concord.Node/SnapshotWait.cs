@@ -25,8 +25,22 @@ internal sealed class SnapshotWait(
     private long _stateBytesAtFirstTry;
     private int _ticksAsLeader;
     private long _ticks;
+    private bool _failedForRoom;
 
-    public bool IsWaiting => state.WaitsForReaders || IsLogTooLong;
+    /// <summary>The bytes of the log when <see cref="UsesReserve"/> became true.</summary>
+    private long? _reserveStart;
+
+    /// <summary>
+    /// The log has reached its limit, and the disk has no room for a snapshot. Deletions can make that room, so the log
+    /// may grow by twice its limit before the replica waits.
+    /// </summary>
+    public bool UsesReserve => LacksRoom && _reserveStart is not null;
+
+    /// <summary>Half of the reserve is used.</summary>
+    public bool IsReserveLow => ReserveBytesUsed > options.UntrimmedBytesMax;
+
+    public bool IsWaiting =>
+        state.WaitsForReaders || (LacksRoom ? ReserveBytesUsed / 2 > options.UntrimmedBytesMax : IsLogTooLong);
 
     public bool IsLong => IsWaiting && _ticks >= handOverTicks;
 
@@ -43,6 +57,15 @@ internal sealed class SnapshotWait(
         (snapshots.IsRunning || snapshots.IsFailing)
         && snapshots.BytesSinceFirstTry - Math.Max(0, state.SizeBytes - _stateBytesAtFirstTry)
             > options.UntrimmedBytesMax;
+
+    private bool LacksRoom => snapshots.IsFailing && _failedForRoom;
+
+    private long ReserveBytesUsed => UsesReserve ? snapshots.Bytes - _reserveStart!.Value : 0;
+
+    public void SnapshotFailed(bool lacksRoom) => (snapshots.IsFailing, _failedForRoom) = (true, lacksRoom);
+
+    /// <summary>Call it after entries were applied.</summary>
+    public void Update() => _reserveStart = LacksRoom ? _reserveStart ?? (IsLogTooLong ? snapshots.Bytes : null) : null;
 
     public void SnapshotBegins() =>
         _stateBytesAtFirstTry = snapshots.IsFailing ? _stateBytesAtFirstTry : state.SizeBytes;

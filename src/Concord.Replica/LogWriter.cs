@@ -32,6 +32,8 @@ internal sealed class LogWriter
     private volatile bool _isDiskFull;
     private volatile bool _isDiskShort;
     private volatile bool _isSegmentNearlyFull;
+    private volatile bool _usesLogReserve;
+    private volatile bool _isLogReserveLow;
     private int _isPreparing;
 
     // Only the writer thread uses the fields below.
@@ -77,12 +79,13 @@ internal sealed class LogWriter
 
     /// <summary>
     /// True while there is no room for another segment of the log. The rest of the present segment is for operations
-    /// that make room: deletes, compactions and snapshots.
+    /// that make room: deletes, compactions and snapshots. Also true while the log in memory is too long, because
+    /// there is no room for a snapshot.
     /// </summary>
-    public bool IsDiskShort => _isDiskShort || _isDiskFull;
+    public bool IsDiskShort => _isDiskShort || _isDiskFull || _usesLogReserve;
 
     /// <summary>True while the disk is short, and at least half of the room that was left then is used.</summary>
-    public bool IsReserveLow => IsDiskShort && _isSegmentNearlyFull;
+    public bool IsReserveLow => ((_isDiskShort || _isDiskFull) && _isSegmentNearlyFull) || _isLogReserveLow;
 
     /// <summary>Writes that were taken and not appended yet. For the simulator.</summary>
     internal Queue<LogWrite> Taken => _writes;
@@ -131,6 +134,30 @@ internal sealed class LogWriter
         lock (_lock)
         {
             _received = snapshot;
+        }
+    }
+
+    /// <summary>Takes the node's reserve of the log. True if its use begins now. Only the turns call it.</summary>
+    public bool ReportLogReserve((bool IsUsed, bool IsLow) reserve)
+    {
+        var wasUsed = _usesLogReserve;
+        (_usesLogReserve, _isLogReserveLow) = reserve;
+        if (wasUsed && !IsDiskShort)
+        {
+            _events.DiskHasRoomAgain();
+        }
+
+        return reserve.IsUsed && !wasUsed;
+    }
+
+    /// <summary>Removes the older snapshot. <paramref name="done"/> runs on the writer's thread.</summary>
+    public void MakeRoom(Action done)
+    {
+        lock (_lock)
+        {
+            _jobs.Enqueue(() => TryMakeRoom());
+            _jobs.Enqueue(done);
+            Wake();
         }
     }
 

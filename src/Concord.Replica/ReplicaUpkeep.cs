@@ -52,6 +52,12 @@ internal sealed class ReplicaUpkeep(
     private int _turnsBeforeSnapshot;
     private bool _isSnapshotUnreadable;
     private bool _isSnapshotCancelled;
+    private bool _hasSnapshotFailed;
+
+    /// <summary>Only a failed snapshot delays one that is due, because nothing else would limit the log.</summary>
+    private bool IsPauseOver =>
+        time.GetTimestamp() >= _snapshotNotBefore
+        || (_hasSnapshotFailed ? node.SizeBytes < _snapshotFailedBytes / 2 : node.IsSnapshotDue);
 
     private bool IsReplayLong =>
         (_replayTime - ReplayTimeMax).TotalSeconds * StateBytesPerReplaySecond > node.SizeBytes;
@@ -72,6 +78,7 @@ internal sealed class ReplicaUpkeep(
     public void StateReplaced()
     {
         _isSnapshotCancelled = true;
+        _hasSnapshotFailed = false;
         _replayTime = _replayTimeAtBegin = TimeSpan.Zero;
         parts.Snapshots.Cancel();
     }
@@ -79,6 +86,12 @@ internal sealed class ReplicaUpkeep(
     /// <summary>Does the work of one turn. True if there is more to drop at once.</summary>
     public bool Run(bool isIdle, bool storeWantsSnapshot)
     {
+        if (parts.Writer.ReportLogReserve(node.LogReserve))
+        {
+            events.DiskShort("There is no room for a snapshot.");
+            parts.Writer.MakeRoom(() => shared.Inbox.Call(() => _snapshotNotBefore = 0));
+        }
+
         // On a full disk, a new snapshot makes room, because the log and the older snapshots that it replaces are
         // removed. A snapshot that did not fit may fit as soon as much data was deleted.
         var isDue =
@@ -90,7 +103,7 @@ internal sealed class ReplicaUpkeep(
                 || ((parts.Writer.IsDiskShort || fullDisks.IsSnapshotWanted || storeWantsSnapshot) && node.CanSnapshot)
             )
             && (node.IsLeading || node.Role == RaftRole.Follower || node.NeedsSnapshot)
-            && (time.GetTimestamp() >= _snapshotNotBefore || node.SizeBytes < _snapshotFailedBytes / 2);
+            && IsPauseOver;
 
         // Watchers that have not got a change yet may want the version before it.
         var isMore =
@@ -123,9 +136,9 @@ internal sealed class ReplicaUpkeep(
     private void EndSnapshot(SnapshotMetadata metadata, long bytes, SnapshotOutcome outcome)
     {
         var succeeded = outcome == SnapshotOutcome.Adopted;
-        if (outcome == SnapshotOutcome.Failed && !_isSnapshotCancelled && !parts.Writer.IsDiskShort)
+        if (!succeeded && !_isSnapshotCancelled)
         {
-            node.FailSnapshot(metadata);
+            node.FailSnapshot(metadata, lacksRoom: outcome == SnapshotOutcome.NoRoom || parts.Writer.IsDiskShort);
         }
         else
         {
@@ -138,7 +151,7 @@ internal sealed class ReplicaUpkeep(
             return;
         }
 
-        _snapshotFailedBytes = succeeded ? 0 : bytes;
+        (_hasSnapshotFailed, _snapshotFailedBytes) = (!succeeded, bytes);
         if (succeeded)
         {
             fullDisks.SnapshotMade(bytes);

@@ -221,13 +221,22 @@ public sealed class SnapshotWaitTests
     }
 
     [Fact]
-    public void A_snapshot_without_room_does_not_stop_the_commands_that_make_room()
+    public void A_snapshot_without_room_leaves_a_limited_reserve_for_the_commands_that_make_room()
     {
-        _group[1].EndSnapshot(_group[1].BeginSnapshot().Metadata, succeeded: false);
-        for (var i = 0; i < 20; i++)
+        var node = _group[1];
+        for (var i = 0; i < 15; i++)
         {
+            node.FailSnapshot(node.BeginSnapshot().Metadata, lacksRoom: true);
+            Assert.Equal((i >= 5, i >= 10), node.LogReserve);
             Assert.Equal(RequestOutcome.Done, Do(NodeDriver.Put("k", Value, lease: new(7))));
         }
+
+        Assert.Equal(RequestOutcome.Overloaded, Do(NodeDriver.Put("k", Value)));
+        Assert.True(node.NeedsSnapshot);
+
+        node.EndSnapshot(node.BeginSnapshot().Metadata, succeeded: true);
+        Assert.Equal(RequestOutcome.Done, Do(NodeDriver.Put("k", Value)));
+        Assert.False(node.LogReserve.IsUsed);
     }
 
     [Fact]
