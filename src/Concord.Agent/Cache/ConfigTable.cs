@@ -149,25 +149,26 @@ internal sealed class ConfigTable
         EffectiveConfiguration? before
     ) => before?.Version == delta.FromVersion ? Apply(before, delta) : null;
 
+    /// <summary>Each stream does this for each release, so sorting all keys would take too long.</summary>
     private static EffectiveConfiguration Apply(EffectiveConfiguration before, WatchConfigResponse.Types.Delta delta)
     {
-        var settings = new SortedDictionary<string, Setting>(
-            before.Settings.ToDictionary(static one => one.Key),
-            StringComparer.Ordinal
-        );
-        foreach (var key in delta.Removed)
+        var changed = new Queue<Setting>(delta.Set.OrderBy(static one => one.Key, StringComparer.Ordinal));
+        HashSet<string> outdated = [.. delta.Removed, .. delta.Set.Select(static one => one.Key)];
+        var settings = new List<Setting>(before.Settings.Count + changed.Count);
+        foreach (var kept in before.Settings.Where(one => !outdated.Contains(one.Key)))
         {
-            settings.Remove(key);
+            while (changed.TryPeek(out var next) && string.CompareOrdinal(next.Key, kept.Key) < 0)
+            {
+                settings.Add(changed.Dequeue());
+            }
+
+            settings.Add(kept);
         }
 
-        foreach (var one in delta.Set)
-        {
-            settings[one.Key] = one;
-        }
-
+        settings.AddRange(changed);
         return new()
         {
-            Settings = { settings.Values },
+            Settings = { settings },
             Release = delta.Release,
             Revision = delta.Revision,
             Version = delta.Version,

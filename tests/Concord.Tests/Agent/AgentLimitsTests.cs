@@ -47,6 +47,30 @@ public sealed class AgentLimitsTests
     }
 
     [Fact]
+    public void A_difference_adds_replaces_and_removes_settings_in_the_order_of_their_keys()
+    {
+        var table = new ConfigTable();
+        table.Asked(new() { Subscribe = new() });
+        table.Answered(new() { Full = new() { Settings = { Of("bdfh", "1") } } }, static _ => null);
+
+        var changed = table.Answered(
+            new()
+            {
+                Delta = new() { Set = { Of("zdca", "2") }, Removed = { "f" } },
+            },
+            static _ => null
+        );
+
+        Assert.Equal(
+            "a2b1c2d2h1z2",
+            string.Concat(changed!.Value.Content.Settings.Select(static one => one.Key + one.Value))
+        );
+
+        static IEnumerable<Setting> Of(string keys, string value) =>
+            keys.Select(key => new Setting { Key = $"{key}", Value = value });
+    }
+
+    [Fact]
     public async Task Connections_take_turns_for_long_answers()
     {
         using var answers = new LongAnswers(0, new FakeTimeProvider());
