@@ -58,13 +58,14 @@ internal sealed class WebGate(ServerOptions options, CallGate calls, WebRefusals
                 return next(http);
             }
 
-            if (!isGrpc && http.Features.Get<ITlsHandshakeFeature>() is null && !_hosts.IsKnown(request.Host.Host))
+            var host = HostOf(request);
+            if (host is null || (!isGrpc && http.Features.Get<ITlsHandshakeFeature>() is null && !_hosts.IsKnown(host)))
             {
                 return RefuseAsync(
                     http,
                     StatusCodes.Status421MisdirectedRequest,
                     WebRefusals.UnknownHost,
-                    $"This server does not accept the host name '{request.Host.Host}'.",
+                    $"This server does not accept the host name '{host ?? request.Headers.Host.ToString()}'.",
                     "Use an IP address, start the server with this name in "
                         + "--advertise-client-urls or --host-whitelist, or use https."
                 );
@@ -172,11 +173,34 @@ internal sealed class WebGate(ServerOptions options, CallGate calls, WebRefusals
         contentType is not null
         && Array.Exists(FormTypes, type => contentType.StartsWith(type, StringComparison.OrdinalIgnoreCase));
 
-    private static bool IsAt(Uri page, string? host) =>
-        host is { Length: > 0 }
-        && Uri.TryCreate($"{page.Scheme}://{host}", UriKind.Absolute, out var own)
-        && own.IdnHost == page.IdnHost
-        && own.Port == page.Port;
+    /// <summary>Null if the name begins like an international one and cannot be decoded.</summary>
+    private static string? HostOf(HttpRequest request)
+    {
+        try
+        {
+            return request.Host.Host;
+        }
+        catch (ArgumentException)
+        {
+            return null;
+        }
+    }
+
+    private static bool IsAt(Uri page, string? host)
+    {
+        try
+        {
+            return host is { Length: > 0 }
+                && Uri.TryCreate($"{page.Scheme}://{host}", UriKind.Absolute, out var own)
+                && own.IdnHost == page.IdnHost
+                && own.Port == page.Port;
+        }
+        catch (UriFormatException)
+        {
+            // A name that has no ASCII form belongs to no server.
+            return false;
+        }
+    }
 
     /// <summary>The origin as browsers write it: without the default port of the scheme.</summary>
     private static string Origin(Uri url) => url.GetLeftPart(UriPartial.Authority);

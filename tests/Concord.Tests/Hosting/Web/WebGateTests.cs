@@ -129,6 +129,21 @@ public sealed class WebGateTests
         Assert.Equal(isKnown ? HttpStatusCode.OK : HttpStatusCode.MisdirectedRequest, write.StatusCode);
     }
 
+    [Theory]
+    [InlineData("Host: xn--", "a", "421")]
+    [InlineData("Host: localhost\r\nOrigin: http://", "é.", "403")]
+    public async Task An_invalid_international_name_is_refused(string headers, string label, string status)
+    {
+        await using var server = await StartAsync(static o => o);
+        using var client = new System.Net.Sockets.TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, server.ClientUrls[0].Port, _cancellation);
+        var request = $"GET /v1/apps HTTP/1.1\r\n{headers}{string.Concat(Enumerable.Repeat(label, 300))}\r\n\r\n";
+        await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes(request), _cancellation);
+
+        using var answer = new StreamReader(client.GetStream());
+        Assert.Equal(status, (await answer.ReadLineAsync(_cancellation))!.Split(' ')[1]);
+    }
+
     [Fact]
     public async Task A_list_of_hosts_is_the_whole_list_and_a_star_is_every_host()
     {
