@@ -291,7 +291,10 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     public ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(command);
-        if (_engine.IsDiskShort && CommandGrowth.Grows(command))
+
+        // Deletions need a majority too, so writes through this member must not use up the rest of the others' logs.
+        var isShort = _engine.IsDiskShort || (_engine.Conditions.Count > 0 && !MajorityHasRoom());
+        if (isShort && CommandGrowth.Grows(command))
         {
             return ValueTask.FromException<CommandResult>(StoreFailures.DiskFull());
         }

@@ -150,13 +150,18 @@ internal sealed class LogWriter
         return reserve.IsUsed && !wasUsed;
     }
 
-    /// <summary>Removes the older snapshot. <paramref name="done"/> runs on the writer's thread.</summary>
-    public void MakeRoom(Action done)
+    /// <summary>Removes the older snapshot. If there was one, the writer's thread calls back.</summary>
+    public void MakeRoom(Action made)
     {
         lock (_lock)
         {
-            _jobs.Enqueue(() => TryMakeRoom());
-            _jobs.Enqueue(done);
+            _jobs.Enqueue(() =>
+            {
+                if (TryMakeRoom())
+                {
+                    made();
+                }
+            });
             Wake();
         }
     }

@@ -52,12 +52,14 @@ internal sealed class ReplicaUpkeep(
     private int _turnsBeforeSnapshot;
     private bool _isSnapshotUnreadable;
     private bool _isSnapshotCancelled;
-    private bool _hasSnapshotFailed;
+    private SnapshotOutcome _lastOutcome = SnapshotOutcome.Adopted;
+
+    private bool HasSnapshotFailed => _lastOutcome != SnapshotOutcome.Adopted;
 
     /// <summary>Only a failed snapshot delays one that is due, because nothing else would limit the log.</summary>
     private bool IsPauseOver =>
         time.GetTimestamp() >= _snapshotNotBefore
-        || (_hasSnapshotFailed ? node.SizeBytes < _snapshotFailedBytes / 2 : node.IsSnapshotDue);
+        || (HasSnapshotFailed ? node.SizeBytes < _snapshotFailedBytes / 2 : node.IsSnapshotDue);
 
     private bool IsReplayLong =>
         (_replayTime - ReplayTimeMax).TotalSeconds * StateBytesPerReplaySecond > node.SizeBytes;
@@ -78,7 +80,7 @@ internal sealed class ReplicaUpkeep(
     public void StateReplaced()
     {
         _isSnapshotCancelled = true;
-        _hasSnapshotFailed = false;
+        _lastOutcome = SnapshotOutcome.Adopted;
         _replayTime = _replayTimeAtBegin = TimeSpan.Zero;
         parts.Snapshots.Cancel();
     }
@@ -89,7 +91,7 @@ internal sealed class ReplicaUpkeep(
         if (parts.Writer.ReportLogReserve(node.LogReserve))
         {
             events.DiskShort("There is no room for a snapshot.");
-            parts.Writer.MakeRoom(() => shared.Inbox.Call(() => _snapshotNotBefore = 0));
+            _snapshotNotBefore = 0;
         }
 
         // On a full disk, a new snapshot makes room, because the log and the older snapshots that it replaces are
@@ -98,7 +100,7 @@ internal sealed class ReplicaUpkeep(
             (
                 node.IsSnapshotDue
                 || node.NeedsSnapshot
-                || (IsReplayLong && node.CanSnapshot)
+                || ((IsReplayLong || HasSnapshotFailed) && node.CanSnapshot)
                 || (_isSnapshotUnreadable && node.CanSnapshotAgain)
                 || ((parts.Writer.IsDiskShort || fullDisks.IsSnapshotWanted || storeWantsSnapshot) && node.CanSnapshot)
             )
@@ -151,7 +153,13 @@ internal sealed class ReplicaUpkeep(
             return;
         }
 
-        (_hasSnapshotFailed, _snapshotFailedBytes) = (!succeeded, bytes);
+        if (outcome == SnapshotOutcome.NoRoom && _lastOutcome != outcome)
+        {
+            // A disk with room for two snapshots need not refuse any write.
+            parts.Writer.MakeRoom(() => shared.Inbox.Call(() => _snapshotNotBefore = 0));
+        }
+
+        (_lastOutcome, _snapshotFailedBytes) = (outcome, bytes);
         if (succeeded)
         {
             fullDisks.SnapshotMade(bytes);

@@ -149,7 +149,16 @@ public sealed class ReplicaStorage : IDisposable
             return 0;
         }
 
-        Snapshots.Verify(Log.Snapshot);
+        try
+        {
+            Snapshots.Verify(Log.Snapshot);
+        }
+        catch (DiskException error)
+        {
+            // Unlike a failed flush, this need not end the member.
+            throw new StorageDamagedException(SnapshotName.Path(Log.Snapshot), 0, error.Message);
+        }
+
         Log.Flush();
         return RemoveOld(kept: 1);
     }

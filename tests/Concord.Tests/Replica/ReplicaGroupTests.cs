@@ -511,6 +511,27 @@ public sealed class ReplicaGroupTests
     }
 
     [Fact]
+    public async Task A_member_with_room_keeps_the_logs_of_a_full_majority_for_deletions()
+    {
+        await using var group = await ReplicaGroup.StartAsync(3);
+        group.DiskOf(1).Change(d => d.CapacityBytes = d.UsedBytes);
+        group.DiskOf(2).Change(d => d.CapacityBytes = d.UsedBytes);
+        var patience = Patience;
+        while (!group[1].IsDiskFull || !group[2].IsDiskFull)
+        {
+            await group[0].ProposeAnywayAsync(Put("filler", new string('x', 100)), patience);
+        }
+
+        await ReplicaGroup.UntilAsync(() => group[0].Conditions.Count == 2);
+        var error = await Assert.ThrowsAsync<StoreException>(() =>
+            group[0].ProposeAsync(Put("a", "1"), patience).AsTask()
+        );
+
+        Assert.Equal(StoreFailure.DiskFull, error.Failure);
+        Assert.True((await group[0].ProposeAsync(new WriteCommand(new DeleteOperation(KeyRange.All)), patience)).IsOk);
+    }
+
+    [Fact]
     public async Task A_member_is_stalled_while_its_disk_hangs()
     {
         await using var group = await ReplicaGroup.StartAsync(3);

@@ -10,11 +10,53 @@ namespace Concord.Tests.Replica;
 /// <summary>Tests a disk that has room for the log, but not for a snapshot.</summary>
 public sealed class SnapshotRoomTests
 {
+    private readonly SharedDisk _disk = new(new SimulatedDisk(1));
+    private readonly CancellationToken _patience = ReplicaGroup.Patience;
+
     [Fact]
     public async Task A_long_log_counts_as_a_full_disk_and_snapshots_do_not_pause_after_deleting_made_room()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        var (disk, token) = (new SharedDisk(new SimulatedDisk(1)), patience.Token);
+        await using var replica = await StartAsync();
+        var begun = 0;
+        _disk.Creating = _ => Interlocked.Increment(ref begun);
+        LeaveNoRoom();
+        await PutAsync(replica);
+        await ReplicaGroup.UntilAsync(() => Volatile.Read(ref begun) > 0);
+
+        await GrowLogAsync(replica);
+        await ReplicaGroup.UntilAsync(() => replica.IsDiskFull);
+        var error = await Assert.ThrowsAsync<StoreException>(() => PutAsync(replica));
+        Assert.Equal(StoreFailure.DiskFull, error.Failure);
+
+        await replica.ProposeAsync(new WriteCommand(new DeleteOperation(KeyRange.All)), _patience);
+        await replica.ProposeAsync(new CompactCommand(replica.View.Revision), _patience);
+        await ReplicaGroup.UntilAsync(() => !replica.IsDiskFull);
+
+        await GrowLogAsync(replica);
+        await UntilSnapshotAsync(replica);
+    }
+
+    [Fact]
+    public async Task A_disk_with_room_for_only_two_snapshots_refuses_no_write()
+    {
+        await using var replica = await StartAsync();
+        await PutAsync(replica);
+        await UntilSnapshotAsync(replica);
+        await GrowLogAsync(replica, 21_000);
+        await UntilSnapshotAsync(replica);
+        LeaveNoRoom();
+
+        for (var i = 0; i < 5; i++)
+        {
+            await GrowLogAsync(replica, 21_000);
+            await UntilSnapshotAsync(replica);
+            Assert.False(replica.IsDiskFull);
+        }
+    }
+
+    /// <summary>The clock stands still, so the pause after a failed snapshot never ends by itself.</summary>
+    private Task<LocalReplica> StartAsync()
+    {
         var options = new ReplicaOptions
         {
             Identity = new(1, 2, "test"),
@@ -24,45 +66,20 @@ public sealed class SnapshotRoomTests
             PendingBytesMax = 10_000,
             SnapshotLogBytes = 20_000,
         };
-        await using var replica = await LocalReplica.StartAsync(
-            options,
-            disk,
-            NullLogger<LocalReplica>.Instance,
-            token
-        );
-        var begun = 0;
-        disk.Creating = _ => Interlocked.Increment(ref begun);
-        disk.Change(d => d.CapacityBytes = d.UsedBytes + (8 << 10));
-        await PutAsync(default);
-        await UntilAsync(() => Volatile.Read(ref begun) > 0);
-
-        // The lease does not exist, so only the log grows.
-        await PutAsync(new(7));
-        await UntilAsync(() => replica.IsDiskFull);
-        var error = await Assert.ThrowsAsync<StoreException>(() => PutAsync(default));
-        Assert.Equal(StoreFailure.DiskFull, error.Failure);
-
-        await replica.ProposeAsync(new WriteCommand(new DeleteOperation(KeyRange.All)), token);
-        await replica.ProposeAsync(new CompactCommand(replica.View.Revision), token);
-        await UntilAsync(() => !replica.IsDiskFull);
-
-        var before = Volatile.Read(ref begun);
-        await PutAsync(new(7));
-        await UntilAsync(() => Volatile.Read(ref begun) > before);
-
-        async Task PutAsync(LeaseId lease) =>
-            await replica.ProposeAsync(
-                new WriteCommand(new PutOperation("k"u8.ToArray(), new byte[60_000]) { Lease = lease }),
-                token
-            );
-
-        async Task UntilAsync(Func<bool> condition)
-        {
-            while (!condition())
-            {
-                token.ThrowIfCancellationRequested();
-                await Task.Yield();
-            }
-        }
+        return LocalReplica.StartAsync(options, _disk, NullLogger<LocalReplica>.Instance, _patience);
     }
+
+    private void LeaveNoRoom() => _disk.Change(static disk => disk.CapacityBytes = disk.UsedBytes + (8 << 10));
+
+    private Task UntilSnapshotAsync(LocalReplica replica) =>
+        ReplicaGroup.UntilAsync(() => _disk.Exists($"snapshots/{replica.Status.AppliedIndex:x16}-{1:x16}.snapshot"));
+
+    /// <summary>The lease does not exist, so the state stays as it is.</summary>
+    private Task GrowLogAsync(LocalReplica replica, int bytes = 60_000) => PutAsync(replica, bytes, new(7));
+
+    private async Task PutAsync(LocalReplica replica, int bytes = 60_000, LeaseId lease = default) =>
+        await replica.ProposeAsync(
+            new WriteCommand(new PutOperation("k"u8.ToArray(), new byte[bytes]) { Lease = lease }),
+            _patience
+        );
 }

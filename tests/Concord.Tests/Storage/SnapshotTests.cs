@@ -256,6 +256,17 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    public void The_fallback_stays_if_the_newest_snapshot_is_missing()
+    {
+        SimulatedDisk disk = TwoSnapshots();
+        using ReplicaStorage storage = Sample.Open(disk);
+        disk.Delete("snapshots/" + disk.List("snapshots")[^1]);
+
+        Assert.Throws<StorageDamagedException>(() => storage.RemoveFallback());
+        Assert.Equal([Sample.At(20)], storage.Snapshots.List());
+    }
+
+    [Fact]
     public void A_fallback_is_remembered_and_the_next_snapshot_is_taken_from_there()
     {
         SimulatedDisk disk = TwoSnapshots();
