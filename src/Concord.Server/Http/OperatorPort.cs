@@ -49,6 +49,7 @@ internal sealed class OperatorPort
             connection =>
             {
                 connection.Features.Set(Served);
+                connection.Transport = new ShortReads(connection.Transport);
                 return next(connection);
             }
         );
