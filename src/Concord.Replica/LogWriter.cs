@@ -137,7 +137,7 @@ internal sealed class LogWriter
         }
     }
 
-    /// <summary>Takes the node's reserve of the log. True if its use begins now. Only the turns call it.</summary>
+    /// <summary>Returns true if the log has just begun to use its reserve. Only the turns call it.</summary>
     public bool ReportLogReserve((bool IsUsed, bool IsLow) reserve)
     {
         var wasUsed = _usesLogReserve;

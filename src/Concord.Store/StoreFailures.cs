@@ -28,7 +28,7 @@ internal static class StoreFailures
     public static StoreException DiskFull() =>
         new(
             StoreFailure.DiskFull,
-            "The disk of the server is full, and the write was not accepted. "
+            "The disk of a server is full, and the write was not accepted. "
                 + "Free some space. Writes are then accepted again without a restart."
         );
 

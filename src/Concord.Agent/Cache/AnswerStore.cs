@@ -213,7 +213,7 @@ internal sealed class AnswerStore
         var found = Find(path);
         if (found.Waiting is not null)
         {
-            // A newer answer may replace this one meanwhile.
+            // A newer answer may replace this one during the wait, so the call must not keep its bytes.
             found = default;
             await Parsing.EnterToWorkAsync(path, cancellation);
             try
