@@ -17,6 +17,7 @@ internal sealed class DiskWriter(Action write, AgentLog log)
 
     private readonly object _lock = new();
     private bool _hasThread;
+    private bool _isFinished;
     private long _wanted;
     private long _written;
 
@@ -29,6 +30,11 @@ internal sealed class DiskWriter(Action write, AgentLog log)
     {
         lock (_lock)
         {
+            if (_isFinished)
+            {
+                return;
+            }
+
             if (!_hasThread)
             {
                 new Thread(Run) { IsBackground = true, Name = "Disk writer" }.UnsafeStart();
@@ -44,10 +50,23 @@ internal sealed class DiskWriter(Action write, AgentLog log)
     }
 
     /// <summary>Waits a limited time until all changes so far are written.</summary>
+    public void Flush()
+    {
+        lock (_lock)
+        {
+            WaitFor(_wanted, FinishMax);
+        }
+    }
+
+    /// <summary>
+    /// Flushes, and starts no further write. A cancelled watch may still bring an answer, but the folder may belong to
+    /// the next agent by then.
+    /// </summary>
     public void Finish()
     {
         lock (_lock)
         {
+            _isFinished = true;
             WaitFor(_wanted, FinishMax);
         }
     }

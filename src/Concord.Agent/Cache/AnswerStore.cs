@@ -190,6 +190,9 @@ internal sealed class AnswerStore
         _disk.Write();
     }
 
+    /// <inheritdoc cref="DiskWriter.Flush"/>
+    public void Flush() => _disk.Flush();
+
     /// <inheritdoc cref="DiskWriter.Finish"/>
     public void Finish()
     {

@@ -16,7 +16,7 @@ namespace Concord.Tests.Agent;
 /// <summary>How the permissions of the agent's user affect the processes of its host.</summary>
 public sealed class AgentAccessTests : IAsyncLifetime
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("concord-agent-");
+    private readonly AgentFolder _folder = new();
     private AuthServer _server = null!;
     private ConcordClient _root = null!;
 
@@ -33,7 +33,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
     {
         await _root.DisposeAsync();
         await _server.DisposeAsync();
-        _folder.Delete(recursive: true);
+        _folder.Dispose();
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
         }
 
         await using var client = _server.Client("alice", "alice");
-        var store = new AnswerStore(Options("alice"), new(NullLogger.Instance));
+        var store = _folder.OpenStore(Options("alice"));
         using var rights = new RightsWatch(client, store, TimeProvider.System);
         await rights.LookAsync(Patience);
         store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
@@ -130,7 +130,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
     public async Task A_right_that_was_taken_away_while_the_agent_did_not_run_is_noticed_at_its_start(bool wasRefused)
     {
         await using var client = _server.Client("alice", "alice");
-        var store = new AnswerStore(Options("alice"), new(NullLogger.Instance));
+        var store = _folder.OpenStore(Options("alice"));
         using var earlier = new RightsWatch(client, store, TimeProvider.System);
         await earlier.LookAsync(Patience);
         if (wasRefused)
@@ -267,7 +267,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
             Credentials = client.Options.Credentials,
         };
         var log = new AgentLog(NullLogger.Instance);
-        var store = new AnswerStore(options, log);
+        var store = _folder.OpenStore(options);
         return new(new Upstream(client, options, store, log), store, TimeProvider.System);
     }
 }

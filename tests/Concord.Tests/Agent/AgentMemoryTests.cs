@@ -113,7 +113,7 @@ public sealed class AgentMemoryTests : IDisposable
     {
         var (store, view, stop) = (Store(), new ViewId(), TestContext.Current.CancellationToken);
         store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 1 });
-        store.Finish();
+        store.Flush();
         Directory.CreateDirectory(Directory.GetFiles(Path.Combine(_folder.FullName, "answers")).Single() + ".new");
         store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 2 });
         await store.Parsing.EnterAsync("other", stop);
@@ -123,6 +123,19 @@ public sealed class AgentMemoryTests : IDisposable
         store.Parsing.Leave();
 
         Assert.Equal(3, (await recalling)?.Release);
+    }
+
+    [Fact]
+    public void A_finished_store_does_not_write_a_late_answer()
+    {
+        var (store, view) = (Store(), new ViewId());
+        store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 1 }, mayWait: false);
+        store.Finish();
+
+        store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 2 });
+        store.Flush();
+
+        Assert.Equal(1, Store().Recall("ConfigView", view, EffectiveConfiguration.Parser)?.Release);
     }
 
     [Fact]
@@ -159,7 +172,7 @@ public sealed class AgentMemoryTests : IDisposable
         var (store, view, parser) = (Store(), new ViewId(), EffectiveConfiguration.Parser);
         var stop = TestContext.Current.CancellationToken;
         store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 1 });
-        store.Finish();
+        store.Flush();
 
         // Opening a pipe hangs until it has a writer.
         var file = Directory.GetFiles(Path.Combine(_folder.FullName, "answers")).Single();

@@ -1,5 +1,4 @@
 using Concord.Agent;
-using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
 using Concord.Client;
 using Concord.Client.Connection;
@@ -15,9 +14,9 @@ namespace Concord.Tests.Agent;
 /// <summary>Processes that start behind an agent while no server can be reached.</summary>
 public sealed class AgentOutageTests : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("concord-agent-");
+    private readonly AgentFolder _folder = new();
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     /// <summary>Otherwise a process without an answer would wait until a server is back.</summary>
     [Fact]
@@ -25,16 +24,18 @@ public sealed class AgentOutageTests : IDisposable
     {
         using var patience = new CancellationTokenSource(Wait.Bound);
         var options = Options(TestClients.Dead());
-        new AnswerStore(options, new AgentLog(NullLogger.Instance)).Remember(
-            "ConfigView",
-            new ViewId { Application = "orders", Environment = "prod" },
-            new EffectiveConfiguration
-            {
-                Version = "v1",
-                Release = 7,
-                Revision = 9,
-            }
-        );
+        _folder
+            .OpenStore(options)
+            .Remember(
+                "ConfigView",
+                new ViewId { Application = "orders", Environment = "prod" },
+                new EffectiveConfiguration
+                {
+                    Version = "v1",
+                    Release = 7,
+                    Revision = 9,
+                }
+            );
         await using var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, patience.Token);
         await using var process = new ConcordClient($"http://{agent.Address}");
 
@@ -68,11 +69,13 @@ public sealed class AgentOutageTests : IDisposable
         await using var process = new ConcordClient($"http://{agent.Address}");
         await process.Subscribe(TestClients.Orders, new() { Known = known }).WaitForServerAsync(patience.Token);
 
-        var remembered = new AnswerStore(options, new AgentLog(NullLogger.Instance)).Recall(
-            "ConfigView",
-            new ViewId { Application = "orders", Environment = "dev" },
-            EffectiveConfiguration.Parser
-        );
+        var remembered = _folder
+            .OpenStore(options)
+            .Recall(
+                "ConfigView",
+                new ViewId { Application = "orders", Environment = "dev" },
+                EffectiveConfiguration.Parser
+            );
         Assert.Equal(known.Version, remembered?.Version);
 
         // The client tells the servers that it has settings, because they may have been removed.
@@ -86,7 +89,7 @@ public sealed class AgentOutageTests : IDisposable
         var options = Options(TestClients.Dead());
         var filter = new InstanceFilter { Service = "shop" };
         var saved = new ListServiceInstancesResponse { Revision = 9, View = 1 };
-        new AnswerStore(options, new AgentLog(NullLogger.Instance)).Remember("Watch", filter, saved);
+        _folder.OpenStore(options).Remember("Watch", filter, saved);
         await using var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, patience.Token);
         await using var process = new ConcordClient($"http://{agent.Address}");
 
@@ -118,7 +121,7 @@ public sealed class AgentOutageTests : IDisposable
         var (options, log) = (Options(new(behind.Endpoint)), new AgentLog(NullLogger.Instance));
         var filter = new InstanceFilter { Service = "shop" };
         var saved = new ListServiceInstancesResponse { Revision = 50, View = 1 };
-        var store = new AnswerStore(options, log);
+        var store = _folder.OpenStore(options);
         store.Remember("Watch", filter, saved);
         await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
         using var watches = new SharedWatches(new(client, options, store, log), store, TimeProvider.System);
@@ -141,7 +144,7 @@ public sealed class AgentOutageTests : IDisposable
             View = 1,
             Instances = { Enumerable.Range(0, instances).Select(static i => new ServiceInstance { Id = $"i{i}" }) },
         };
-        var store = new AnswerStore(options, log);
+        var store = _folder.OpenStore(options);
         var filters = Enumerable
             .Range(0, staying + 3)
             .Select(static i => new InstanceFilter { Zone = $"z{i}" })
@@ -168,7 +171,7 @@ public sealed class AgentOutageTests : IDisposable
     public async Task A_slow_process_gets_the_whole_view_instead_of_many_large_changes(int changed, bool isWhole)
     {
         var (options, log) = (Options(TestClients.Dead()), new AgentLog(NullLogger.Instance));
-        var store = new AnswerStore(options, log);
+        var store = _folder.OpenStore(options);
         await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
         using var watches = new SharedWatches(new(client, options, store, log), store, TimeProvider.System);
         using var reader = new SharedWatches.Reader(watches, new(new()) { HasView = true }, 0, 0);

@@ -6,17 +6,16 @@ using Concord.Client.Users;
 using Concord.Protocol.V1;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Agent;
 
 public sealed class RightsWatchTests : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("concord-agent-");
+    private readonly AgentFolder _folder = new();
 
     private static CancellationToken Patience => new CancellationTokenSource(Wait.Bound).Token;
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task A_lost_right_does_not_end_an_agent_whose_answers_were_deleted_by_hand()
@@ -33,7 +32,7 @@ public sealed class RightsWatchTests : IDisposable
             GossipListen = new(IPAddress.Loopback, 0),
             DataDir = _folder.FullName,
         };
-        var store = new AnswerStore(options, new(NullLogger.Instance));
+        var store = _folder.OpenStore(options);
         using var rights = new RightsWatch(alice, store, TimeProvider.System);
         await rights.LookAsync(Patience);
         Directory.Delete(Path.Combine(_folder.FullName, "answers"), recursive: true);

@@ -18,7 +18,7 @@ namespace Concord.Tests.Agent;
 /// <summary>The limits of watches and reads. The tests write the stream of the server themselves.</summary>
 public sealed class SharedWatchesTests : IAsyncDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("concord-agent-");
+    private readonly AgentFolder _folder = new();
     private readonly CancellationTokenSource _patience = new(Wait.Bound);
     private readonly Pipe _stream = new(new(pauseWriterThreshold: 0));
     private readonly TaskCompletionSource<CallRoom.Call?> _caller = new(
@@ -49,7 +49,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
                 WrapHandler = _ => _answers.Wrap(new Server(this)),
             }
         );
-        _store = new(options, log);
+        _store = _folder.OpenStore(options);
         _upstream = new(_client, options with { CallBytesMax = 0 }, _store, log);
         _watches = new(_upstream, _store, new FakeTimeProvider()) { LastIdleBytesMax = 20 << 20 };
     }
@@ -62,8 +62,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         await _client.DisposeAsync();
         _answers.Dispose();
         _patience.Dispose();
-        _store.Finish();
-        _folder.Delete(recursive: true);
+        _folder.Dispose();
     }
 
     [Fact]

@@ -1,0 +1,25 @@
+using Concord.Agent;
+using Concord.Agent.Cache;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Concord.Tests.Agent;
+
+/// <summary>A data folder. Stores write on their own threads, so they must finish before it is deleted.</summary>
+internal sealed class AgentFolder : IDisposable
+{
+    private readonly List<AnswerStore> _stores = [];
+
+    public string FullName { get; } = Directory.CreateTempSubdirectory("concord-agent-").FullName;
+
+    public AnswerStore OpenStore(AgentOptions options)
+    {
+        _stores.Add(new(options, new(NullLogger.Instance)));
+        return _stores[^1];
+    }
+
+    public void Dispose()
+    {
+        _stores.ForEach(static store => store.Finish());
+        Directory.Delete(FullName, recursive: true);
+    }
+}
