@@ -74,6 +74,8 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
         }
         finally
         {
+            // Checks that fail at once would always find a free place, so thousands would run before any call.
+            await Task.Yield();
             _places.Leave();
         }
     }

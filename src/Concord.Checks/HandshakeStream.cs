@@ -5,6 +5,7 @@ namespace Concord.Checks;
 /// <summary>
 /// The stream below the TLS of a check. The TLS library keeps up to forty times the size of the target's certificates,
 /// outside of the heap. So a long handshake goes on only when its check has a place for that.
+/// The stream also limits what a check reads, with or without TLS.
 /// </summary>
 /// <param name="turns">The TLS library has one of these places while it works on what it has read.</param>
 internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairPlaces turns, string host)
@@ -12,6 +13,15 @@ internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairP
 {
     /// <summary>A handshake with a usual chain of certificates has less than half of this.</summary>
     private const int ShortBytes = 16 << 10;
+
+    /// <summary>
+    /// More than the longest certificates, headers and body of a check together. The HTTP library has no limit for
+    /// frames that it ignores.
+    /// </summary>
+    private const int ReadBytesMax = 256 << 10;
+
+    /// <summary>After the handshake, the libraries work on at most this much before other work can run.</summary>
+    private const int PartBytes = 4 << 10;
 
 #pragma warning disable CA2213 // It has no timer, and a read may use it after the disposal.
     private readonly CancellationTokenSource _closed = new();
@@ -29,6 +39,18 @@ internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairP
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        if (_readBytes > ReadBytesMax)
+        {
+            throw new IOException($"the target sent more than {ReadBytesMax >> 10} KiB");
+        }
+
+        if (_isEstablished && !buffer.IsEmpty)
+        {
+            // Reads from a fast target never wait, so its check would keep the thread.
+            await Task.Yield();
+            buffer = buffer[..Math.Min(buffer.Length, PartBytes)];
+        }
+
         var read = base.ReadAsync(buffer, cancellationToken);
         if (!read.IsCompleted)
         {
@@ -36,7 +58,8 @@ internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairP
         }
 
         var count = await read.ConfigureAwait(false);
-        if (!_isEstablished && (_readBytes += count) > ShortBytes)
+        _readBytes += count;
+        if (!_isEstablished && _readBytes > ShortBytes)
         {
             EndTurn();
             await takePlace().WaitAsync(cancellationToken).ConfigureAwait(false);

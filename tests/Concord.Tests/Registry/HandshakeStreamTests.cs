@@ -30,4 +30,54 @@ public sealed class HandshakeStreamTests
         target.Close();
         await Assert.ThrowsAsync<IOException>(() => writing);
     }
+
+    [Fact]
+    public async Task A_check_stops_reading_frames_that_are_no_answer()
+    {
+        byte[] settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+        byte[] priority = [0, 0, 5, 2, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0];
+
+        var result = await CheckAsync(CheckKind.Grpc, settings, priority);
+
+        Assert.Equal(ProbeResult.Critical("the target sent more than 256 KiB"), result);
+    }
+
+    [Fact]
+    public async Task A_body_beyond_the_limit_does_not_change_the_result()
+    {
+        var result = await CheckAsync(
+            CheckKind.Http,
+            [.. "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"u8],
+            [.. "1;padding\r\na\r\n"u8]
+        );
+
+        Assert.Equal(ProbeResult.Passing, result);
+    }
+
+    private static async Task<ProbeResult> CheckAsync(CheckKind kind, byte[] first, byte[] repeated)
+    {
+        var patience = TlsServer.Patience;
+        byte[] answer = [.. first, .. Enumerable.Repeat(repeated, 50_000).SelectMany(static one => one)];
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var probes = new HealthProbes(new([IPNetwork.Parse("127.0.0.0/8")], []));
+        var checking = probes.RunAsync(new(kind, $"http://{listener.LocalEndpoint}", "", 1000, 60_000, 1, 1), patience);
+        using var target = await listener.AcceptSocketAsync(patience);
+
+        // The library would repeat a request that it has not sent yet. Both protocols send the path as plain text.
+        var path = kind == CheckKind.Grpc ? "/Check"u8.ToArray() : "GET /"u8.ToArray();
+        var request = new byte[4096];
+        for (var filled = 0; request.AsSpan().IndexOf(path) < 0; )
+        {
+            var count = await target.ReceiveAsync(request.AsMemory(filled), patience);
+            Assert.NotEqual(0, count);
+            filled += count;
+        }
+
+        Task sending = target.SendAsync(answer, patience).AsTask();
+        var result = await checking;
+        target.Close();
+        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return result;
+    }
 }

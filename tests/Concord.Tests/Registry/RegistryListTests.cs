@@ -267,6 +267,42 @@ public sealed class RegistryListTests : IAsyncDisposable
         await Task.WhenAll(checks).WaitAsync(Wait.Bound);
     }
 
+    [Fact]
+    public async Task Other_work_does_not_wait_for_all_checks_that_fail_at_once()
+    {
+        const int Count = 500;
+        var schedule = new CheckSchedule(_centre.Time, static _ => { });
+        var check = new CheckSpec(CheckKind.Tcp, "", "", 1000, 1000, 1, 1);
+        var probed = 0;
+
+        // This scheduler is like a pool with one thread.
+        var pool = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
+        var before = await Task.Factory.StartNew(RunAsync, default, TaskCreationOptions.None, pool).Unwrap();
+
+        Assert.InRange(before, 1, Count / 2);
+
+        async Task<int> RunAsync()
+        {
+            using var stop = new CancellationTokenSource();
+            var checks = Enumerable
+                .Range(0, Count)
+                .Select(_ => schedule.RunAsync("web", check, Probe, static (_, _) => Task.CompletedTask, stop.Token))
+                .ToList();
+            _centre.Time.Advance(TimeSpan.FromMilliseconds(500));
+            await Task.Yield();
+            var seen = probed;
+            await stop.CancelAsync();
+            await Task.WhenAll(checks).WaitAsync(Wait.Bound);
+            return seen;
+        }
+
+        Task<ProbeResult> Probe(CancellationToken stop)
+        {
+            probed++;
+            return Task.FromResult(ProbeResult.Critical("refused"));
+        }
+    }
+
     private static async Task<FairPlaces> TakeAllAsync(FairPlaces places)
     {
         for (var i = 0; i < RegistryPlaces.Count; i++)
