@@ -32,6 +32,12 @@ internal sealed class StoreCatchUp(StoreVoterOptions options)
     /// </summary>
     private const int PauseTimeouts = 10;
 
+    /// <summary>
+    /// Election timeouts without progress after which another server may get a loan. A server whose flushes take this
+    /// long cannot win an election either.
+    /// </summary>
+    private const int StallTimeouts = 3;
+
     private SplitMix _random = new(options.Seed);
     private Term _term;
 
@@ -51,6 +57,8 @@ internal sealed class StoreCatchUp(StoreVoterOptions options)
     private bool _isLoading;
     private long _ticks;
     private long _lifeShown;
+    private long _progressed;
+    private long _stallTimeouts = StallTimeouts;
 
     /// <summary>Since when the next entry has been missing.</summary>
     private long? _notFound;
@@ -70,7 +78,13 @@ internal sealed class StoreCatchUp(StoreVoterOptions options)
     /// <summary>Entries that the store has acknowledged, but does not have any more. Null if none are known.</summary>
     public (LogIndex First, LogIndex Last)? Missing { get; private set; }
 
-    private bool IsLifeDue => _ticks - _lifeShown >= options.LifeTicks;
+    private bool IsLifeDue => !IsStalled && _ticks - _lifeShown >= options.LifeTicks;
+
+    /// <summary>
+    /// The disk of this server may hang, so other servers must not wait for it. The loan does not end, because there
+    /// may be no other server.
+    /// </summary>
+    private bool IsStalled => _ticks - _progressed > _stallTimeouts * options.SilenceTicks;
 
     /// <summary>
     /// Returns a term that no leader has had. A store that has lost its last writes does not know all earlier terms, so
@@ -120,8 +134,16 @@ internal sealed class StoreCatchUp(StoreVoterOptions options)
         _notFound = null;
         _nextLook = 0;
         _probe = last < record.Last ? last : record.Last;
-        _lifeShown = _ticks;
+        _lifeShown = _progressed = _ticks;
         _cursor = (new(-1), 0);
+    }
+
+    /// <summary>The server has got further, so other servers wait for it again.</summary>
+    public void Progressed()
+    {
+        // Servers with slow disks must not interrupt each other's loads for ever.
+        _stallTimeouts *= _isActive && IsStalled ? 2 : 1;
+        _progressed = _ticks;
     }
 
     public void Tick(List<RaftMessage> messages)
@@ -148,6 +170,7 @@ internal sealed class StoreCatchUp(StoreVoterOptions options)
         else if (response.Accepted)
         {
             _agreed = response.Index;
+            Progressed();
         }
         else if (response.Index == _probe)
         {
@@ -165,6 +188,7 @@ internal sealed class StoreCatchUp(StoreVoterOptions options)
     {
         _isLoading = false;
         _isActive &= succeeded;
+        Progressed();
         _mustProbe = true;
         if (isMissing)
         {
@@ -216,6 +240,7 @@ internal sealed class StoreCatchUp(StoreVoterOptions options)
 
             messages.Add(new RaftMessage.TimeoutNow(options.Store, options.Server, _term));
             _isActive = false;
+            _stallTimeouts = StallTimeouts;
             Missing = null;
         }
         else if (_mustProbe)
@@ -256,6 +281,7 @@ internal sealed class StoreCatchUp(StoreVoterOptions options)
             var entries = EntriesAfter(agreed, record, blocks);
             _cursor = (agreed + entries.Length, first + blocks.Count);
             _blocks = CountAfter(blocks);
+            Progressed();
             if (entries.Length == 0)
             {
                 _agreed = agreed;

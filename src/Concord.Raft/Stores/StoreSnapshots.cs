@@ -107,6 +107,9 @@ public sealed class StoreSnapshots
         _loan.Loaded(succeeded, isMissing);
     }
 
+    /// <summary>A part of the snapshot that is being loaded was written to the disk.</summary>
+    public void PieceLoaded() => _loan.Progressed();
+
     /// <summary>The data of a snapshot was removed, or could not be.</summary>
     public void Removed(string name, bool succeeded)
     {

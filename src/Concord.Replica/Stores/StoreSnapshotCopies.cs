@@ -54,8 +54,8 @@ internal sealed class StoreSnapshotCopies
         _thread = new("concord store snapshots", ThreadPriority.BelowNormal, runOnThread);
     }
 
-    /// <param name="done">Called once, on any thread, with the report for the voter.</param>
-    public void Begin(IVoterStore store, SnapshotWork work, Action<Action<StoreSnapshots>> done) =>
+    /// <param name="report">Called on any thread, with the progress and then the result for the voter.</param>
+    public void Begin(IVoterStore store, SnapshotWork work, Action<Action<StoreSnapshots>> report) =>
         _thread.Do(() =>
         {
             switch (work)
@@ -66,19 +66,19 @@ internal sealed class StoreSnapshotCopies
                         $"{save.Snapshot.Index}-{save.Snapshot.Term}-{_run:x}-{++_copies}"
                     );
                     var saved = Try(() => Save(store, save, name)) ? save.Snapshot : null;
-                    done(voter => voter.Saved(saved, name));
+                    report(voter => voter.Saved(saved, name));
                     break;
                 case SnapshotWork.Load load:
                     var isMissing = false;
-                    var isLoaded = Try(() => Load(store, load, out isMissing));
+                    var isLoaded = Try(() => Load(store, load, report, out isMissing));
 
                     // No load is continued. What is left of this one may be nearly a whole state.
                     Try(_intake.Drop);
-                    done(voter => voter.Loaded(isLoaded, isMissing));
+                    report(voter => voter.Loaded(isLoaded, isMissing));
                     break;
                 case SnapshotWork.Remove remove:
                     var isRemoved = Try(() => store.Remove(remove.Name));
-                    done(voter => voter.Removed(remove.Name, isRemoved));
+                    report(voter => voter.Removed(remove.Name, isRemoved));
                     break;
             }
         });
@@ -163,7 +163,7 @@ internal sealed class StoreSnapshotCopies
         store.SavePiece(Names, 0, Encoding.ASCII.GetBytes(string.Join('\n', names)));
     }
 
-    private void Load(IVoterStore store, SnapshotWork.Load load, out bool isMissing)
+    private void Load(IVoterStore store, SnapshotWork.Load load, Action<Action<StoreSnapshots>> report, out bool isMissing)
     {
         isMissing = false;
         _intake.Drop();
@@ -195,6 +195,7 @@ internal sealed class StoreSnapshotCopies
             }
 
             _intake.Add(piece.AsSpan(1));
+            report(static voter => voter.PieceLoaded());
         }
     }
 }

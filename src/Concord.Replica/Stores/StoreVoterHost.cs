@@ -129,7 +129,7 @@ internal sealed class StoreVoterHost
 
         if (_voter.Snapshots.Next(_voter.Record) is { } work)
         {
-            _copies.Begin(_store, work, done => _inbox.Call(() => done(_voter.Snapshots)));
+            _copies.Begin(_store, work, report => _inbox.Call(() => report(_voter.Snapshots)));
         }
 
         if (_voter.Snapshots.TakeDelivered() is { } delivered)

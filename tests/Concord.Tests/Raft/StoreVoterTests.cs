@@ -187,6 +187,48 @@ public sealed class StoreVoterTests
         Assert.InRange(reads, 2, 50);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Others_wait_for_a_server_that_catches_up_only_while_it_makes_progress(bool loadsSnapshot)
+    {
+        var record = loadsSnapshot ? Log(3, Server).With(Newer, "old") : Log(3, Server);
+        _voter.Receive(new RaftMessage.RequestPreVote(Server, Store, new(2), LogIndex.Zero, Term.Zero));
+        Assert.IsType<StoreRequest.Read>(_voter.Next());
+        _voter.Answer(new StoreAnswer.Found(1, record, 0));
+        Assert.IsType<StoreRequest.Write>(_voter.Next());
+        _voter.Answer(new StoreAnswer.Done(2));
+        Assert.Null(_voter.Next());
+
+        Assert.True(ShowsLifeAfter(20));
+        Assert.False(ShowsLifeAfter(20));
+        if (loadsSnapshot)
+        {
+            Assert.IsType<SnapshotWork.Load>(Work());
+            _voter.Snapshots.PieceLoaded();
+        }
+        else
+        {
+            Acknowledge(LogIndex.Zero);
+        }
+
+        // The disk was only slow, so it gets more time.
+        Assert.True(ShowsLifeAfter(40));
+        Assert.False(ShowsLifeAfter(40));
+
+        bool ShowsLifeAfter(int ticks)
+        {
+            Pause(ticks);
+            if (_voter.Next() is not StoreRequest.Confirm)
+            {
+                return false;
+            }
+
+            _voter.Answer(new StoreAnswer.Done(2));
+            return true;
+        }
+    }
+
     /// <summary>The membership in an old copy of the store does not have this server. Its own log has it.</summary>
     [Fact]
     public void An_older_copy_of_the_store_gets_a_leader_that_it_does_not_know()
@@ -340,9 +382,9 @@ public sealed class StoreVoterTests
 
     private SnapshotWork? Work() => _voter.Snapshots.Next(_voter.Record);
 
-    private void Pause()
+    private void Pause(int ticks = 1000)
     {
-        for (var tick = 0; tick < 1000; tick++)
+        for (var tick = 0; tick < ticks; tick++)
         {
             _voter.Tick();
         }
