@@ -130,14 +130,13 @@ public sealed class StoreSnapshots
     }
 
     /// <summary>The snapshot that the record shall have next, or null.</summary>
-    internal (SnapshotMetadata Snapshot, string Name)? TakeSaved(StoreRecord record)
+    internal (SnapshotMetadata Snapshot, string Name)? ToAdopt(StoreRecord record)
     {
         if (_saved is not var (snapshot, name))
         {
             return null;
         }
 
-        _saved = null;
         if (record.SnapshotName == name)
         {
             // The write was done, and only its answer was lost.
@@ -147,24 +146,23 @@ public sealed class StoreSnapshots
 
         if (record.Vote == _options.Server && snapshot.Index > record.Snapshot.Index)
         {
+            // It stays here until the write is answered. Otherwise a second copy of it would begin meanwhile.
             return (snapshot, name);
         }
 
+        _saved = null;
         _unused.Add(name);
         Report(true);
         return null;
     }
 
-    /// <summary>Called when it is unknown whether the record now has this snapshot.</summary>
+    /// <summary>Called when it is unknown whether the record now has the saved snapshot.</summary>
     /// <param name="before">The name of the snapshot that the record had before.</param>
-    internal void PutBack(SnapshotMetadata snapshot, string name, string before)
-    {
-        _saved = (snapshot, name);
-        _replaced = before;
-    }
+    internal void MaybeAdopted(string before) => _replaced = before;
 
     internal void Adopted(string before, string name)
     {
+        _saved = null;
         if (before.Length > 0 && before != name)
         {
             _unused.Add(before);

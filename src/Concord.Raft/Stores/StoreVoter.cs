@@ -521,7 +521,7 @@ public sealed class StoreVoter
     /// <summary>Lets a saved snapshot replace the beginning of the log.</summary>
     private StoreRequest? Adopt(long version, StoreRecord record)
     {
-        if (Snapshots.TakeSaved(record) is not var (snapshot, name))
+        if (Snapshots.ToAdopt(record) is not var (snapshot, name))
         {
             return null;
         }
@@ -541,7 +541,7 @@ public sealed class StoreVoter
             null,
             [answer],
             done: () => Snapshots.Adopted(record.SnapshotName, name),
-            failed: () => Snapshots.PutBack(snapshot, name, record.SnapshotName)
+            failed: () => Snapshots.MaybeAdopted(record.SnapshotName)
         );
     }
 

@@ -53,6 +53,18 @@ public sealed class StoreVoterTests
     }
 
     [Fact]
+    public void A_snapshot_is_not_copied_again_while_the_record_with_its_name_is_written()
+    {
+        Lead();
+        Save("new");
+        Assert.IsType<StoreRequest.Write>(_voter.Next());
+
+        Assert.Null(Work());
+        _voter.Answer(new StoreAnswer.Done(2));
+        Assert.Equal(new SnapshotWork.Remove("old"), Work());
+    }
+
+    [Fact]
     public void A_full_store_gets_room_again_before_the_next_copy()
     {
         Lead();
