@@ -60,7 +60,10 @@ public abstract record SnapshotWork
     /// Copy this snapshot of the server into the store under a new name, then call <see cref="StoreSnapshots.Saved"/>.
     /// </summary>
     /// <param name="Record">What the store has. Its snapshot is still needed.</param>
-    public sealed record Save(SnapshotMetadata Snapshot, StoreRecord Record) : SnapshotWork;
+    /// <param name="IsOwnTerm">
+    /// This process has begun the record's term. So others give up the copies that they began in earlier terms.
+    /// </param>
+    public sealed record Save(SnapshotMetadata Snapshot, StoreRecord Record, bool IsOwnTerm) : SnapshotWork;
 
     /// <summary>
     /// Load this snapshot from the store, give the message to this server's member when it is complete, then call

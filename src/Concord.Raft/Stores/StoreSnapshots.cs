@@ -26,6 +26,15 @@ public sealed class StoreSnapshots
     private long? _saveFailed;
     private long? _removalFailed;
 
+    /// <summary>The last term that this process has begun in the store.</summary>
+    private Term? _ownTerm;
+
+    /// <summary>
+    /// Up to this term, no other process has begun a term since the last copy started. Such a process may remove the
+    /// copy, so the record must not name it after that.
+    /// </summary>
+    private Term _copyTerm;
+
     internal StoreSnapshots(StoreVoterOptions options, StoreCatchUp loan) => (_options, _loan) = (options, loan);
 
     /// <summary>The store needs entries that the leader no longer has, or that are too large for it.</summary>
@@ -43,6 +52,13 @@ public sealed class StoreSnapshots
     public void Offer(SnapshotMetadata newest) => _newest = newest;
 
     internal void Tick() => _ticks++;
+
+    /// <summary>A write of this process has raised the term of the record.</summary>
+    internal void TermBegun(Term before, Term term)
+    {
+        _ownTerm = term;
+        _copyTerm = _copyTerm == before ? term : _copyTerm;
+    }
 
     /// <summary>The next work, or null. It must be answered before there is another one.</summary>
     /// <param name="record">What the store holds, if it is known.</param>
@@ -74,8 +90,9 @@ public sealed class StoreSnapshots
             var isNewer = newest.Index > record.Snapshot.Index;
             work =
                 isLeader && isNewer && (IsWanted || newest.Index <= record.Commit)
-                    ? new SnapshotWork.Save(newest, record)
+                    ? new SnapshotWork.Save(newest, record, record.Term == _ownTerm)
                     : null;
+            _copyTerm = record.Term;
         }
 
         _isWorking = work is not null;
@@ -144,7 +161,7 @@ public sealed class StoreSnapshots
             return null;
         }
 
-        if (record.Vote == _options.Server && snapshot.Index > record.Snapshot.Index)
+        if (record.Vote == _options.Server && record.Term <= _copyTerm && snapshot.Index > record.Snapshot.Index)
         {
             // It stays here until the write is answered. Otherwise a second copy of it would begin meanwhile.
             return (snapshot, name);

@@ -388,6 +388,11 @@ public sealed class StoreVoter
 
             _known = (answer is StoreAnswer.Done written ? written.Version : version + 1, record);
             _newest = NewestOf(record);
+            if (record.Term > before.Term)
+            {
+                Snapshots.TermBegun(before.Term, record.Term);
+            }
+
             if (record.Vote != before.Vote)
             {
                 // The leader after this step is alive.

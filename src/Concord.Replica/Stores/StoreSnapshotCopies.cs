@@ -63,7 +63,7 @@ internal sealed class StoreSnapshotCopies
                 case SnapshotWork.Save save:
                     var name = string.Create(
                         CultureInfo.InvariantCulture,
-                        $"{save.Snapshot.Index}-{save.Snapshot.Term}-{_run:x}-{++_copies}"
+                        $"{save.Snapshot.Index}-{save.Snapshot.Term}-{_run:x}-{++_copies}-{save.Record.Term}"
                     );
                     var saved = Try(() => Save(store, save, name)) ? save.Snapshot : null;
                     report(voter => voter.Saved(saved, name));
@@ -110,7 +110,7 @@ internal sealed class StoreSnapshotCopies
     private void Save(IVoterStore store, SnapshotWork.Save work, string name)
     {
         using var file = _snapshots.Open(new(work.Snapshot.Index, work.Snapshot.Term));
-        RemoveLeftOnes(store, work.Record, name);
+        RemoveLeftOnes(store, work, name);
         var checksum = 0u;
         var number = 0;
         while (file.TryReadChunk(out var chunk))
@@ -141,19 +141,13 @@ internal sealed class StoreSnapshotCopies
     }
 
     /// <summary>
-    /// Adds a name to the list, and removes unused snapshots of servers that stopped too early. Only a newer snapshot
-    /// can replace the one that the record names. So all other snapshots that are not newer are useless.
+    /// Adds a name to the list, and removes unused snapshots of servers that stopped too early. The store may have no
+    /// room for a new copy beside them.
     /// </summary>
-    private static void RemoveLeftOnes(IVoterStore store, StoreRecord record, string name)
+    private void RemoveLeftOnes(IVoterStore store, SnapshotWork.Save work, string name)
     {
         var known = store.LoadPiece(Names, 0) is { } list ? Encoding.ASCII.GetString(list).Split('\n') : [];
-        var left = known
-            .Where(one =>
-                one != record.SnapshotName
-                && long.TryParse(one.Split('-')[0], CultureInfo.InvariantCulture, out var index)
-                && index <= record.Snapshot.Index.Value
-            )
-            .ToArray();
+        var left = known.Where(one => one != work.Record.SnapshotName && IsUnused(one.Split('-'), work)).ToArray();
         foreach (var one in left)
         {
             store.Remove(one);
@@ -163,7 +157,28 @@ internal sealed class StoreSnapshotCopies
         store.SavePiece(Names, 0, Encoding.ASCII.GetBytes(string.Join('\n', names)));
     }
 
-    private void Load(IVoterStore store, SnapshotWork.Load load, Action<Action<StoreSnapshots>> report, out bool isMissing)
+    /// <summary>
+    /// Only a newer snapshot can replace the one that the record names, and only if its process has not given it up.
+    /// The names that earlier versions have made do not end with the term in which the copy began.
+    /// </summary>
+    private bool IsUnused(string[] name, SnapshotWork.Save work) =>
+        (Number(name[0]) <= work.Record.Snapshot.Index.Value)
+        || (
+            work.IsOwnTerm
+            && name is [_, _, var run, _, var term]
+            && run != _run.ToString("x", CultureInfo.InvariantCulture)
+            && Number(term) < work.Record.Term.Value
+        );
+
+    private static long? Number(string text) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    private void Load(
+        IVoterStore store,
+        SnapshotWork.Load load,
+        Action<Action<StoreSnapshots>> report,
+        out bool isMissing
+    )
     {
         isMissing = false;
         _intake.Drop();

@@ -18,6 +18,7 @@ internal sealed class StoreVoterHost
     private readonly ReplicaLog _events;
     private readonly List<RaftMessage> _messages = [];
     private int _rollbacks;
+    private bool _hasLed;
     private volatile string? _problem;
 
     public StoreVoterHost(
@@ -88,7 +89,10 @@ internal sealed class StoreVoterHost
     public void Tick()
     {
         _voter.Tick();
-        if (_node.Membership.Voters.Contains(Id) || _node.Membership.Learners.Contains(Id))
+
+        // The record may name this server from before a restart. Only an election lets it remove that run's copies.
+        _hasLed |= _node.Role == RaftRole.Leader;
+        if (_hasLed && (_node.Membership.Voters.Contains(Id) || _node.Membership.Learners.Contains(Id)))
         {
             _voter.Snapshots.Offer(_node.NewestSnapshot);
         }

@@ -159,8 +159,10 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Equal(Enumerable.Range(1, written).Select(static number => $"{number}"), seen.Distinct());
     }
 
-    [Fact]
-    public async Task Snapshots_that_an_ended_server_has_left_are_removed_from_the_store()
+    [Theory]
+    [InlineData("1-1-a-1")]
+    [InlineData("999999999-0-a-1-0")]
+    public async Task Snapshots_that_an_ended_server_has_left_are_removed_from_the_store(string name)
     {
         await using var redis = await RealStore.StartAsync("redis");
         var options = Options(redis.Url, 1) with { SnapshotCount = 10 };
@@ -168,8 +170,8 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
         await Task.Run(
             () =>
             {
-                store.SavePiece("1-1-a-1", 0, new byte[] { 1 });
-                store.SavePiece("names", 0, "1-1-a-1"u8.ToArray());
+                store.SavePiece(name, 0, new byte[] { 1 });
+                store.SavePiece("names", 0, Encoding.ASCII.GetBytes(name));
             },
             TestContext.Current.CancellationToken
         );
@@ -181,7 +183,7 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
                 {
                     await PutAsync(server, "a", "1");
                     return await Task.Run(
-                        () => store.LoadPiece("1-1-a-1", 0) is null,
+                        () => store.LoadPiece(name, 0) is null,
                         TestContext.Current.CancellationToken
                     );
                 },

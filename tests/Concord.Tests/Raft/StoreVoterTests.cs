@@ -64,6 +64,28 @@ public sealed class StoreVoterTests
         Assert.Equal(new SnapshotWork.Remove("old"), Work());
     }
 
+    /// <summary>Another leader may have removed the copy.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_copy_is_used_after_an_election_only_if_no_other_server_has_led(bool hasOtherLed)
+    {
+        Lead();
+        var save = Assert.IsType<SnapshotWork.Save>(Work());
+        Assert.False(save.IsOwnTerm);
+        var record = hasOtherLed ? save.Record with { Term = new(2), Vote = new(6) } : save.Record;
+        _voter.Receive(new RaftMessage.RequestVote(Server, Store, new(3), new(3), new(1), Transfer: true));
+        Assert.IsType<StoreRequest.Read>(_voter.Next());
+        _voter.Answer(new StoreAnswer.Found(2, record, 0));
+        Assert.IsType<StoreRequest.Write>(_voter.Next());
+        _voter.Answer(new StoreAnswer.Done(3));
+
+        _voter.Snapshots.Saved(Newer, "new");
+
+        Assert.Equal(hasOtherLed ? null : "new", (_voter.Next() as StoreRequest.Write)?.Record.SnapshotName);
+        Assert.Equal(hasOtherLed ? new SnapshotWork.Remove("new") : null, Work());
+    }
+
     [Fact]
     public void A_full_store_gets_room_again_before_the_next_copy()
     {
