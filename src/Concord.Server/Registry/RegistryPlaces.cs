@@ -40,6 +40,24 @@ internal sealed class RegistryPlaces
             ? InPlaceAsync(places, store, work, cancellation)
             : new(work(state));
 
+    /// <summary>
+    /// The same for work that may read an earlier revision. It always takes a place, because a service with few
+    /// instances can have any number of removed ones and of versions.
+    /// </summary>
+    public ValueTask<T> RunWithHistoryAsync<T>(
+        RegistryStore store,
+        RegistryState state,
+        InstanceQuery query,
+        Func<RegistryState, T> work,
+        CancellationToken cancellation
+    ) =>
+        InPlaceAsync(
+            PlacesFor(state.CountListedFor(query), query.Service.Length > 0) ?? OfFewInstances,
+            store,
+            work,
+            cancellation
+        );
+
     /// <summary>Runs work that reads this number of instances, which may belong to any services.</summary>
     public ValueTask<T> RunAsync<T>(
         RegistryStore store,

@@ -68,6 +68,25 @@ public sealed class RegistryListTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_history_of_a_small_service_is_read_in_a_place()
+    {
+        await _centre.RegisterAsync("small", "a");
+        await _centre.RegisterAsync("small", "b");
+        var places = _centre.Store.Places.OfFewInstances;
+        for (var i = 0; i < Environment.ProcessorCount; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        using var fresh = await FollowAsync("small").WaitAsync(Wait.Bound);
+        var behind = FollowAsync("small", _centre.View.Revision - 1);
+
+        Assert.False(behind.IsCompleted);
+        places.Leave();
+        (await behind.WaitAsync(Wait.Bound)).Dispose();
+    }
+
+    [Fact]
     public async Task Only_a_follower_that_needs_the_history_of_a_followed_view_waits()
     {
         await _centre.FillAsync("large", RegistryPlaces.FewInstances + 1);
