@@ -27,15 +27,20 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     {
         var caller = store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
-        if (LongReads.KeysOf(store.View, operation) > LongReads.KeysWithoutPlace)
+
+        // The range is measured after the wait, because one write can make it long for all reads that wait.
+        if (FindShort(await store.ReadAsync(request.Serializable, cancellation).ConfigureAwait(false)) is { } answer)
         {
-            var (found, header) = await FindLongAsync(request, caller, operation, http, cancellation)
-                .ConfigureAwait(false);
-            return new(found, request.KeysOnly, header);
+            return answer;
         }
 
-        var view = await store.ReadAsync(request.Serializable, cancellation).ConfigureAwait(false);
-        return new(Find(view, caller, operation, http), request.KeysOnly, store.Header(view.Revision));
+        var (found, header) = await FindLongAsync(caller, operation, http, cancellation).ConfigureAwait(false);
+        return new(found, request.KeysOnly, header);
+
+        RangeAnswer? FindShort(KeySpaceView view) =>
+            LongReads.KeysOf(view, operation) > LongReads.KeysWithoutPlace
+                ? null
+                : new(Find(view, caller, operation, http), request.KeysOnly, store.Header(view.Revision));
     }
 
     public async ValueTask<PutResponse> PutAsync(PutRequest request, HttpContext? http, CancellationToken cancellation)
@@ -154,8 +159,8 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             );
         }
 
+        await store.ReadAsync(request.Serializable, context.CancellationToken).ConfigureAwait(false);
         var (found, header) = await FindLongAsync(
-                request,
                 caller,
                 operation,
                 context.GetHttpContext(),
@@ -224,7 +229,6 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
 
     /// <summary>Reads a range that may be long. The call keeps no state of the store while it waits.</summary>
     private async ValueTask<(RangeResult Found, ResponseHeader Header)> FindLongAsync(
-        RangeRequest request,
         Caller? caller,
         RangeOperation operation,
         HttpContext? http,
@@ -232,7 +236,6 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         bool isStreamed = false
     )
     {
-        await store.ReadAsync(request.Serializable, cancellation).ConfigureAwait(false);
         return await store
             .LongReads.RunAsync(() => LongReads.KeysOf(store.View, operation), http, FindNow, cancellation)
             .ConfigureAwait(false);
