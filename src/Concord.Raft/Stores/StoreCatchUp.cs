@@ -281,7 +281,11 @@ internal sealed class StoreCatchUp(StoreVoterOptions options)
             var entries = EntriesAfter(agreed, record, blocks);
             _cursor = (agreed + entries.Length, first + blocks.Count);
             _blocks = CountAfter(blocks);
-            Progressed();
+            if (blocks.Count > 0)
+            {
+                Progressed();
+            }
+
             if (entries.Length == 0)
             {
                 _agreed = agreed;

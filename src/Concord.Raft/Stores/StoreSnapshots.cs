@@ -60,6 +60,9 @@ public sealed class StoreSnapshots
         _copyTerm = _copyTerm == before ? term : _copyTerm;
     }
 
+    /// <summary>This process has the store's vote. A write whose answer was lost may have raised the term.</summary>
+    internal void Elected(Term term) => _ownTerm = term;
+
     /// <summary>The next work, or null. It must be answered before there is another one.</summary>
     /// <param name="record">What the store holds, if it is known.</param>
     public SnapshotWork? Next(StoreRecord? record)

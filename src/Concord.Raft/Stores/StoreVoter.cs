@@ -388,7 +388,9 @@ public sealed class StoreVoter
 
             _known = (answer is StoreAnswer.Done written ? written.Version : version + 1, record);
             _newest = NewestOf(record);
-            if (record.Term > before.Term)
+
+            // Another process may still win a term that has no vote.
+            if (record.Term > before.Term && !record.Vote.IsNone)
             {
                 Snapshots.TermBegun(before.Term, record.Term);
             }
@@ -631,7 +633,7 @@ public sealed class StoreVoter
             },
             null,
             [answer],
-            done: static () => { },
+            done: () => Snapshots.Elected(vote.Term),
             failed: () => _vote ??= vote
         );
     }

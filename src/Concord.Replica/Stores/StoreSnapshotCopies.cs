@@ -147,28 +147,26 @@ internal sealed class StoreSnapshotCopies
     private void RemoveLeftOnes(IVoterStore store, SnapshotWork.Save work, string name)
     {
         var known = store.LoadPiece(Names, 0) is { } list ? Encoding.ASCII.GetString(list).Split('\n') : [];
-        var left = known.Where(one => one != work.Record.SnapshotName && IsUnused(one.Split('-'), work)).ToArray();
-        foreach (var one in left)
+        var others = known.Where(one => one != work.Record.SnapshotName).ToArray();
+
+        // Only a newer snapshot can replace the one that the record names.
+        var outdated = others.Where(one => Number(one.Split('-')[0]) <= work.Record.Snapshot.Index.Value).ToArray();
+        foreach (var one in outdated.Union(others.Where(one => IsGivenUp(one, work))))
         {
             store.Remove(one);
         }
 
-        var names = known.Except(left).Append(name).TakeLast(NamesMax);
+        // A copy that was given up stays listed until it is outdated, because its process may still add pieces.
+        var names = known.Except(outdated).Append(name).TakeLast(NamesMax);
         store.SavePiece(Names, 0, Encoding.ASCII.GetBytes(string.Join('\n', names)));
     }
 
-    /// <summary>
-    /// Only a newer snapshot can replace the one that the record names, and only if its process has not given it up.
-    /// The names that earlier versions have made do not end with the term in which the copy began.
-    /// </summary>
-    private bool IsUnused(string[] name, SnapshotWork.Save work) =>
-        (Number(name[0]) <= work.Record.Snapshot.Index.Value)
-        || (
-            work.IsOwnTerm
-            && name is [_, _, var run, _, var term]
-            && run != _run.ToString("x", CultureInfo.InvariantCulture)
-            && Number(term) < work.Record.Term.Value
-        );
+    /// <summary>The names that earlier versions have made do not end with the term in which the copy began.</summary>
+    private bool IsGivenUp(string name, SnapshotWork.Save work) =>
+        work.IsOwnTerm
+        && name.Split('-') is [_, _, var run, _, var term]
+        && run != _run.ToString("x", CultureInfo.InvariantCulture)
+        && Number(term) < work.Record.Term.Value;
 
     private static long? Number(string text) =>
         long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;

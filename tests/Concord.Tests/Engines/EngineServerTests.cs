@@ -160,9 +160,9 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
     }
 
     [Theory]
-    [InlineData("1-1-a-1")]
-    [InlineData("999999999-0-a-1-0")]
-    public async Task Snapshots_that_an_ended_server_has_left_are_removed_from_the_store(string name)
+    [InlineData("1-1-a-1", false)]
+    [InlineData("999999999-0-a-1-0", true)]
+    public async Task Snapshots_that_an_ended_server_has_left_are_removed_from_the_store(string name, bool mayGrow)
     {
         await using var redis = await RealStore.StartAsync("redis");
         var options = Options(redis.Url, 1) with { SnapshotCount = 10 };
@@ -191,6 +191,8 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
             );
         }
 
+        var names = await Task.Run(() => store.LoadPiece("names", 0), TestContext.Current.CancellationToken);
+        Assert.Equal(mayGrow, Encoding.ASCII.GetString(names!).Split('\n').Contains(name));
         await using var other = await StartAsync(redis.Url, peer: 2);
         Assert.Equal("1", await GetAsync(other, "a"));
     }

@@ -87,6 +87,23 @@ public sealed class StoreVoterTests
     }
 
     [Fact]
+    public void A_leader_may_remove_unfinished_copies_although_the_first_answer_to_its_vote_was_lost()
+    {
+        Lead();
+        var record = _voter.Record!;
+        _voter.Receive(new RaftMessage.RequestVote(Server, Store, new(3), new(3), new(1), Transfer: true));
+        foreach (var answer in new StoreAnswer[] { new StoreAnswer.Lost(), new StoreAnswer.Done(4) })
+        {
+            Assert.IsType<StoreRequest.Read>(_voter.Next());
+            _voter.Answer(new StoreAnswer.Found(record.Term.Value, record, 0));
+            record = Assert.IsType<StoreRequest.Write>(_voter.Next()).Record;
+            _voter.Answer(answer);
+        }
+
+        Assert.True(Assert.IsType<SnapshotWork.Save>(Work()).IsOwnTerm);
+    }
+
+    [Fact]
     public void A_full_store_gets_room_again_before_the_next_copy()
     {
         Lead();
