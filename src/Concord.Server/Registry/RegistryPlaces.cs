@@ -36,8 +36,8 @@ internal sealed class RegistryPlaces
         Func<RegistryState, T> work,
         CancellationToken cancellation
     ) =>
-        PlacesFor(state.CountListedFor(query), query.Service.Length > 0) is { } places
-            ? InPlaceAsync(places, store, work, cancellation)
+        PlacesFor(state, query) is { } places
+            ? InPlaceAsync(places, present => PlacesFor(present, query), store, work, cancellation)
             : new(work(state));
 
     /// <summary>
@@ -52,22 +52,29 @@ internal sealed class RegistryPlaces
         CancellationToken cancellation
     ) =>
         InPlaceAsync(
-            PlacesFor(state.CountListedFor(query), query.Service.Length > 0) ?? OfFewInstances,
+            PlacesFor(state, query) ?? OfFewInstances,
+            present => PlacesFor(present, query),
             store,
             work,
             cancellation
         );
 
-    /// <summary>Runs work that reads this number of instances, which may belong to any services.</summary>
+    /// <summary>Runs work that reads instances of any services.</summary>
     public ValueTask<T> RunAsync<T>(
         RegistryStore store,
-        int instances,
+        Func<RegistryState, long> count,
         Func<RegistryState, T> work,
         CancellationToken cancellation
-    ) =>
-        PlacesFor(instances, isOneService: false) is { } places
-            ? InPlaceAsync(places, store, work, cancellation)
-            : new(work(store.State()));
+    )
+    {
+        var state = store.State();
+        return Choose(state) is { } places ? InPlaceAsync(places, Choose, store, work, cancellation) : new(work(state));
+
+        FairPlaces? Choose(RegistryState present) => PlacesFor(count(present), isOneService: false);
+    }
+
+    private FairPlaces? PlacesFor(RegistryState state, InstanceQuery query) =>
+        PlacesFor(state.CountListedFor(query), query.Service.Length > 0);
 
     private FairPlaces? PlacesFor(long instances, bool isOneService) =>
         instances switch
@@ -77,21 +84,32 @@ internal sealed class RegistryPlaces
             _ => isOneService ? OfOneService : OfManyServices,
         };
 
-    private static async ValueTask<T> InPlaceAsync<T>(
+    /// <param name="choose">It is asked again after the wait, because a short list may have become long.</param>
+    private async ValueTask<T> InPlaceAsync<T>(
         FairPlaces places,
+        Func<RegistryState, FairPlaces?> choose,
         RegistryStore store,
         Func<RegistryState, T> work,
         CancellationToken cancellation
     )
     {
-        await places.EnterToWorkAsync(store.Call?.Address ?? "", cancellation);
-        try
+        while (true)
         {
-            return work(store.State());
-        }
-        finally
-        {
-            places.Leave();
+            var entered = places;
+            await entered.EnterToWorkAsync(store.Call?.Address ?? "", cancellation);
+            try
+            {
+                var state = store.State();
+                places = entered == OfFewInstances ? choose(state) ?? entered : entered;
+                if (places == entered)
+                {
+                    return work(state);
+                }
+            }
+            finally
+            {
+                entered.Leave();
+            }
         }
     }
 }

@@ -41,11 +41,10 @@ internal sealed class RegistryReader(RegistryStore store)
     )
     {
         var query = InstanceQuery.From("", prefix, tag.Length == 0 ? [] : [tag], "", "", [], healthy: false, "");
-        var count = Count(await store.ReadToServeAsync(cancellation));
-        return await store.Places.RunAsync(store, count, List, cancellation);
+        await store.ReadToServeAsync(cancellation);
+        return await store.Places.RunAsync(store, Count, List, cancellation);
 
-        int Count(RegistryState state) =>
-            (int)Math.Max(state.CountListedFor(query), withZones ? state.CountZonesOut() : 0);
+        long Count(RegistryState state) => Math.Max(state.CountListedFor(query), withZones ? state.CountZonesOut() : 0);
 
         ServicesPage List(RegistryState state)
         {

@@ -68,6 +68,27 @@ public sealed class RegistryListTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_list_that_becomes_long_during_its_wait_takes_a_place_for_long_lists()
+    {
+        await _centre.FillAsync("web", RegistryPlaces.InstancesWithoutPlace + 1);
+        var forLong = await TakeAllAsync(_centre.Store.Places.OfOneService);
+        var forShort = _centre.Store.Places.OfFewInstances;
+        for (var i = 0; i < Environment.ProcessorCount; i++)
+        {
+            await forShort.EnterAsync("other", default);
+        }
+
+        var list = Reader.InstancesAsync(RegistryCentre.Query("web"), default);
+        await Wait.UntilAsync(() => forShort.HasWaitingBesides("other"), "the short list waits");
+        await _centre.FillAsync("web", RegistryPlaces.FewInstances + 1);
+        forShort.Leave();
+
+        await Wait.UntilAsync(() => forLong.HasWaitingBesides("other"), "the long list waits");
+        forLong.Leave();
+        await list.WaitAsync(Wait.Bound);
+    }
+
+    [Fact]
     public async Task The_history_of_a_small_service_is_read_in_a_place()
     {
         await _centre.RegisterAsync("small", "a");

@@ -57,7 +57,7 @@ internal sealed class AgentChecks(
 
             // Any caller may name any host, so a stream without room must end before it has read the instances.
             Hold(0);
-            var news = await store.Places.RunAsync(store, instances.Count, CountedNews, cancellation);
+            var news = await store.Places.RunAsync(store, _ => instances.Count, CountedNews, cancellation);
             if (isFirst || news.Set.Count + news.Removed.Count > 0 || news.Hidden != _hidden)
             {
                 news.Full = isFirst;
