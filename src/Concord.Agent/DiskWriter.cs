@@ -68,6 +68,9 @@ internal sealed class DiskWriter(Action write, AgentLog log)
         {
             _isFinished = true;
             WaitFor(_wanted, FinishMax);
+
+            // Changes that wait behind a hanging write are given up.
+            _wanted = _written;
         }
     }
 
