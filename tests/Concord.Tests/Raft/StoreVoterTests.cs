@@ -98,6 +98,7 @@ public sealed class StoreVoterTests
             _voter.Answer(new StoreAnswer.Found(record.Term.Value, record, 0));
             record = Assert.IsType<StoreRequest.Write>(_voter.Next()).Record;
             _voter.Answer(answer);
+            Pause(1);
         }
 
         Assert.True(Assert.IsType<SnapshotWork.Save>(Work()).IsOwnTerm);
