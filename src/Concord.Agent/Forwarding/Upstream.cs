@@ -12,7 +12,7 @@ namespace Concord.Agent.Forwarding;
 internal sealed class Upstream(ConcordClient client, AgentOptions options, AnswerStore store, AgentLog log)
 {
     /// <summary>After this time, the agent stops waiting for a fresh answer and uses the remembered one.</summary>
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
+    public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// The places for reads at the servers. The beginning of an answer arrives before it can be counted, and

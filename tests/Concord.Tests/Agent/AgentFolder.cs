@@ -13,6 +13,8 @@ internal sealed class AgentFolder : IDisposable
 
     public AnswerStore OpenStore(AgentOptions options)
     {
+        // A store lists the files only once.
+        _stores.ForEach(static store => store.Flush());
         _stores.Add(new(options, new(NullLogger.Instance)));
         return _stores[^1];
     }

@@ -13,9 +13,9 @@ namespace Concord.Tests.Agent;
 /// <summary>What an agent remembers of the answers that it has forwarded.</summary>
 public sealed class AgentMemoryTests : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("concord-agent-");
+    private readonly AgentFolder _folder = new();
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public void Answers_are_found_again_by_equal_questions_and_by_no_others()
@@ -66,6 +66,7 @@ public sealed class AgentMemoryTests : IDisposable
     {
         var store = Store();
         store.Remember("ListServices", new ListServicesRequest(), new ListServicesResponse { Revision = 7 });
+        store.Flush();
         var file = Directory.GetFiles(Path.Combine(_folder.FullName, "answers")).Single();
         if (!OperatingSystem.IsWindows())
         {
@@ -94,6 +95,7 @@ public sealed class AgentMemoryTests : IDisposable
     {
         var (store, view) = (Store(), new ViewId());
         store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 1 });
+        store.Flush();
         var obstacle = Directory.CreateDirectory(
             Directory.GetFiles(Path.Combine(_folder.FullName, "answers")).Single() + ".new"
         );
@@ -144,6 +146,7 @@ public sealed class AgentMemoryTests : IDisposable
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The test needs mkfifo.");
         var (store, view) = (Store(), new ViewId());
         store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 1 });
+        store.Flush();
 
         // Opening a pipe hangs until it has a reader.
         var pipe = Directory.GetFiles(Path.Combine(_folder.FullName, "answers")).Single() + ".new";
@@ -455,7 +458,7 @@ public sealed class AgentMemoryTests : IDisposable
             State = state,
         };
 
-    private AnswerStore Store() => new(Options(), new AgentLog(NullLogger.Instance));
+    private AnswerStore Store() => _folder.OpenStore(Options());
 
     private AgentOptions Options() =>
         new()

@@ -50,7 +50,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
             }
         );
         _store = _folder.OpenStore(options);
-        _upstream = new(_client, options with { CallBytesMax = 0 }, _store, log);
+        _upstream = new(_client, options with { CallBytesMax = 0 }, _store, log) { ReadTimeout = Wait.Bound };
         _watches = new(_upstream, _store, new FakeTimeProvider()) { LastIdleBytesMax = 20 << 20 };
     }
 

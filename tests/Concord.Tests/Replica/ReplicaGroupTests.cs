@@ -517,10 +517,9 @@ public sealed class ReplicaGroupTests
         group.DiskOf(1).Change(d => d.CapacityBytes = d.UsedBytes);
         group.DiskOf(2).Change(d => d.CapacityBytes = d.UsedBytes);
         var patience = Patience;
-        while (!group[1].IsDiskFull || !group[2].IsDiskFull)
-        {
-            await group[0].ProposeAnywayAsync(Put("filler", new string('x', 100)), patience);
-        }
+
+        // This fills just over half of a segment, so the members try to make the next one.
+        await group[0].ProposeAnywayAsync(Put("filler", new string('x', 36_000)), patience);
 
         await ReplicaGroup.UntilAsync(() => group[0].Conditions.Count == 2);
         var error = await Assert.ThrowsAsync<StoreException>(() =>
