@@ -329,7 +329,7 @@ public sealed class GossipMember : IAsyncDisposable
 
     internal void NobodyAnswered(IEnumerable<GossipAddress> seeds) => _log.JoinFailed(string.Join(' ', seeds));
 
-    private async Task OnLoopAsync(Action<GossipCore, long> work)
+    internal async Task OnLoopAsync(Action<GossipCore, long> work)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         bool isTaken = _loop.Post(

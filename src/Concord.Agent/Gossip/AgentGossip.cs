@@ -122,12 +122,21 @@ internal sealed class AgentGossip(
                     await new SeedJoiner(member, SeedsAsync, time).RunAsync(_staying.Token);
                 }
 
-                if (stoppingToken.IsCancellationRequested || member.Ended.IsCompleted)
+                if (stoppingToken.IsCancellationRequested || member.Ended.IsCompletedSuccessfully)
                 {
                     return;
                 }
 
-                log.OtherGroup(_cluster);
+                if (member.Ended.IsFaulted)
+                {
+                    // The member has logged why. Without a new one, this host would count as dead until a restart.
+                    await Task.Delay(RetryMin, time, stoppingToken);
+                }
+                else
+                {
+                    log.OtherGroup(_cluster);
+                }
+
                 await member.DisposeAsync();
                 _port = await BindAgainAsync(_port.Bound, stoppingToken);
             }

@@ -91,6 +91,17 @@ internal sealed class ServerGossip(
 
         lock (_lock)
         {
+            if (member.Ended.IsFaulted)
+            {
+                // The list no longer changes. A host that is dead in it would lose each instance after its return.
+                return HostView.Nothing with
+                {
+                    Version = _hosts.Version + 1,
+                    IsCutOff = true,
+                    Checking = _hosts.Checking,
+                };
+            }
+
             // This comes before the list of members is read, so that a change in between is seen next time.
             var seen = (member.Version, store.IsAlone);
             if (seen == _seen)

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Text;
+using Concord.Agent;
+using Concord.Agent.Gossip;
 using Concord.Client;
 using Concord.Client.Members;
 using Concord.Gossip;
@@ -116,7 +118,7 @@ public sealed class ServerGossipTests : IDisposable
     /// but it is not cut off: instances on dead hosts must not stay as they are.
     /// </summary>
     [Fact]
-    public async Task A_server_without_others_believes_that_a_host_is_dead()
+    public async Task A_server_without_others_believes_that_a_host_is_dead_until_its_gossip_fails()
     {
         await using var server = await ConcordServer.StartAsync(
             Options() with
@@ -149,6 +151,34 @@ public sealed class ServerGossipTests : IDisposable
 
         await Wait.UntilAsync(() => gossip.Hosts().Dead.Contains("h1"), "the host is dead");
         Assert.False(gossip.Hosts().IsCutOff);
+
+        await BreakAsync(gossip.Member!);
+        Assert.Empty(gossip.Hosts().Dead);
+        Assert.True(gossip.Hosts().IsCutOff);
+    }
+
+    [Fact]
+    public async Task An_agent_joins_again_after_its_gossip_has_failed()
+    {
+        await using var server = await ConcordServer.StartAsync(Options(), cancellation: Patience);
+        var options = new AgentOptions
+        {
+            Name = "h1",
+            Endpoints = [server.ClientUrls[0]],
+            Listen = new(IPAddress.Loopback, 0),
+            GossipListen = new(IPAddress.Loopback, 0),
+            DataDir = _folder.FullName,
+        };
+        await using var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, Patience);
+        var gossip = agent.Services.GetRequiredService<AgentGossip>();
+        await gossip.Joined.WaitAsync(Patience);
+
+        await BreakAsync(gossip.Member!);
+
+        await Wait.UntilAsync(
+            () => gossip.Member is { Ended.IsCompleted: false, Members.Count: 2 },
+            "a new member has found the server"
+        );
     }
 
     [Fact]
@@ -192,6 +222,11 @@ public sealed class ServerGossipTests : IDisposable
         Assert.Equal(new IPEndPoint(IPAddress.Loopback, 7946), options.GossipListen);
         Assert.Equal(["a:7946", "b:9"], options.GossipJoin.Select(static seed => seed.ToString()));
     }
+
+    private static Task<GossipBusyException> BreakAsync(GossipMember member) =>
+        Assert.ThrowsAsync<GossipBusyException>(() =>
+            member.OnLoopAsync(static (_, _) => throw new InsufficientMemoryException())
+        );
 
     private static ServerOptions Options() =>
         new() { ListenClientUrls = [new("http://127.0.0.1:0")], GossipListen = new(IPAddress.Loopback, 0) };
