@@ -136,6 +136,15 @@ internal sealed class Operators(Simulation world, Dice dice)
             return;
         }
 
+        // A real server leaves its store only when the move is committed, because a crash can undo the last step.
+        if (
+            !membership.IsDecidedByStores
+            && leader.Process.Node.AppliedMembership is { IsJoint: true } or { IsDecidedByStores: true }
+        )
+        {
+            return;
+        }
+
         var learner = membership.Learners.FirstOrDefault(static member => member.IsStore);
         MemberChange[] changes =
             membership.IsDecidedByStores
