@@ -129,7 +129,7 @@ internal sealed class AgentGossip(
 
                 if (member.Ended.IsFaulted)
                 {
-                    // The member has logged why. Without a new one, this host would count as dead until a restart.
+                    // This host would count as dead without a new member. The pause slows down a fault that repeats.
                     await Task.Delay(RetryMin, time, stoppingToken);
                 }
                 else
