@@ -26,9 +26,6 @@ internal sealed class AnswerStore
     /// <summary>So many files are read at the same time. Each needs a thread, and no call counts it yet.</summary>
     private const int ReadsMax = 2;
 
-    /// <summary>A working disk needs far less, and a call has five seconds.</summary>
-    private static readonly TimeSpan SoonMax = TimeSpan.FromSeconds(2);
-
     /// <summary>Files take turns, so a burst of reads for one answer does not delay the others.</summary>
     private readonly FairPlaces _reading = new(ReadsMax);
     private readonly string _folder;
@@ -93,6 +90,9 @@ internal sealed class AnswerStore
 
     /// <summary>Answers that wait for the disk are parsed in turns, because thousands of calls may ask.</summary>
     internal FairPlaces Parsing { get; } = new(1);
+
+    /// <summary>A working disk needs far less, and a call has five seconds.</summary>
+    internal TimeSpan SoonMax { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Earlier runs have left answers.</summary>
     public bool HadAnswers { get; }

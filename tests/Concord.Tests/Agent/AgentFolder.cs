@@ -1,5 +1,6 @@
 using Concord.Agent;
 using Concord.Agent.Cache;
+using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Agent;
@@ -17,6 +18,14 @@ internal sealed class AgentFolder : IDisposable
         _stores.ForEach(static store => store.Flush());
         _stores.Add(new(options, new(NullLogger.Instance)));
         return _stores[^1];
+    }
+
+    /// <summary>Leaves an answer on the disk, as an earlier run of the agent does.</summary>
+    public void Save(AgentOptions options, string kind, IMessage question, IMessage answer)
+    {
+        var store = OpenStore(options);
+        store.Remember(kind, question, answer);
+        store.Finish();
     }
 
     public void Dispose()

@@ -24,18 +24,17 @@ public sealed class AgentOutageTests : IDisposable
     {
         using var patience = new CancellationTokenSource(Wait.Bound);
         var options = Options(TestClients.Dead());
-        _folder
-            .OpenStore(options)
-            .Remember(
-                "ConfigView",
-                new ViewId { Application = "orders", Environment = "prod" },
-                new EffectiveConfiguration
-                {
-                    Version = "v1",
-                    Release = 7,
-                    Revision = 9,
-                }
-            );
+        _folder.Save(
+            options,
+            "ConfigView",
+            new ViewId { Application = "orders", Environment = "prod" },
+            new EffectiveConfiguration
+            {
+                Version = "v1",
+                Release = 7,
+                Revision = 9,
+            }
+        );
         await using var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, patience.Token);
         await using var process = new ConcordClient($"http://{agent.Address}");
 
@@ -69,14 +68,11 @@ public sealed class AgentOutageTests : IDisposable
         await using var process = new ConcordClient($"http://{agent.Address}");
         await process.Subscribe(TestClients.Orders, new() { Known = known }).WaitForServerAsync(patience.Token);
 
-        var remembered = _folder
-            .OpenStore(options)
-            .Recall(
-                "ConfigView",
-                new ViewId { Application = "orders", Environment = "dev" },
-                EffectiveConfiguration.Parser
-            );
-        Assert.Equal(known.Version, remembered?.Version);
+        var (store, view) = (_folder.OpenStore(options), new ViewId { Application = "orders", Environment = "dev" });
+        await Wait.UntilAsync(
+            () => store.Recall("ConfigView", view, EffectiveConfiguration.Parser)?.Version == known.Version,
+            "the view is on the disk"
+        );
 
         // The client tells the servers that it has settings, because they may have been removed.
         await server.NextAsync(static request => request.Subscribe?.KnownVersion.Length > 0);
@@ -89,7 +85,7 @@ public sealed class AgentOutageTests : IDisposable
         var options = Options(TestClients.Dead());
         var filter = new InstanceFilter { Service = "shop" };
         var saved = new ListServiceInstancesResponse { Revision = 9, View = 1 };
-        _folder.OpenStore(options).Remember("Watch", filter, saved);
+        _folder.Save(options, "Watch", filter, saved);
         await using var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, patience.Token);
         await using var process = new ConcordClient($"http://{agent.Address}");
 
@@ -122,6 +118,7 @@ public sealed class AgentOutageTests : IDisposable
         var filter = new InstanceFilter { Service = "shop" };
         var saved = new ListServiceInstancesResponse { Revision = 50, View = 1 };
         var store = _folder.OpenStore(options);
+        store.SoonMax = Wait.Bound;
         store.Remember("Watch", filter, saved);
         await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
         using var watches = new SharedWatches(new(client, options, store, log), store, TimeProvider.System);
