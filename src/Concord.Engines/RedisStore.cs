@@ -38,6 +38,18 @@ internal sealed class RedisStore : EngineStore
         """
     );
 
+    /// <summary>
+    /// Keeps a snapshot that the record names, because a failover may have taken back the write that replaced it. In
+    /// the record, a name follows one byte with its length. UNLINK frees the memory on another thread of Redis.
+    /// </summary>
+    private static readonly byte[] RemoveScript = Encoding.ASCII.GetBytes(
+        """
+        local record = redis.call('HGET', KEYS[1], 'record') or ''
+        if string.find(record, string.char(#ARGV[1] % 256) .. ARGV[1], 1, true) then return 0 end
+        return redis.call('UNLINK', KEYS[2])
+        """
+    );
+
     /// <summary>The first version that has <c>XTRIM MINID</c>.</summary>
     private static readonly Version Oldest = new(6, 2);
 
@@ -176,9 +188,13 @@ internal sealed class RedisStore : EngineStore
                 .ConfigureAwait(false)
         );
 
-    // UNLINK frees the memory on another thread of Redis.
     protected override Task RemoveAsync(string snapshot, CancellationToken stop) =>
-        AskAsync(_pieces, [Text("UNLINK"), Text(_snapshots + snapshot)], isRead: false, stop);
+        AskAsync(
+            _pieces,
+            [Text("EVAL"), RemoveScript, Text("2"), _record, Text(_snapshots + snapshot), Text(snapshot)],
+            isRead: false,
+            stop
+        );
 
     protected override async Task<long> CountBlocksAsync(long first, long end, CancellationToken stop) =>
         Number(await AskAsync(_connection, [Text("XLEN"), _log], isRead: true, stop).ConfigureAwait(false));

@@ -335,6 +335,26 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
     }
 
     [Fact]
+    public async Task Redis_keeps_the_snapshot_that_its_record_names()
+    {
+        await using var real = await RealStore.StartAsync("redis");
+        using var store = Open(real.Url);
+        var record = StoreRecord.New(7, Store) with { SnapshotName = "9-2-ab-10" };
+        Assert.IsType<StoreAnswer.Done>(await AskAsync(store, new StoreRequest.Write(0, record, null)));
+
+        Assert.Equal(1, await PiecesAfterRemovalAsync("9-2-ab-10"));
+        Assert.Equal(0, await PiecesAfterRemovalAsync("9-2-ab-1"));
+
+        Task<int> PiecesAfterRemovalAsync(string name) =>
+            Task.Run(() =>
+            {
+                store.SavePiece(name, 0, new byte[] { 1 });
+                store.Remove(name);
+                return store.CountPieces(name);
+            });
+    }
+
+    [Fact]
     public async Task Unsafe_settings_of_redis_are_reported()
     {
         await using var real = await RealStore.StartAsync("redis");
