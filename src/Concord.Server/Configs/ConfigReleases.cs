@@ -238,8 +238,7 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
             return new(Plan(await store.ReadAsync(cancellation), makePlan, targets), 0);
         }
 
-        // If the store does not answer, later releases must not wait for the timeout of each earlier one.
-        var isAlone = await store.Releasing.WaitAsync(TurnMax, cancellation);
+        var isAlone = await TryTakeTurnAsync(cancellation);
         try
         {
             return await WriteAsync(makePlan, targets, origin, cancellation);
@@ -248,8 +247,24 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
         {
             if (isAlone)
             {
-                store.Releasing.Release();
+                store.Releasing.Leave();
             }
+        }
+    }
+
+    /// <summary>If the store does not answer, a release must not wait for the timeout of each earlier one.</summary>
+    private async Task<bool> TryTakeTurnAsync(CancellationToken cancellation)
+    {
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(TurnMax);
+        try
+        {
+            await store.Releasing.EnterAsync(store.UserOrAddress, timeLimit.Token);
+            return true;
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return false;
         }
     }
 

@@ -27,9 +27,9 @@ internal sealed class ConfigStore : CallerStore
 
     /// <summary>
     /// Lets only one release of this member be written at a time. Several at once would only make each other plan
-    /// again.
+    /// again. Users take turns.
     /// </summary>
-    public SemaphoreSlim Releasing => _caches.Releasing;
+    public FairPlaces Releasing => _caches.Releasing;
 
     /// <summary>
     /// Lets only one search run at a time, and users take turns. A search reads every setting that its user may see,

@@ -13,39 +13,48 @@ public sealed class ViewFamilyTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
 
-    [Fact]
-    public async Task A_release_of_another_application_does_not_resolve_a_new_view_again()
+    [Theory]
+    [InlineData("billing/prod", false)]
+    [InlineData("orders/test", false)]
+    [InlineData("orders/prod", true)]
+    [InlineData("orders/default", true)]
+    public async Task Only_a_release_in_its_scopes_makes_a_view_outdated(string released, bool isBehind)
     {
-        var ready = await ResolveBeforeAsync("billing/prod");
+        await _centre.ReleaseAsync("orders/prod", "a=1\n");
+        var family = new ViewFamily(_key, _centre.Store.State(), new(new StoppedTime()), null);
+
+        await _centre.ReleaseAsync(released, "b=2\n");
+        await _centre.ReleaseAsync("shipping/prod", "c=3\n");
+
+        Assert.Equal(isBehind, family.IsBehind(_centre.Store.State()));
+    }
+
+    [Fact]
+    public async Task A_view_that_was_resolved_already_needs_no_time()
+    {
+        await _centre.ReleaseAsync("orders/prod", "a=1\n");
+        var ready = ResolvedView.Of(_centre.Store.State(), _key);
 
         Assert.Same(ready, Join(ready, new VerySlowWork()));
     }
 
-    [Theory]
-    [InlineData("orders/prod")]
-    [InlineData("orders/default")]
-    public async Task A_new_view_that_has_changed_is_resolved_again_within_the_time_limit(string released)
-    {
-        var ready = await ResolveBeforeAsync(released);
-
-        var refusal = Assert.Throws<StoreException>(() => Join(ready, new VerySlowWork()));
-
-        Assert.Equal(StoreFailure.TooManyRequests, refusal.Failure);
-        Assert.Contains(Join(ready, new StoppedTime()).Settings, static one => one.Key == "b");
-    }
-
-    private async Task<ResolvedView> ResolveBeforeAsync(string released)
+    [Fact]
+    public async Task Another_view_is_resolved_within_the_time_limit()
     {
         await _centre.ReleaseAsync("orders/prod", "a=1\n");
-        var ready = ResolvedView.Of(_centre.Store.State(), _key);
-        await _centre.ReleaseAsync(released, "b=2\n");
-        return ready;
+
+        var refusal = Assert.Throws<StoreException>(() =>
+            new ViewFamily(_key, _centre.Store.State(), new(new VerySlowWork()), null)
+        );
+
+        Assert.Equal(StoreFailure.TooManyRequests, refusal.Failure);
+        Assert.Equal("a", Assert.Single(Join(null, new StoppedTime()).Settings).Key);
     }
 
-    private ResolvedView Join(ResolvedView ready, TimeProvider time)
+    private ResolvedView Join(ResolvedView? ready, TimeProvider clock)
     {
-        var state = _centre.Store.State();
-        return new ViewFamily(_key, state).Join(Labels.Empty, state, null, new(time), ready).Published.View;
+        var (state, time) = (_centre.Store.State(), new RefreshTime(clock));
+        return new ViewFamily(_key, state, time, ready).Join(Labels.Empty, state, null, time, ready).Published.View;
     }
 
     private sealed class VerySlowWork : TimeProvider

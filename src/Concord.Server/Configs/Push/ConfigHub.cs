@@ -269,10 +269,12 @@ internal sealed class ConfigHub : IDisposable
                     throw new OperationCanceledException("The connection has ended.");
                 }
 
-                // The check may be slow and everybody waits for the lock, so it is repeated only after a release.
+                // Everybody waits for the lock, so this work is repeated only after a release that may change it.
                 var now = store.State();
-                if (now.LastRelease() != state.LastRelease())
+                var scopes = ready?.Layers.Scopes ?? _families.GetValueOrDefault(key.With(Labels.Empty).Text)?.Scopes;
+                if (scopes is null || now.HasReleaseAfter(state.LastRelease(), scopes))
                 {
+                    ready = null;
                     Known.RequireView(now, key, "subscribe.view", isHeld);
                 }
 
@@ -329,9 +331,10 @@ internal sealed class ConfigHub : IDisposable
         List<ViewSubscription> behind
     )
     {
+        var time = new RefreshTime(_time);
         if (!_families.TryGetValue(key.With(Labels.Empty).Text, out var family))
         {
-            family = new(key, state);
+            family = new(key, state, time, ready);
         }
         else if (family.Failure is not null || family.IsBehind(state))
         {
@@ -340,7 +343,7 @@ internal sealed class ConfigHub : IDisposable
             {
                 // All its views were given up, so it may not know the present layers.
                 _families.Remove(family.Key.Text);
-                family = new(key, state);
+                family = new(key, state, time, ready);
             }
             else if (family.Failure is { } reason)
             {
@@ -348,7 +351,7 @@ internal sealed class ConfigHub : IDisposable
             }
         }
 
-        var entry = family.Join(key.Labels, state, store.Call, new(_time), ready);
+        var entry = family.Join(key.Labels, state, store.Call, time, ready);
         _families[family.Key.Text] = family;
         var warrant = new ViewAuthorization(store);
         var subscription = new ViewSubscription(

@@ -14,12 +14,17 @@ internal sealed class ViewFamily
 {
     private readonly Dictionary<Labels, ViewEntry> _entries = [];
     private IReadOnlySet<(string Name, string Value)> _askedLabels = new HashSet<(string, string)>();
-    private long _releaseRevision;
+    private (long Number, long Revision) _lastRelease;
 
-    public ViewFamily(ViewKey key, ConfigState state)
+    /// <param name="ready">One of its views in this state, if it was resolved already.</param>
+    /// <exception cref="StoreException">There is no time to find the layers.</exception>
+    public ViewFamily(ViewKey key, ConfigState state, RefreshTime time, ResolvedView? ready)
     {
         Key = key.With(Labels.Empty);
-        Update(state);
+        if (!time.TryRun(null, () => Update(state, ready?.Layers)))
+        {
+            throw TookTooLong();
+        }
     }
 
     /// <summary>The key without labels.</summary>
@@ -38,9 +43,10 @@ internal sealed class ViewFamily
     internal int ViewCapacity => _entries.Capacity;
 
     /// <summary>
-    /// True if there was a release since the views were resolved, and the watch on the store has not reported it yet.
+    /// True if a release has touched the scopes since the views were resolved, and the watch on the store has not
+    /// reported it yet.
     /// </summary>
-    public bool IsBehind(ConfigState state) => Key.Release == 0 && state.LastRelease().Revision > _releaseRevision;
+    public bool IsBehind(ConfigState state) => Key.Release == 0 && state.HasReleaseAfter(_lastRelease, Scopes);
 
     /// <summary>True if somebody follows the view for these labels.</summary>
     public bool Has(Labels labels) => _entries.ContainsKey(labels.Only(_askedLabels));
@@ -48,7 +54,7 @@ internal sealed class ViewFamily
     /// <summary>The view for these labels. It is resolved if nobody follows it yet.</summary>
     /// <param name="call">The call that its memory counts for.</param>
     /// <param name="time">Limits the work, because all followers wait for the lock of the hub meanwhile.</param>
-    /// <param name="ready">A view that was resolved already. It is used if its layers have not changed since.</param>
+    /// <param name="ready">The view in this state, if it was resolved already.</param>
     /// <exception cref="StoreException">There is no memory or time for another view.</exception>
     public ViewEntry Join(
         Labels labels,
@@ -65,14 +71,7 @@ internal sealed class ViewFamily
         }
 
         var key = Key.With(reduced);
-        var view =
-            ready?.Key.Equals(key) == true && ready.Layers.IsSame(ViewLayers.Of(state, key))
-                ? ready
-                : time.Resolve(null, state, key)
-                    ?? throw new StoreException(
-                        StoreFailure.TooManyRequests,
-                        "The view has just changed, and it takes too long to resolve it again."
-                    );
+        var view = ready?.Key.Equals(key) == true ? ready : time.Resolve(null, state, key) ?? throw TookTooLong();
         var memory = call?.Keep();
         memory?.Begin(view.HeldBytes);
         return Add(PublishedView.First(view, state.Store.Revision), memory);
@@ -149,6 +148,9 @@ internal sealed class ViewFamily
 
         return behind;
     }
+
+    private static StoreException TookTooLong() =>
+        new(StoreFailure.TooManyRequests, "The view has just changed, and it takes too long to resolve it again.");
 
     private void GiveUp(ViewEntry entry)
     {
@@ -249,12 +251,12 @@ internal sealed class ViewFamily
         return entry;
     }
 
-    private void Update(ConfigState state)
+    private void Update(ConfigState state, ViewLayers? layers = null)
     {
-        var layers = ViewLayers.Of(state, Key);
+        layers ??= ViewLayers.Of(state, Key);
         Scopes = layers.Scopes;
         _askedLabels = layers.AskedLabels;
-        _releaseRevision = state.LastRelease().Revision;
+        _lastRelease = state.LastRelease();
     }
 }
 

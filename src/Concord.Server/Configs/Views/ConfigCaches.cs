@@ -18,7 +18,7 @@ internal sealed class ConfigCaches
 
     public ImportIndex Imports { get; } = new();
 
-    public SemaphoreSlim Releasing { get; } = new(1, 1);
+    public FairPlaces Releasing { get; } = new(1);
 
     public FairPlaces Searching { get; } = new(1);
 }

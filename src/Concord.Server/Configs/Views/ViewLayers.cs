@@ -77,13 +77,6 @@ internal sealed class ViewLayers
         return layers;
     }
 
-    /// <summary>True if the layers of this view in another state are the same, so its settings are too.</summary>
-    public bool IsSame(ViewLayers other) =>
-        Revision == other.Revision
-        && _layers.SequenceEqual(other._layers)
-        && _selectors.SequenceEqual(other._selectors)
-        && _problems.SequenceEqual(other._problems);
-
     private void AddImports(ConfigState state)
     {
         var head = ImportsHead(state, _key.Environment);

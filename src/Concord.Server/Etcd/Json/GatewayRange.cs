@@ -35,6 +35,9 @@ internal sealed class GatewayRange(GatewayChannel channel)
     /// <summary>A call whose client reads slowly keeps its turn for at most this time.</summary>
     private static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(5);
 
+    /// <summary>The same while another address waits. Its range needs a turn for each large value.</summary>
+    private static readonly TimeSpan SharedTurnMax = TimeSpan.FromMilliseconds(100);
+
     private readonly FairPlaces _turns = channel.LargeTexts;
 
     protected override async Task AnswerAsync(
@@ -97,7 +100,14 @@ internal sealed class GatewayRange(GatewayChannel channel)
         try
         {
             writing = exchange.AnswerAsync(Text(start, chunk, any), chunk.Header is not null, cancellation);
-            await writing.WaitAsync(TurnMax, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var waited = TimeSpan.Zero;
+            do
+            {
+                await writing
+                    .WaitAsync(SharedTurnMax, cancellation)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                waited += SharedTurnMax;
+            } while (!writing.IsCompleted && waited < TurnMax && !_turns.HasWaitingBesides(address));
         }
         finally
         {
