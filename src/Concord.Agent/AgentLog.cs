@@ -93,4 +93,11 @@ internal sealed partial class AgentLog(ILogger logger)
 
     [LoggerMessage(2117, LogLevel.Warning, "The agent had no memory for a write to its disk; trying again")]
     public partial void RepeatingWrite();
+
+    [LoggerMessage(
+        2118,
+        LogLevel.Warning,
+        "Ended {Count} calls, because the agent uses {Alive} of its {Most} bytes. Give it more memory"
+    )]
+    public partial void HeapNearlyFull(int count, long alive, long most);
 }

@@ -6,6 +6,7 @@ using Concord.Agent.Forwarding;
 using Concord.Agent.Gossip;
 using Concord.Agent.Streams;
 using Concord.Client;
+using Concord.Heap;
 using Concord.Members.Wire;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -93,6 +94,12 @@ internal sealed class AgentProcess : IAsyncDisposable
                 options.StreamBytesMax,
                 provider.GetRequiredService<TimeProvider>()
             ));
+            var calls = new CallRoom(options.CallBytesMax);
+            services.AddHostedService(provider =>
+            {
+                var log = provider.GetRequiredService<AgentLog>();
+                return HeapGuard.OfProcess((alive, most) => log.HeapNearlyFull(calls.ResetBusiest(), alive, most));
+            });
             services.AddSingleton<FollowedConnections>();
             services.AddSingleton<CountedAnswers>();
             services.AddSingleton<Upstream>();
@@ -145,7 +152,7 @@ internal sealed class AgentProcess : IAsyncDisposable
             // Creates the data directory, which other parts use too, and fails early if it cannot.
             _ = app.Services.GetRequiredService<AnswerStore>();
             app.Use(FollowedConnections.WeighAsync);
-            app.Use(new CallRoom(options.CallBytesMax).ServeAsync);
+            app.Use(calls.ServeAsync);
             ServerCalls.Refuse(app);
             app.MapGrpcService<AgentRegistryService>();
             app.MapGrpcService<AgentConfigsService>();

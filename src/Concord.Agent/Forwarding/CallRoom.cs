@@ -74,6 +74,7 @@ internal sealed class CallRoom(long bytesMax)
 
         try
         {
+            call.Begin();
             http.Features.Set<IRequestBodyPipeFeature>(call);
             http.Features.Set(call);
             Running.Value = call;
@@ -91,6 +92,28 @@ internal sealed class CallRoom(long bytesMax)
         {
             call.End();
         }
+    }
+
+    /// <summary>
+    /// Ends all calls of the connections that use the most memory, until these make up a quarter of what all use.
+    /// Returns the number of calls.
+    /// </summary>
+    public int ResetBusiest()
+    {
+        List<Call> calls = [];
+        lock (_lock)
+        {
+            var wanted = _used / 4;
+            var busiest = _ofConnection.Values.OrderByDescending(static one => one.Bytes);
+            foreach (var share in busiest.TakeWhile(_ => wanted > 0))
+            {
+                wanted -= share.Bytes;
+                calls.AddRange(share.Calls);
+            }
+        }
+
+        calls.ForEach(static call => call.Reset());
+        return calls.Count;
     }
 
     /// <summary>Kestrel would keep a single answer after its call, until the process reads it.</summary>
@@ -134,6 +157,8 @@ internal sealed class CallRoom(long bytesMax)
     {
         public long Bytes { get; set; }
 
+        public LinkedList<Call> Calls { get; } = [];
+
         /// <summary>The calls with a long single answer. They make room as soon as the process has read it.</summary>
         public HashSet<Call> Answering { get; } = [];
 
@@ -172,6 +197,7 @@ internal sealed class CallRoom(long bytesMax)
         private long _answerBytes;
         private long _held;
         private bool _hasEnded;
+        private LinkedListNode<Call>? _listed;
 
         public PipeReader Reader => this;
 
@@ -265,6 +291,14 @@ internal sealed class CallRoom(long bytesMax)
             return NoRoom();
         }
 
+        public void Begin()
+        {
+            lock (room._lock)
+            {
+                _listed = room._ofConnection[_connection].Calls.AddLast(this);
+            }
+        }
+
         public void End()
         {
             using var ending = _ending.EnterScope();
@@ -273,6 +307,7 @@ internal sealed class CallRoom(long bytesMax)
                 _hasEnded = true;
                 var share = room._ofConnection[_connection];
                 room.TryAdd(_connection, -_held);
+                _listed?.List?.Remove(_listed);
                 share.Answering.Remove(this);
                 share.Waiting.RemoveAll(one => one.Call == this);
                 share.Admit();

@@ -1,3 +1,4 @@
+using Concord.Protocol.V1;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -76,6 +77,23 @@ internal sealed class CountedAnswers : Interceptor
     private static long BytesOf(object answer) =>
         ((IMessage)answer).CalculateSize() is > ShortBytes and var size ? Copies * size : 0;
 
+    /// <summary>
+    /// A write encodes its message at once, but keeps it until the process has read the bytes. The objects of a view
+    /// can take fifteen times as much as these, and nothing else counts a view that has been replaced.
+    /// </summary>
+    private static void DropView(object message)
+    {
+        switch (message)
+        {
+            case WatchConfigResponse settings:
+                settings.ClearEvent();
+                break;
+            case WatchServicesResponse instances when instances is { Full: not null } or { Delta: not null }:
+                instances.ClearEvent();
+                break;
+        }
+    }
+
     /// <param name="hasWindow">The call has its own stream from the servers.</param>
     private sealed class Writer<T>(IServerStreamWriter<T> inner, CallRoom.Call room, bool hasWindow)
         : IServerStreamWriter<T>
@@ -105,6 +123,7 @@ internal sealed class CountedAnswers : Interceptor
                 _passedBytes += size;
                 var unreadBytes = hasWindow ? LongAnswers.WindowAfter(_passedBytes) : 0;
                 var writing = inner.WriteAsync(message, cancellationToken);
+                DropView(message);
                 if (!writing.IsCompleted && !room.TryHoldAnswer((Copies * size) + unreadBytes))
                 {
                     room.Reset();

@@ -25,6 +25,9 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     /// <summary>The first window of a stream. A shorter message arrives even if nobody reads it.</summary>
     internal const int ShortBytes = 64 << 10;
 
+    /// <summary>The objects of such a message take less than the share of a call.</summary>
+    internal const int TinyBytes = 1 << 10;
+
     /// <summary>
     /// .NET would let a window grow to 16 MiB, which the servers fill when a process stops reading. With this size, a
     /// stream still gets 2.5 MiB a second at a round trip of 100 ms.
@@ -58,6 +61,11 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     private readonly ConcurrencyLimiter _places = new(
         new() { PermitLimit = PlacesOf(callBytesMax), QueueLimit = int.MaxValue }
     );
+
+    /// <summary>The turns for short messages of streams. They need not wait for the network, as long ones do.</summary>
+    internal FairPlaces Parsing { get; } = new(PlacesOf(callBytesMax));
+
+    private static string Connection => Owner.Value.Connection ?? CallRoom.Current?.Connection ?? "";
 
     /// <summary>Says how the waiting messages of the running code count, if it belongs to no single call.</summary>
     /// <param name="connection">They use the turns of this connection.</param>
@@ -134,7 +142,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
 
     private async Task<RateLimitLease> TakePlacesAsync(int count, CancellationToken cancellation)
     {
-        await _next.EnterAsync(Owner.Value.Connection ?? CallRoom.Current?.Connection ?? "", cancellation);
+        await _next.EnterAsync(Connection, cancellation);
         try
         {
             return await _places.AcquireAsync(count, cancellation);
@@ -143,6 +151,17 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         {
             _next.Leave();
         }
+    }
+
+    /// <summary>
+    /// One change can reach thousands of streams. Without turns, they would all parse it before the first one without
+    /// room has ended.
+    /// </summary>
+    private async Task TakeTurnToParseAsync(CancellationToken cancellation)
+    {
+        await Parsing.EnterToWorkAsync(Connection, cancellation);
+        Parsing.Leave();
+        CountUnread(0);
     }
 
     /// <summary>With this status, the client does not move its streams to another server.</summary>
@@ -196,6 +215,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         private long _left;
         private long _earlierBytes;
         private Place? _place;
+        private bool _needsTurn;
 
         /// <summary>
         /// Set for a very long message, whose objects can take fifteen times its size. Null for a forwarded stream,
@@ -243,6 +263,11 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
                     _place?.Dispose();
                 }
 
+                if (_left == 0 && _needsTurn)
+                {
+                    await all.TakeTurnToParseAsync(cancellationToken);
+                }
+
                 return read;
             }
 
@@ -255,6 +280,12 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
                     _left > ShortBytes
                         ? await all.EnterAsync(_left, WindowAfter(_earlierBytes), cancellationToken)
                         : null;
+                _needsTurn = _left is > TinyBytes and <= ShortBytes && method is { IsServerStreaming: true };
+                if (_needsTurn)
+                {
+                    CountUnread(_left);
+                }
+
                 _earlierBytes += _left;
                 if (_left > MessageBytesPerPlace && method is { IsClientStreaming: false })
                 {

@@ -575,7 +575,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
                         _waitingInstances -= InstancesOf(next.Message);
                         _waitingBytes -= next.Bytes;
                         CountWaiting();
-                        return next.Message;
+
+                        // Other followers get the same change, and the writer empties its message.
+                        return next.Message.Delta is { } delta ? new() { Delta = delta } : next.Message;
                     }
 
                     _isBusy = false;

@@ -1,4 +1,5 @@
 using Concord.Checks;
+using Concord.Heap;
 using Concord.Server.Auth;
 using Concord.Server.Calls;
 using Concord.Server.Configs.Model;

@@ -1,3 +1,4 @@
+using Concord.Heap;
 using Concord.Server.Administration;
 using Concord.Server.Auth;
 using Concord.Server.Calls;
@@ -40,7 +41,7 @@ internal static class Slices
         services.AddGrpcReflection();
         services.AddSingleton(new CallMemory(MemoryShare.CallBytes(ProcessLimits.MemoryBytes)));
         services.AddSingleton<CallGate>();
-        services.AddSingleton(HeapGuard.Of);
+        services.AddSingleton(GuardHeap);
         services.AddHostedService(static all => all.GetRequiredService<HeapGuard>());
         services.AddSingleton(static all => new Handshakes(
             new(MemoryShare.HandshakeBytes(ProcessLimits.MemoryBytes)),
@@ -99,5 +100,22 @@ internal static class Slices
         app.MapRegistry();
         app.MapConsole();
         app.MapConfigs();
+    }
+
+    private static HeapGuard GuardHeap(IServiceProvider services)
+    {
+        var connections = services.GetRequiredService<ConnectionLimit>();
+        var calls = services.GetRequiredService<CallMemory>();
+        var streams = services.GetRequiredService<CallGate>().OfStreams;
+        var log = new ConnectionsLog(services.GetRequiredService<ILogger<HeapGuard>>());
+        return HeapGuard.OfProcess(
+            (alive, most) =>
+            {
+                foreach (var (address, count) in connections.CloseBusiest(one => calls.Of(one) + streams.Of(one)))
+                {
+                    log.HeapNearlyFull(count, address, alive, most);
+                }
+            }
+        );
     }
 }

@@ -9,6 +9,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Compression;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Agent;
@@ -282,6 +283,49 @@ public sealed class AgentLimitsTests
         Assert.False(await tooLong);
     }
 
+    [Theory]
+    [InlineData("Watch", LongAnswers.TinyBytes + 1, true)]
+    [InlineData("Watch", LongAnswers.TinyBytes, false)]
+    [InlineData("GetEffective", LongAnswers.TinyBytes + 1, false)]
+    public async Task A_message_of_a_stream_is_parsed_in_a_turn(string method, int length, bool waits)
+    {
+        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        await Task.WhenAll(
+            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.EnterAsync("other", Stop))
+        );
+        var bytes = new byte[5 + length];
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), length);
+        var body = answers.Wrap(new MemoryStream(bytes), ServerCalls.MethodOf($"/concord.v1.Configs/{method}"));
+
+        var reading = body.CopyToAsync(Stream.Null, Stop);
+
+        Assert.Equal(waits, answers.Parsing.HasWaitingBesides("other"));
+        answers.Parsing.Leave();
+        await reading;
+    }
+
+    [Fact]
+    public async Task A_full_heap_ends_the_calls_of_the_busiest_connection()
+    {
+        var (room, ending) = (new CallRoom(1 << 20), new TaskCompletionSource());
+        List<string> reset = [];
+        Task[] calls = [Serve("quiet"), Serve("busy"), Serve("busy")];
+
+        room.ResetBusiest();
+
+        Assert.Equal(["busy", "busy"], reset);
+        ending.SetResult();
+        await Task.WhenAll(calls);
+        Assert.Equal(0, room.ResetBusiest());
+
+        Task Serve(string connection)
+        {
+            var http = new DefaultHttpContext { Connection = { Id = connection } };
+            http.Features.Set<IHttpRequestLifetimeFeature>(new Lifetime(() => reset.Add(connection)));
+            return room.ServeAsync(http, _ => ending.Task);
+        }
+    }
+
     [Fact]
     public Task A_long_answer_counts_while_it_waits_for_a_place() =>
         new CallRoom(2 * (CallRoom.CallBytes + LongAnswers.ShortBytes)).ServeAsync(
@@ -349,5 +393,12 @@ public sealed class AgentLimitsTests
         var call = new CallRoom.Call(room, new DefaultHttpContext { Connection = { Id = "one" } });
         Assert.True(call.TryHoldRequest(0));
         return call;
+    }
+
+    private sealed class Lifetime(Action abort) : IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted { get; set; }
+
+        public void Abort() => abort();
     }
 }

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
-using Concord.Server.Calls;
+using Concord.Heap;
 using Concord.Server.Configs;
 using Concord.Store;
 

@@ -1,15 +1,15 @@
-using Concord.Server.Settings;
+using Microsoft.Extensions.Hosting;
 
-namespace Concord.Server.Calls;
+namespace Concord.Heap;
 
 /// <summary>
-/// Closes the connections of the busiest clients when the heap is nearly full, so that the process need not end.
+/// Ends the calls of the busiest clients when the heap is nearly full, so that the process need not end.
 /// </summary>
 /// <remarks>
 /// All other limits work with estimates, and each has its own share. This one measures the heap. So it also works if
 /// several shares are full at once, or if a call keeps more than it counts.
 /// </remarks>
-internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedService, IDisposable
+public sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedService, IDisposable
 {
     /// <summary>The rest must last until the calls have ended, and the garbage collector needs room to work.</summary>
     private const double FullShare = 0.75;
@@ -26,7 +26,7 @@ internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServ
     /// </summary>
     private const double StepShare = 0.03;
 
-    /// <summary>Clients cannot fill the heap faster. So a server with much room is seldom woken.</summary>
+    /// <summary>Clients cannot fill the heap faster. So a process with much room is seldom woken.</summary>
     private const double BytesPerSecondMax = 500e6;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
@@ -51,20 +51,11 @@ internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServ
     /// </summary>
     public int Shortages => Volatile.Read(ref _shortages);
 
-    public static HeapGuard Of(IServiceProvider services)
+    /// <param name="makeRoom">Gets the bytes that are alive, and the limit of the heap.</param>
+    public static HeapGuard OfProcess(Action<long, long> makeRoom)
     {
-        var connections = services.GetRequiredService<ConnectionLimit>();
-        var calls = services.GetRequiredService<CallMemory>();
-        var streams = services.GetRequiredService<CallGate>().OfStreams;
-        var log = new ConnectionsLog(services.GetRequiredService<ILogger<HeapGuard>>());
         var heap = new ProcessHeap();
-        return new(heap, alive =>
-        {
-            foreach (var (address, count) in connections.CloseBusiest(one => calls.Of(one) + streams.Of(one)))
-            {
-                log.HeapNearlyFull(count, address, alive, heap.Most);
-            }
-        });
+        return new(heap, alive => makeRoom(alive, heap.Most));
     }
 
     /// <summary>Returns the time until the next check.</summary>
@@ -125,7 +116,7 @@ internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServ
 
     private sealed class ProcessHeap : IHeap
     {
-        public long Most { get; } = ProcessLimits.MemoryBytes;
+        public long Most { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
         public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);
 
@@ -140,7 +131,7 @@ internal sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServ
 }
 
 /// <summary>The managed heap of the process.</summary>
-internal interface IHeap
+public interface IHeap
 {
     long Most { get; }
 
