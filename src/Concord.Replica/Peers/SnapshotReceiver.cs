@@ -20,6 +20,9 @@ internal sealed class SnapshotReceiver(
     Func<bool>? isInstalling = null
 ) : IDisposable
 {
+    /// <summary>How often a waiting transfer checks whether a newer one has replaced it.</summary>
+    private static readonly TimeSpan ReplacedCheck = TimeSpan.FromSeconds(1);
+
     private readonly SnapshotIntake _intake = new(snapshots, applied, received, events);
     private readonly Lock _receiving = new();
     private Transfer? _current;
@@ -98,25 +101,32 @@ internal sealed class SnapshotReceiver(
 
     private bool Take(Transfer transfer, FrameReader reader, FrameBuffer answer)
     {
-        lock (_receiving)
+        // While the disk hangs, the leader keeps trying. Each try would keep a thread and a connection.
+        while (!_receiving.TryEnter(ReplacedCheck))
         {
-            if (_isStopped || Volatile.Read(ref _current) != transfer)
+            if (IsOver())
             {
                 return false;
             }
-
-            try
-            {
-                return transfer.HasOffer ? TakePiece(reader, answer) : TakeOffer(transfer, reader, answer);
-            }
-            catch (Exception error) when (error is DiskException or FormatException)
-            {
-                // The disk is full, or the bytes are not a valid state. The next try starts from the beginning. The
-                // sender sees that the connection ends.
-                _intake.Drop();
-                throw new PeerProtocolException(error.Message);
-            }
         }
+
+        try
+        {
+            return !IsOver() && (transfer.HasOffer ? TakePiece(reader, answer) : TakeOffer(transfer, reader, answer));
+        }
+        catch (Exception error) when (error is DiskException or FormatException)
+        {
+            // The disk is full, or the bytes are not a valid state. The next try starts from the beginning. The sender
+            // sees that the connection ends.
+            _intake.Drop();
+            throw new PeerProtocolException(error.Message);
+        }
+        finally
+        {
+            _receiving.Exit();
+        }
+
+        bool IsOver() => _isStopped || Volatile.Read(ref _current) != transfer;
     }
 
     private bool TakeOffer(Transfer transfer, FrameReader reader, FrameBuffer answer)

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 namespace Concord.Replica.Peers;
 
 /// <summary>
-/// A sender with a thread that keeps a connection and sends all queued messages in one write. While that thread sleeps,
-/// the caller sends short messages itself, because waking the thread would cost more.
+/// A sender with a thread that keeps a connection and sends many queued messages in one write. While that thread
+/// sleeps, the caller sends short messages itself, because waking the thread would cost more.
 /// </summary>
 internal sealed class SocketSender : PeerSender
 {
@@ -17,6 +17,9 @@ internal sealed class SocketSender : PeerSender
 
     /// <summary>A caller sends at most this much itself, because a turn of the replica waits meanwhile.</summary>
     private const int HereBytesMax = 32 << 10;
+
+    /// <summary>A write ends after this size. A leader would otherwise copy its whole queue for each member.</summary>
+    private const int WriteBytes = 256 << 10;
 
     private readonly Thread _thread;
     private readonly CancellationTokenSource _stop = new();
@@ -195,10 +198,18 @@ internal sealed class SocketSender : PeerSender
 
             _hasRest = false;
             connection.SendRest();
-            EncodeTaken();
-            connection.Send(_frames);
-            Route.Traffic.Sent(_frames.Written.Length);
-            _frames.Clear();
+            for (var i = 0; i < Taken.Count; i++)
+            {
+                Encode(Taken[i], _frames);
+                if (_frames.Length >= WriteBytes || i == Taken.Count - 1)
+                {
+                    connection.Send(_frames);
+                    Route.Traffic.Sent(_frames.Written.Length);
+                    _frames.Clear();
+                }
+            }
+
+            Taken.Clear();
         }
     }
 

@@ -257,6 +257,9 @@ internal sealed class ConcordServer : IAsyncDisposable
                 AdvertiseUrls = [.. options.InitialAdvertisePeerUrls.Select(UrlText.Of)],
                 ListenUrls = options.ListenPeerUrls,
                 ListensAlone = options.HasPeerPort,
+
+                // A turn works on as much again while these wait.
+                ReceivedBytesMax = MemoryShare.LogBytes(ProcessLimits.MemoryBytes) / 2,
                 GossipAddress = gossip?.Address.ToString() ?? "",
                 Tls = tls is null ? null : new(tls.ForConnect, tls.ForAccept),
             };
