@@ -1,3 +1,4 @@
+using Concord.Checks;
 using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Concord.Store;
@@ -11,6 +12,18 @@ namespace Concord.Server.Etcd;
 /// </summary>
 internal sealed class EtcdStreams(LeaderMonitor leader, IHostApplicationLifetime lifetime)
 {
+    internal FairPlaces LongSteps { get; } = new(Environment.ProcessorCount);
+
+    /// <summary>
+    /// Precedes a long step of a stream. Only a few such steps wait in the thread pool, and addresses take turns. The
+    /// step itself has no place, so a client that does not read cannot keep one.
+    /// </summary>
+    public async Task TakeTurnAsync(string address, CancellationToken cancellation)
+    {
+        await LongSteps.EnterToWorkAsync(address, cancellation).ConfigureAwait(false);
+        LongSteps.Leave();
+    }
+
     /// <param name="serve">Serves the stream until the source is cancelled. It may cancel the source itself.</param>
     /// <exception cref="RpcException">The reason for the end, in the words of etcd.</exception>
     public Task RunAsync(ServerCallContext context, Func<CancellationTokenSource, Task> serve) =>

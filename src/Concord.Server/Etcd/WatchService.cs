@@ -27,13 +27,10 @@ internal sealed class WatchService(
         {
             var http = context.GetHttpContext();
             using var stream = store.Raw.Watches.OpenStream();
-            var session = new WatchSession(
-                store,
-                stream,
-                backlogs,
-                http.Response.BodyWriter,
-                http.Features.Get<CallReservation>(),
-                () => callers.IdentifyAsync(http)
+            var share = http.Features.Get<CallReservation>();
+            stream.TakeTurn = cancellation => streams.TakeTurnAsync(share?.Address ?? "", cancellation);
+            var session = new WatchSession(store, stream, backlogs, http.Response.BodyWriter, share, () =>
+                callers.IdentifyAsync(http)
             );
             await session.RunAsync(requestStream, ending).ConfigureAwait(false);
         }

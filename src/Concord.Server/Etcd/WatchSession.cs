@@ -46,6 +46,9 @@ internal sealed class WatchSession(
     /// </summary>
     private const int UsualHistoryChanges = 2500;
 
+    /// <summary>More new changes take a millisecond or longer, and thousands of streams may get them at once.</summary>
+    private const int QuickChanges = 2500;
+
     private static readonly byte[] FirstKey = [0];
 
     private readonly WatchGrants _grants = new(stream, share);
@@ -200,7 +203,7 @@ internal sealed class WatchSession(
             {
                 notices.Add(new(await stream.ReadAsync(cancellation).ConfigureAwait(false)));
                 stream.TryReadShared(notices, NoticesMax);
-                var historyBytes = HistoryBytes(notices);
+                var (historyBytes, isLong) = Measure(notices);
                 if (share?.TryHoldList(historyBytes) == false)
                 {
                     throw EtcdErrors.WatchTooSlow();
@@ -208,6 +211,13 @@ internal sealed class WatchSession(
 
                 for (var next = 0; next < notices.Count; )
                 {
+                    if (isLong && stream.TakeTurn is { } takeTurn)
+                    {
+                        // A compaction may drop these changes during the wait.
+                        backlog.Keep(notices, notices[next].Notice, default);
+                        await takeTurn(cancellation).ConfigureAwait(false);
+                    }
+
                     if (!HasFragments(notices[next]))
                     {
                         next = AddUntilFull(notices, next);
@@ -413,20 +423,24 @@ internal sealed class WatchSession(
 
     /// <summary>
     /// The size of the long lists that only this stream has. They count at once, because many streams can make them
-    /// between two checks of <see cref="WatchBacklogs"/>.
+    /// between two checks of <see cref="WatchBacklogs"/>. It also tells whether the new changes need turns.
     /// </summary>
-    private static long HistoryBytes(List<WatchDelivery> notices)
+    private static (long HistoryBytes, bool IsLong) Measure(List<WatchDelivery> notices)
     {
-        var (bytes, changes) = (0L, 0L);
+        var (bytes, changes, newChanges) = (0L, 0L, 0L);
         foreach (var (notice, _, _) in notices)
         {
             if (notice is WatchNotice.Events { IsFromHistory: true } events)
             {
                 (bytes, changes) = (bytes + WatchBacklog.ListBytes(events), changes + events.Changes.Count);
             }
+            else if (notice is WatchNotice.Events live)
+            {
+                newChanges += live.Changes.Count;
+            }
         }
 
-        return changes > UsualHistoryChanges ? bytes : 0;
+        return (changes > UsualHistoryChanges ? bytes : 0, newChanges > QuickChanges);
     }
 
     /// <returns>False if the client has disconnected.</returns>

@@ -67,6 +67,9 @@ public sealed class WatchStream : IDisposable
 
     /// <summary>The changes that the reader has examined since it last gave its thread away.</summary>
     private long _examined;
+
+    /// <summary>A watch that is far behind. Its next piece of history is read after <see cref="TakeTurn"/>.</summary>
+    private Watch? _farBehind;
     private int _burst;
     private int _bareAnswers;
     private bool _owesProgress;
@@ -78,6 +81,12 @@ public sealed class WatchStream : IDisposable
         _arrival = new(_gate);
         _room = new(_gate);
     }
+
+    /// <summary>
+    /// If set, <see cref="ReadAsync"/> awaits it before each long piece of history, and no other method reads such a
+    /// piece. Thousands of streams would otherwise fill the queue of the thread pool with long work.
+    /// </summary>
+    public Func<CancellationToken, Task>? TakeTurn { get; set; }
 
     /// <summary>The number of watches of the stream.</summary>
     public int Count
@@ -169,7 +178,17 @@ public sealed class WatchStream : IDisposable
     {
         while (true)
         {
-            if (_examined >= ExaminedMax)
+            if (TakeTurn is not null && (_farBehind is not null || _examined >= ExaminedMax))
+            {
+                await TakeTurn(cancellation).ConfigureAwait(false);
+                cancellation.ThrowIfCancellationRequested();
+                (var far, _farBehind, _examined) = (_farBehind, null, 0);
+                if (far is not null && CatchUp(far, hasTurn: true) is { } history)
+                {
+                    return history;
+                }
+            }
+            else if (_examined >= ExaminedMax)
             {
                 _examined = 0;
                 await Task.Yield();
@@ -183,7 +202,7 @@ public sealed class WatchStream : IDisposable
 
             lock (_gate)
             {
-                if (_waiting.Count > 0 || _behind.Count > 0 || _closed is not null)
+                if (_waiting.Count > 0 || _behind.Count > 0 || _farBehind is not null || _closed is not null)
                 {
                     continue;
                 }
@@ -203,7 +222,7 @@ public sealed class WatchStream : IDisposable
     public void TryReadShared(List<WatchDelivery> notices, int max)
     {
         var (changes, bytes, examinedMax) = (0L, 0L, _examined + ExaminedMax);
-        while (notices.Count < max && _examined < examinedMax)
+        while (notices.Count < max && _examined < examinedMax && _farBehind is null)
         {
             Watch? behind;
             lock (_gate)
@@ -529,7 +548,7 @@ public sealed class WatchStream : IDisposable
 
     private bool TryRead(long examinedMax, [MaybeNullWhen(false)] out WatchNotice notice)
     {
-        while (_examined < examinedMax)
+        while (_examined < examinedMax && _farBehind is null)
         {
             Watch? behind;
             lock (_gate)
@@ -630,9 +649,15 @@ public sealed class WatchStream : IDisposable
     }
 
     /// <summary>Reads the next piece of history for a watch. Null if it had no events for the watch.</summary>
-    private WatchNotice.Events? CatchUp(Watch watch)
+    private WatchNotice.Events? CatchUp(Watch watch, bool hasTurn = false)
     {
         var view = _hub.View;
+        if (!hasTurn && TakeTurn is not null && view.CountChanges(watch.Next, view.Revision + 1) > ExaminedMax)
+        {
+            _farBehind = watch;
+            return null;
+        }
+
         var changes = new List<KeyVersion>();
         var next = watch.Next;
         if (next <= view.Revision)

@@ -73,6 +73,30 @@ public sealed class LongHistoryTests
         Assert.Single(Assert.IsType<WatchNotice.Events>(next).Changes);
     }
 
+    [Fact]
+    public async Task Only_a_watch_that_is_far_behind_waits_for_a_turn()
+    {
+        for (var i = 0; i < 11; i++)
+        {
+            Put(i * 1_000, 1_000);
+        }
+
+        var turn = new TaskCompletionSource();
+        using var stream = _store.Watches.OpenStream();
+        stream.TakeTurn = _ => turn.Task;
+        var near = stream.Create(new WatchOptions(KeyRange.Single("k/10999"u8.ToArray()), _store.View.Revision));
+        var far = stream.Create(new WatchOptions(KeyRange.Single("k/0"u8.ToArray()), 1));
+        var notices = new List<WatchNotice>();
+
+        stream.TryRead(notices, 100);
+        var next = stream.ReadAsync(default).AsTask();
+
+        Assert.Equal(near, Assert.Single(notices.OfType<WatchNotice.Events>()).WatchId);
+        Assert.False(next.IsCompleted);
+        turn.SetResult();
+        Assert.Equal(far, Assert.IsType<WatchNotice.Events>(await next.WaitAsync(Wait.Bound)).WatchId);
+    }
+
     private void Put(int first, int count)
     {
         var puts = Enumerable
