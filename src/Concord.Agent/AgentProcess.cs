@@ -6,7 +6,7 @@ using Concord.Agent.Forwarding;
 using Concord.Agent.Gossip;
 using Concord.Agent.Streams;
 using Concord.Client;
-using Concord.Heap;
+using Concord.Limits;
 using Concord.Members.Wire;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;

@@ -62,4 +62,30 @@ internal static partial class GatewayLog
         "{File} has changed and cannot be used, so the previous certificate stays: {Reason}"
     )]
     public static partial void CertificateNotRenewed(ILogger log, string file, string reason);
+
+    [LoggerMessage(7311, LogLevel.Information, "The limits are {Connections} connections and {Requests} open requests")]
+    public static partial void Capacity(ILogger log, int connections, int requests);
+
+    [LoggerMessage(
+        7312,
+        LogLevel.Warning,
+        "The limit of {Most} {What} is reached, so one from {Address} has no place. Check what this client does, "
+            + "or give the gateway more memory and open files ({Before} more since the last warning)"
+    )]
+    public static partial void LimitReached(ILogger log, int most, string what, string address, int before);
+
+    [LoggerMessage(
+        7313,
+        LogLevel.Warning,
+        "Closed {Connections} connections from {Address}, which is among the busiest clients: {Used} of {Most} bytes "
+            + "of memory are in use. Give the gateway more memory ({Before} more clients since the last warning)"
+    )]
+    public static partial void HeapNearlyFull(
+        ILogger log,
+        int connections,
+        string address,
+        long used,
+        long most,
+        int before
+    );
 }

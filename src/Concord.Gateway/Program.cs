@@ -2,6 +2,7 @@ using System.CommandLine.Invocation;
 using Concord.Client;
 using Concord.Gateway;
 using Concord.Gateway.Hosting;
+using Concord.Limits;
 
 // The web host handles signals: it drains and stops accepting requests first. The parser must not end the process
 // before that.
@@ -19,6 +20,13 @@ return await parsed.InvokeAsync(new() { ProcessTerminationTimeout = null });
 
 static async Task<int> RunAsync(GatewaySettings settings, CancellationToken cancellation)
 {
+    // The HTTP client would keep up to 16 MiB of each HTTP/2 answer that a user stops reading. It has no other setting.
+    const string WindowMax = "DOTNET_SYSTEM_NET_HTTP_SOCKETSHTTPHANDLER_FLOWCONTROL_MAXSTREAMWINDOWSIZE";
+    Environment.SetEnvironmentVariable(
+        WindowMax,
+        Environment.GetEnvironmentVariable(WindowMax) ?? $"{settings.Capacity.WindowBytes}"
+    );
+    EndWhenHeapIsFull();
     try
     {
         await using var app = GatewayHost.Build(settings);
@@ -49,4 +57,18 @@ static async Task<int> RunAsync(GatewaySettings settings, CancellationToken canc
         );
         return 2;
     }
+}
+
+// The web server catches this error like any other, and the process would look alive and do nothing. The runtime also
+// throws it when the system has no more threads, so the heap is checked too.
+static void EndWhenHeapIsFull()
+{
+    var (half, reason) = (ProcessLimits.MemoryBytes / 2, "concord-gateway ends: its memory is used up.");
+    AppDomain.CurrentDomain.FirstChanceException += (_, raised) =>
+    {
+        if (raised.Exception is OutOfMemoryException && GC.GetTotalMemory(forceFullCollection: false) > half)
+        {
+            Environment.FailFast(reason);
+        }
+    };
 }

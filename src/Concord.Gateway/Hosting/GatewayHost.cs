@@ -3,10 +3,12 @@ using System.Net.Security;
 using System.Text;
 using Concord.Client;
 using Concord.Client.Balancing.Following;
+using Concord.Gateway.Admission;
 using Concord.Gateway.Backends;
 using Concord.Gateway.Proxying;
 using Concord.Gateway.Routes;
 using Concord.Gateway.Telemetry;
+using Concord.Limits;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.HttpOverrides;
@@ -39,7 +41,8 @@ internal static class GatewayHost
         AddLogging(builder.Logging, settings.LogLevel);
         builder.Services.AddSingleton(settings);
         AddConcord(builder, settings);
-        AddProxy(builder.Services);
+        var instances = new InstanceSockets(settings.Capacity.InstanceConnections);
+        AddProxy(builder.Services.AddSingleton(instances), instances);
         builder.Services.AddRequestTimeouts();
         builder.Services.AddSingleton<BackendsCheck>();
         builder.Services.AddHealthChecks().AddConcord().AddCheck<BackendsCheck>("backends");
@@ -47,6 +50,8 @@ internal static class GatewayHost
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, settings));
         builder.WebHost.UseSockets(static sockets =>
+        {
+            sockets.MaxReadBufferSize = Capacity.UnreadBytes;
             sockets.CreateBoundListenSocket = static endpoint =>
             {
                 // Accepted connections inherit this setting. A phone that has lost its network does not close its
@@ -54,8 +59,9 @@ internal static class GatewayHost
                 var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
                 KeepAlive.Set(socket);
                 return socket;
-            }
-        );
+            };
+        });
+        GatewayLimits.Add(builder.Services, settings.Capacity);
 
         var app = builder.Build();
         app.Services.GetRequiredService<MetricsPage>();
@@ -72,6 +78,7 @@ internal static class GatewayHost
             app.UseForwardedHeaders(TrustIn(settings.TrustedProxies));
         }
 
+        app.Use(app.Services.GetRequiredService<GatewayLimits>().AdmitAsync);
         app.UseRouting();
         app.UseRequestTimeouts();
         app.MapReverseProxy(static proxy => proxy.UseMiddleware<BalancingMiddleware>());
@@ -148,7 +155,7 @@ internal static class GatewayHost
         });
     }
 
-    private static void AddProxy(IServiceCollection services)
+    private static void AddProxy(IServiceCollection services, InstanceSockets instances)
     {
         services.AddSingleton<IConfigureOptions<RouteDocument>, RouteDocumentSetup>();
         services.AddSingleton<IValidateOptions<RouteDocument>, RouteDocumentValidator>();
@@ -171,10 +178,10 @@ internal static class GatewayHost
         services
             .AddReverseProxy()
             .ConfigureHttpClient(
-                static (_, handler) =>
+                (_, handler) =>
                 {
                     handler.ConnectTimeout = ConnectTimeout;
-                    handler.ConnectCallback = KeepAlive.ConnectAsync;
+                    handler.ConnectCallback = instances.ConnectAsync;
                     // Cookies and file names are not always ASCII. The server has read the request's headers as UTF-8.
                     handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
                     handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1;
@@ -229,6 +236,10 @@ internal static class GatewayHost
         // reading for a while.
         kestrel.Limits.MinRequestBodyDataRate = null;
         kestrel.Limits.MinResponseDataRate = null;
+        kestrel.Limits.Http2.InitialConnectionWindowSize = settings.Capacity.WindowBytes;
+        // One upload that waits must leave a part of the window to the other streams.
+        kestrel.Limits.Http2.InitialStreamWindowSize = settings.Capacity.WindowBytes / 4 * 3;
+        var limits = kestrel.ApplicationServices.GetRequiredService<GatewayLimits>();
         var certificate = settings.CertificateFile is { } file
             ? new GatewayCertificate(
                 file,
@@ -251,28 +262,37 @@ internal static class GatewayHost
 
         void Bind(Uri url, HttpProtocols protocols, bool isAdmin = false)
         {
+            async ValueTask<SslServerAuthenticationOptions> BeginTlsAsync(TlsHandshakeCallbackContext tls)
+            {
+                if (!isAdmin)
+                {
+                    await limits.BeginHandshakeAsync(tls.Connection, tls.CancellationToken).ConfigureAwait(false);
+                }
+
+                return new() { ServerCertificateContext = certificate!.Current };
+            }
+
             void Configure(ListenOptions listen)
             {
                 listen.Protocols =
                     url.Scheme == "http" && protocols == HttpProtocols.Http1AndHttp2 ? HttpProtocols.Http1 : protocols;
+                listen.Use(ConnectionSlot.LeaveAtEnd);
                 if (url.Scheme == "https")
                 {
+                    listen.Use(GatewayLimits.BeforeTls);
                     listen.UseHttps(
                         new TlsHandshakeCallbackOptions
                         {
-                            OnConnection = _ =>
-                                new(
-                                    new SslServerAuthenticationOptions
-                                    {
-                                        ServerCertificateContext = certificate!.Current,
-                                    }
-                                ),
+                            OnConnection = BeginTlsAsync,
+                            HandshakeTimeout = GatewayLimits.HandshakeTotalMax,
                         }
                     );
+                    listen.Use(GatewayLimits.AfterTls);
                 }
 
                 if (isAdmin)
                 {
+                    limits.AdminAddress = listen;
                     listen.Use(AdminConnection.Mark);
                 }
             }

@@ -1,6 +1,8 @@
 using System.Net;
 using Concord.Client;
 using Concord.Client.Balancing.Following;
+using Concord.Gateway.Admission;
+using Concord.Limits;
 using Concord.Routing;
 
 namespace Concord.Gateway.Hosting;
@@ -67,6 +69,8 @@ internal sealed record GatewaySettings
             : Path.Combine(CacheDirectory, "services");
 
     public LogLevel LogLevel { get; init; } = LogLevel.Information;
+
+    public Capacity Capacity { get; init; } = Capacity.Of(ProcessLimits.MemoryBytes, ProcessLimits.Descriptors);
 
     /// <summary>For tests: how the servers are reached.</summary>
     public Func<ConcordClientOptions, ConcordClientOptions>? ConfigureClient { get; init; }

@@ -52,7 +52,8 @@ internal sealed class RequestReplay
         var replay = new RequestReplay(request, null, isKept: true);
         if (replay.IsIdempotent && request.ContentLength is <= KeptBytesMax)
         {
-            request.EnableBuffering(KeptBytesMax, KeptBytesMax);
+            // The whole buffer is taken at once, so it is no larger than the body.
+            request.EnableBuffering((int)request.ContentLength.Value, KeptBytesMax);
             return replay;
         }
 

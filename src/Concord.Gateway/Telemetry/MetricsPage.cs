@@ -46,6 +46,8 @@ internal sealed class MetricsPage : IDisposable
     public async Task WriteAsync(HttpContext context)
     {
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+        // The page is sent afterwards, so that a client that does not read delays no other one.
+        using var text = new MemoryStream();
         await _reading.WaitAsync(context.RequestAborted).ConfigureAwait(false);
         try
         {
@@ -60,17 +62,16 @@ internal sealed class MetricsPage : IDisposable
 
             _listener.RecordObservableInstruments();
             await _registry
-                .CollectAndExportAsTextAsync(
-                    context.Response.Body,
-                    ExpositionFormat.PrometheusText,
-                    context.RequestAborted
-                )
+                .CollectAndExportAsTextAsync(text, ExpositionFormat.PrometheusText, context.RequestAborted)
                 .ConfigureAwait(false);
         }
         finally
         {
             _reading.Release();
         }
+
+        text.Position = 0;
+        await text.CopyToAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
     }
 
     public void Dispose()

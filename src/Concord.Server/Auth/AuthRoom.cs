@@ -1,3 +1,4 @@
+using Concord.Limits;
 using Concord.Mvcc.Auth;
 using Concord.Server.Settings;
 

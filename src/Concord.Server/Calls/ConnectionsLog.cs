@@ -1,7 +1,9 @@
+using Concord.Limits;
+
 namespace Concord.Server.Calls;
 
 /// <summary>The log messages about connections, with ids from 1110 to 1119.</summary>
-internal sealed partial class ConnectionsLog(ILogger logger)
+internal sealed partial class ConnectionsLog(ILogger logger) : IConnectionLimitLog
 {
     [LoggerMessage(
         1110,

@@ -4,7 +4,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using Concord.Checks;
-using Concord.Server.Http.InProcess;
+using Concord.Limits;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -63,7 +63,7 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
     /// <summary>The connection middleware before TLS.</summary>
     public async Task LimitAsync(ConnectionDelegate next, ConnectionContext connection, bool demandsCertificate)
     {
-        var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         var most = demandsCertificate ? SentWithCertificatesMax : SentMax;
         var handshake = new Handshake(connection.Transport, address, most, this)
         {

@@ -1,3 +1,4 @@
+using Concord.Limits;
 using Concord.Server.Settings;
 
 namespace Concord.Server.CommandLine;

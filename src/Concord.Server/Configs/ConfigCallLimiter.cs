@@ -1,7 +1,6 @@
 using Concord.Checks;
-using Concord.Heap;
+using Concord.Limits;
 using Concord.Server.Auth;
-using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
 using Concord.Server.Http.InProcess;
 using Concord.Server.Settings;

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Concord.Limits;
 using Concord.Protocol.Etcd;
 using Concord.Server.Auth;
 using Concord.Server.Calls;

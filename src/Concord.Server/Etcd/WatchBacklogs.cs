@@ -1,3 +1,4 @@
+using Concord.Limits;
 using Concord.Server.Calls;
 using Concord.Server.Settings;
 using Concord.Store;

@@ -3,10 +3,10 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Concord.Limits;
 using Concord.Server.Calls;
 using Concord.Server.Http;
 using Concord.Server.Http.Http2;
-using Concord.Server.Http.InProcess;
 using Concord.Server.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
@@ -102,7 +102,7 @@ internal static class ClientPort
             connection.Features.Set<ITlsConnectionFeature>(http2);
         }
 
-        var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         var streams = new HeldStreams(gate.CountStreams(address), TimeProvider.System);
         var output = new BypassOutput(connection, gate.CountWaiting(address), streams);
         var input = new Bypass(new AuthorityRepair(connection.Transport.Input), output, TimeProvider.System);

@@ -1,3 +1,4 @@
+using Concord.Limits;
 using Concord.Node;
 using Concord.Replica;
 using Concord.Replica.Peers;

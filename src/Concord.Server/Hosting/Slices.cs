@@ -1,4 +1,4 @@
-using Concord.Heap;
+using Concord.Limits;
 using Concord.Server.Administration;
 using Concord.Server.Auth;
 using Concord.Server.Calls;

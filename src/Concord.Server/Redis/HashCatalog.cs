@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Concord.Limits;
 using Concord.Mvcc;
 using Concord.Server.Configs;
 using Concord.Server.Configs.Releases;

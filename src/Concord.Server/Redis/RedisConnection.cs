@@ -2,9 +2,9 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using Concord.Limits;
 using Concord.Resp;
 using Concord.Server.Calls;
-using Concord.Server.Http.InProcess;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -54,7 +54,7 @@ internal sealed class RedisConnection : IDisposable
     private RedisConnection(ConnectionContext connection, RedisPort redisPort)
     {
         (_connection, _redisPort, _input) = (connection, redisPort, connection.Transport.Input);
-        var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         _outbox = new(
             _input,
             connection.Transport.Output,

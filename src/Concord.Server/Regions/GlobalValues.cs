@@ -1,5 +1,5 @@
+using Concord.Limits;
 using Concord.Paxos;
-using Concord.Server.Settings;
 using Concord.Store;
 
 namespace Concord.Server.Regions;

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Threading.Channels;
 using System.Threading.RateLimiting;
+using Concord.Limits;
 using Concord.Paxos;
-using Concord.Server.Settings;
 
 namespace Concord.Server.Regions;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Concord.Limits;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
@@ -6,7 +7,6 @@ using Concord.Server.Configs;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Releases;
-using Concord.Server.Settings;
 using Concord.Store;
 
 namespace Concord.Server.Regions;

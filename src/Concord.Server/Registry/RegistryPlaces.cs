@@ -1,4 +1,5 @@
 using Concord.Checks;
+using Concord.Limits;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Views;
 using Concord.Server.Settings;

@@ -1,4 +1,5 @@
 using Concord.Checks;
+using Concord.Limits;
 using Concord.Server.Calls;
 using Concord.Server.Registry.Checks;
 using Concord.Server.Registry.Expiry;

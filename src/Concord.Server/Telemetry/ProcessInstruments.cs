@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
+using Concord.Limits;
 using Concord.Server.Calls;
-using Concord.Server.Settings;
 
 namespace Concord.Server.Telemetry;
 

@@ -1,3 +1,4 @@
+using Concord.Limits;
 using Concord.Server.Administration;
 using Concord.Server.Calls;
 using Concord.Server.Configs;

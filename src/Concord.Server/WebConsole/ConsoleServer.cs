@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Concord.Checks;
+using Concord.Limits;
 using Concord.Mirrors;
 using Concord.Server.Administration;
 using Concord.Server.Auth;

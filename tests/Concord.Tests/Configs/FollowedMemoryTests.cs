@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using Concord.Limits;
 using Concord.Protocol.V1;
 using Concord.Server.Calls;
 using Concord.Server.Configs.Model;

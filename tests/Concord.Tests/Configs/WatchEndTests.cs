@@ -1,3 +1,4 @@
+using Concord.Limits;
 using Concord.Protocol.V1;
 using Concord.Server.Configs.Push;
 using Concord.Server.Settings;

@@ -1,5 +1,6 @@
 using Concord.Client;
 using Concord.Client.Registry;
+using Concord.Gateway.Admission;
 using Concord.Gateway.Hosting;
 using Concord.Tests.Configs.Rest;
 using Microsoft.AspNetCore.Builder;
@@ -22,7 +23,8 @@ internal sealed class TestGateway : IAsyncDisposable
         string application,
         string environment,
         string zone,
-        IReadOnlyList<System.Net.IPNetwork> trusted
+        IReadOnlyList<System.Net.IPNetwork> trusted,
+        Capacity capacity
     )
     {
         _server = server;
@@ -39,6 +41,7 @@ internal sealed class TestGateway : IAsyncDisposable
                 Environment = environment,
                 Zone = zone,
                 TrustedProxies = trusted,
+                Capacity = capacity,
                 CacheDirectory = _cache.FullName,
                 LogLevel = LogLevel.Critical,
                 ConfigureClient = static options =>
@@ -73,10 +76,18 @@ internal sealed class TestGateway : IAsyncDisposable
         string environment,
         string application = "gateway",
         string zone = "",
+        Capacity? capacity = null,
         params System.Net.IPNetwork[] trusted
     )
     {
-        var gateway = new TestGateway(server, application, environment, zone, trusted);
+        var gateway = new TestGateway(
+            server,
+            application,
+            environment,
+            zone,
+            trusted,
+            capacity ?? Capacity.Of(1L << 30, null)
+        );
         await gateway._app.StartAsync(RestServer.Patience);
         var addresses = GatewayHost.AddressesOf(gateway._app);
         gateway.Http = new() { BaseAddress = addresses[0] };

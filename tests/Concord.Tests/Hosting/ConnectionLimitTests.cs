@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Concord.Limits;
 using Concord.Server.Calls;
 using Concord.Server.Hosting;
 using Concord.Server.Settings;
@@ -12,11 +13,12 @@ namespace Concord.Tests.Hosting;
 public sealed class ConnectionLimitTests
 {
     private readonly FakeTimeProvider _time = new();
+    private readonly ConnectionsLog _log = new(NullLogger.Instance);
 
     [Fact]
     public void Beyond_the_limit_nobody_is_admitted_until_somebody_leaves()
     {
-        var limit = new ConnectionLimit(2, _time, NullLogger.Instance);
+        var limit = new ConnectionLimit(2, _time, _log);
         var (first, second, third) = (Connection(), Connection(), Connection());
 
         Assert.True(limit.TryAdmit(first));
@@ -33,7 +35,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void The_busiest_address_loses_its_connections_and_cannot_return_at_once()
     {
-        var limit = new ConnectionLimit(10, _time, NullLogger.Instance);
+        var limit = new ConnectionLimit(10, _time, _log);
         TestConnection[] busy = [Connection("10.0.0.1"), Connection("10.0.0.1")];
         TestConnection[] others = [Connection("10.0.0.2"), Connection("10.0.0.2"), Connection("10.0.0.2")];
         Assert.All([.. others, .. busy], (TestConnection one) => Assert.True(limit.TryAdmit(one)));
@@ -52,7 +54,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void Of_equally_busy_addresses_a_quarter_loses_its_connections()
     {
-        var limit = new ConnectionLimit(100, _time, NullLogger.Instance);
+        var limit = new ConnectionLimit(100, _time, _log);
         var all = Enumerable.Range(1, 20).Select(static i => Connection($"10.0.0.{i}")).ToList();
         all.ForEach(one => limit.TryAdmit(one));
 
@@ -64,7 +66,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void A_silent_connection_is_closed_for_a_new_one_and_an_active_one_stays()
     {
-        var limit = new ConnectionLimit(2, _time, NullLogger.Instance);
+        var limit = new ConnectionLimit(2, _time, _log);
         var (speaks, silent) = (Connection(), Connection());
         limit.TryAdmit(speaks);
         limit.TryAdmit(silent);
@@ -81,7 +83,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void An_address_with_most_connections_gives_way_to_one_with_few()
     {
-        var limit = new ConnectionLimit(6, _time, NullLogger.Instance);
+        var limit = new ConnectionLimit(6, _time, _log);
         var crowd = Enumerable.Range(0, 6).Select(_ => Connection("10.0.0.1")).ToList();
         Assert.All(crowd, one => Assert.True(limit.TryAdmit(one)));
         crowd.ForEach(static one => one.Features.Get<ConnectionSlot>()!.Spoke());
@@ -100,7 +102,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public async Task A_connection_counts_until_its_last_answer_is_sent_and_is_closed_if_nobody_reads_it()
     {
-        var limit = new ConnectionLimit(1, _time, NullLogger.Instance);
+        var limit = new ConnectionLimit(1, _time, _log);
         var connection = new UnreadConnection();
         limit.TryAdmit(connection);
 

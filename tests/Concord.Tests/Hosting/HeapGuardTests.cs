@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
-using Concord.Heap;
+using Concord.Limits;
 using Concord.Server.Configs;
 using Concord.Store;
 

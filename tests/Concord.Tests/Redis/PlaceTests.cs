@@ -1,3 +1,4 @@
+using Concord.Limits;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Push;
 using Concord.Server.Redis;

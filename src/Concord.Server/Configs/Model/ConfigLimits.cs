@@ -1,4 +1,4 @@
-using Concord.Server.Settings;
+using Concord.Limits;
 
 namespace Concord.Server.Configs.Model;
 

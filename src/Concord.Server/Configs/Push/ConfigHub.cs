@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using System.Threading.Channels;
 using Concord.Checks;
+using Concord.Limits;
 using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Releases;

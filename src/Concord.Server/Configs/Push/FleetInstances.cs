@@ -1,4 +1,5 @@
 using Concord.Checks;
+using Concord.Limits;
 using Concord.Protocol.V1;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Rpc;

@@ -1,4 +1,5 @@
 using Concord.Checks;
+using Concord.Limits;
 using Concord.Server.Http.InProcess;
 using Concord.Server.Settings;
 using Grpc.Core;

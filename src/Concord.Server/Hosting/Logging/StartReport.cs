@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
+using Concord.Limits;
 using Concord.Server.CommandLine;
 using Concord.Server.Http;
 using Concord.Server.Settings;

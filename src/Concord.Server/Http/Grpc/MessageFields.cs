@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
-using Concord.Server.Settings;
+using Concord.Limits;
 using Google.Protobuf;
 
 namespace Concord.Server.Http.Grpc;

@@ -1,6 +1,5 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
+using Concord.Limits;
 using Concord.Server.Tls;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
@@ -22,11 +21,6 @@ internal static class ForwardedClient
     private const string SessionHeader = HeaderPrefix + "session";
     private const string WholeHeader = HeaderPrefix + "whole";
     private const string PageHeader = HeaderPrefix + "page";
-
-    /// <summary>
-    /// An internet provider usually assigns this many bytes of an IPv6 address. The customer can choose the rest.
-    /// </summary>
-    private const int NetworkBytes = 8;
 
     /// <summary>Adds the headers that name the client of a forwarded call.</summary>
     public static void Add(Metadata metadata, HttpContext http)
@@ -77,20 +71,8 @@ internal static class ForwardedClient
             return http.Request.Headers[AddressHeader].ToString();
         }
 
-        return AddressOf(http.Connection.RemoteIpAddress);
+        return ClientAddress.Of(http.Connection.RemoteIpAddress);
     }
-
-    /// <inheritdoc cref="AddressOf(HttpContext)"/>
-    public static string AddressOf(IPAddress? address) =>
-        address switch
-        {
-            null => "",
-            { IsIPv4MappedToIPv6: true } => address.MapToIPv4().ToString(),
-            { AddressFamily: AddressFamily.InterNetworkV6 } when !IPAddress.IsLoopback(address) => Convert.ToHexString(
-                address.GetAddressBytes().AsSpan(0, NetworkBytes)
-            ),
-            _ => address.ToString(),
-        };
 
     /// <summary>
     /// The common name in the client's certificate, which the connection has checked; empty if there is none.

@@ -1,12 +1,10 @@
 using System.Net;
-using Concord.Server.Http.InProcess;
 using Microsoft.AspNetCore.Connections;
 
-namespace Concord.Server.Calls;
+namespace Concord.Limits;
 
 /// <summary>
-/// Limits the number of client connections. So the server keeps file descriptors and memory for its own work, such as
-/// the log, snapshots and the other members.
+/// Limits the number of client connections. So the process keeps file descriptors and memory for its own work.
 /// </summary>
 /// <remarks>
 /// When the limit is reached, a new connection replaces one that has sent nothing for a while. If there is none, it
@@ -14,7 +12,7 @@ namespace Concord.Server.Calls;
 /// many. So one host cannot keep the others out.
 /// </remarks>
 /// <param name="most">Connections that may be open at once.</param>
-internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logger)
+public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimitLog log)
 {
     /// <summary>The memory of a connection without calls and without TLS.</summary>
     private const long IdleBytes = 16 << 10;
@@ -28,7 +26,6 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
     /// <summary>The calls of closed connections need a moment to end. No new ones may come meanwhile.</summary>
     private static readonly TimeSpan BarTime = TimeSpan.FromSeconds(1);
 
-    private readonly ConnectionsLog _log = new(logger);
     private readonly Lock _lock = new();
 
     // Both lists are in the order in which the connections were made.
@@ -46,10 +43,19 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
     /// <summary>The number of connections that were refused, or closed to make room, since the start.</summary>
     public long Refused => Interlocked.Read(ref _refused);
 
+    /// <param name="address">A result of <see cref="ClientAddress.Of"/>.</param>
+    public int OpenOf(string address)
+    {
+        lock (_lock)
+        {
+            return _ofAddress.GetValueOrDefault(address)?.Count ?? 0;
+        }
+    }
+
     /// <summary>Counts a new connection. Returns false if it must be closed at once.</summary>
     public bool TryAdmit(ConnectionContext connection)
     {
-        var address = ForwardedClient.AddressOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         ConnectionSlot? displaced = null;
         lock (_lock)
         {
@@ -65,7 +71,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
                 if (displaced is null)
                 {
                     Interlocked.Increment(ref _refused);
-                    _log.Refused(connection.RemoteEndPoint?.ToString() ?? "?", Most);
+                    log.Refused(connection.RemoteEndPoint?.ToString() ?? "?", Most);
                     return false;
                 }
 
@@ -182,7 +188,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
             return null;
         }
 
-        _log.Displaced(place.Connection.RemoteEndPoint?.ToString() ?? "?", Most);
+        log.Displaced(place.Connection.RemoteEndPoint?.ToString() ?? "?", Most);
         return place;
     }
 
@@ -197,7 +203,7 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
             return null;
         }
 
-        _log.Crowded(address, crowd.Count, Most);
+        log.Crowded(address, crowd.Count, Most);
         return crowd.Last!.Value;
     }
 
@@ -225,8 +231,20 @@ internal sealed class ConnectionLimit(int most, TimeProvider time, ILogger logge
     }
 }
 
+/// <summary>Reports what a full <see cref="ConnectionLimit"/> does. Each program names its own remedies.</summary>
+public interface IConnectionLimitLog
+{
+    void Refused(string address, int most);
+
+    /// <summary>A silent connection was closed.</summary>
+    void Displaced(string address, int most);
+
+    /// <summary>The address with the most connections has lost one.</summary>
+    void Crowded(string address, int own, int most);
+}
+
 /// <summary>The place of a connection. It is a feature of the connection.</summary>
-internal sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext connection, string address, long since)
+public sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext connection, string address, long since)
 {
     private int _hasLeft;
 
@@ -252,11 +270,14 @@ internal sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext co
 
     public long Since { get; } = since;
 
+    /// <summary>The connection has lost its place. Its own token shows that only after the queued work.</summary>
+    public bool IsLost => InAddress is null;
+
     /// <summary>Null after the client has sent something. Guarded by the lock of the limit.</summary>
-    public LinkedListNode<ConnectionSlot>? InSilent { get; set; }
+    internal LinkedListNode<ConnectionSlot>? InSilent { get; set; }
 
     /// <summary>Null after another connection got the place. Guarded by the lock of the limit.</summary>
-    public LinkedListNode<ConnectionSlot>? InAddress { get; set; }
+    internal LinkedListNode<ConnectionSlot>? InAddress { get; set; }
 
     /// <summary>The client has sent its first bytes.</summary>
     public void Spoke() => limit.Spoke(this);

@@ -1,11 +1,11 @@
 using System.Globalization;
 
-namespace Concord.Server.Settings;
+namespace Concord.Limits;
 
 /// <summary>
 /// The limits that the system sets for this process. In a container, these are the limits of the container.
 /// </summary>
-internal static class ProcessLimits
+public static class ProcessLimits
 {
     private const string LimitsFile = "/proc/self/limits";
     private const string DescriptorsRow = "Max open files";

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 
-namespace Concord.Heap;
+namespace Concord.Limits;
 
 /// <summary>
 /// Ends the calls of the busiest clients when the heap is nearly full, so that the process need not end.

@@ -5,7 +5,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Components.RenderTree;
 
-namespace Concord.Heap;
+namespace Concord.Limits;
 
 /// <summary>
 /// Takes the large arrays out of .NET's shared pools. A pool keeps an array of each size for each thread, and more for

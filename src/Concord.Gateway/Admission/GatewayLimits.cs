@@ -1,0 +1,187 @@
+using System.Buffers;
+using System.Net;
+using Concord.Gateway.Proxying;
+using Concord.Limits;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+
+namespace Concord.Gateway.Admission;
+
+/// <summary>
+/// Keeps the gateway within its <see cref="Capacity"/>. One address may use all of it until another one needs a place.
+/// </summary>
+internal sealed class GatewayLimits
+{
+    /// <summary>The weight of a request when the busiest address is chosen: its buffers are full then.</summary>
+    private const long BusyRequestBytes = 256 << 10;
+
+    /// <summary>How often a handshake without a place looks again. Others end after one or two round trips.</summary>
+    private static readonly TimeSpan HandshakePause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The time limit of a handshake that has a place.</summary>
+    private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>The same with the wait for the place.</summary>
+    public static readonly TimeSpan HandshakeTotalMax = TimeSpan.FromSeconds(60);
+
+    private readonly InstanceSockets _instances;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private readonly ConnectionLimit _admin;
+    private readonly WarningThrottle _heapWarnings = new();
+
+    public GatewayLimits(Capacity capacity, InstanceSockets instances, TimeProvider time, ILogger<GatewayLimits> log)
+    {
+        (_instances, _time, _log) = (instances, time, log);
+        _admin = Limit(Capacity.AdminConnections, "connections for health and metrics");
+        Connections = Limit(capacity.Connections, "connections");
+        Requests = Limit(capacity.Requests, "requests");
+        Handshakes = Limit(capacity.Handshakes, "TLS handshakes");
+        GatewayLog.Capacity(log, capacity.Connections, capacity.Requests);
+
+        ConnectionLimit Limit(int most, string what) => new(most, time, new Warnings(what, time, log));
+    }
+
+    public ConnectionLimit Connections { get; }
+
+    public ConnectionLimit Requests { get; }
+
+    public ConnectionLimit Handshakes { get; }
+
+    /// <summary>The address for health and metrics. It is set before the addresses are bound.</summary>
+    public ListenOptions? AdminAddress { get; set; }
+
+    public static void Add(IServiceCollection services, Capacity capacity)
+    {
+        services.AddSingleton(capacity).AddSingleton<GatewayLimits>();
+        services.AddSingleton<IMemoryPoolFactory<byte>, SharedPool>();
+        services.AddHostedService(static all => HeapGuard.OfProcess(all.GetRequiredService<GatewayLimits>().MakeRoom));
+        LimitedSockets.Put(services, static (all, endpoint) => all.GetRequiredService<GatewayLimits>().Of(endpoint));
+    }
+
+    /// <summary>The connection middleware before TLS. A handshake that fails ends here.</summary>
+    public static ConnectionDelegate BeforeTls(ConnectionDelegate next) =>
+        async connection =>
+        {
+            try
+            {
+                await next(connection).ConfigureAwait(false);
+            }
+            finally
+            {
+                connection.Features.Get<Work>()?.End();
+            }
+        };
+
+    public static ConnectionDelegate AfterTls(ConnectionDelegate next) =>
+        connection =>
+        {
+            connection.Features.Get<Work>()?.End();
+            return next(connection);
+        };
+
+    /// <summary>Waits for a place, because all users connect at once after a restart.</summary>
+    public async Task BeginHandshakeAsync(ConnectionContext connection, CancellationToken cancellation)
+    {
+        if (connection.Features.Get<Work>() is not null)
+        {
+            // The client had to offer another key.
+            return;
+        }
+
+        var handshake = new Work(connection.RemoteEndPoint, connection.Abort);
+        connection.Features.Set(handshake);
+        while (!Handshakes.TryAdmit(handshake))
+        {
+            connection.ConnectionClosed.ThrowIfCancellationRequested();
+            await Task.Delay(HandshakePause, _time, cancellation).ConfigureAwait(false);
+        }
+
+        handshake.Features.Get<ConnectionSlot>()!.Spoke();
+        handshake.TimeLimit = _time.CreateTimer(_ => handshake.Abort(), null, HandshakeMax, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>The middleware for requests. Behind a trusted proxy, they count for the address of the user.</summary>
+    public async Task AdmitAsync(HttpContext context, RequestDelegate next)
+    {
+        var connection = context.Features.Get<ConnectionSlot>()!;
+        if (connection.IsLost)
+        {
+            // Requests that were already received would take more memory just when there is none.
+            context.Abort();
+            return;
+        }
+
+        connection.Spoke();
+        var sender = new IPEndPoint(
+            context.Connection.RemoteIpAddress ?? IPAddress.None,
+            context.Connection.RemotePort
+        );
+        var request = new Work(sender, context.Abort);
+        if (!Requests.TryAdmit(request))
+        {
+            // A body would stay in memory until the client reads it.
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            context.Response.Headers.RetryAfter = "1";
+            return;
+        }
+
+        try
+        {
+            request.Features.Get<ConnectionSlot>()!.Spoke();
+            _instances.UseFor(request);
+            await next(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            request.End();
+        }
+    }
+
+    public void MakeRoom(long alive, long most)
+    {
+        foreach (var (address, count) in Connections.CloseBusiest(one => BusyRequestBytes * Requests.OpenOf(one)))
+        {
+            if (_heapWarnings.TryTake(_time, out var before))
+            {
+                GatewayLog.HeapNearlyFull(_log, count, address, alive, most, before);
+            }
+        }
+    }
+
+    /// <summary>Several addresses may have port 0. For 'localhost', the web server binds two of its own.</summary>
+    private ConnectionLimit Of(EndPoint endpoint) =>
+        ReferenceEquals(endpoint, AdminAddress?.EndPoint)
+        || (
+            AdminAddress?.IPEndPoint is { Port: not 0 and var port } admin
+            && admin.Address.Equals(IPAddress.Loopback)
+            && (endpoint.Equals(admin) || endpoint.Equals(new IPEndPoint(IPAddress.IPv6Loopback, port)))
+        )
+            ? _admin
+            : Connections;
+
+    /// <summary>
+    /// The web server's own pools keep all returned buffers for minutes. Closing clients would free no memory then.
+    /// </summary>
+    private sealed class SharedPool : IMemoryPoolFactory<byte>
+    {
+        public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => MemoryPool<byte>.Shared;
+    }
+
+    private sealed class Warnings(string what, TimeProvider time, ILogger log) : IConnectionLimitLog
+    {
+        private readonly WarningThrottle _throttle = new();
+
+        public void Refused(string address, int most)
+        {
+            if (_throttle.TryTake(time, out var before))
+            {
+                GatewayLog.LimitReached(log, most, what, address, before);
+            }
+        }
+
+        public void Displaced(string address, int most) => Refused(address, most);
+
+        public void Crowded(string address, int own, int most) => Refused(address, most);
+    }
+}

@@ -1,0 +1,77 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using Concord.Gateway.Hosting;
+
+namespace Concord.Gateway.Admission;
+
+/// <summary>
+/// Connects to instances, and closes the unused connections when there are too many. The HTTP client keeps them for a
+/// minute for each instance, and has no limit for all instances together.
+/// </summary>
+internal sealed class InstanceSockets(int most)
+{
+    private readonly AsyncLocal<Work?> _request = new();
+    private readonly ConcurrentDictionary<Use, bool> _open = new();
+    private int _count;
+
+    /// <summary>What the calling method sends from now on belongs to this request.</summary>
+    public void UseFor(Work request) => _request.Value = request;
+
+    public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    {
+        if (Volatile.Read(ref _count) >= most)
+        {
+            foreach (var (unused, _) in _open.Where(static one => one.Key.Last is { HasEnded: true }))
+            {
+                Close(unused);
+            }
+        }
+
+        var use = new Use(new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }) { Last = _request.Value };
+        _open[use] = true;
+        Interlocked.Increment(ref _count);
+        try
+        {
+            KeepAlive.Set(use.Socket);
+            await use.Socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
+            return new UsedStream(this, use);
+        }
+        catch
+        {
+            Close(use);
+            throw;
+        }
+    }
+
+    private void Close(Use use)
+    {
+        if (_open.TryRemove(use, out _))
+        {
+            Interlocked.Decrement(ref _count);
+            use.Socket.Dispose();
+        }
+    }
+
+    private sealed class Use(Socket socket)
+    {
+        public Socket Socket => socket;
+
+        /// <summary>The request that wrote last. Null with HTTP/2, where a loop writes for all requests.</summary>
+        public Work? Last { get; set; }
+    }
+
+    private sealed class UsedStream(InstanceSockets owner, Use use) : NetworkStream(use.Socket, ownsSocket: true)
+    {
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            use.Last = owner._request.Value;
+            return base.WriteAsync(buffer, cancellationToken);
+        }
+
+        protected override void Dispose(bool disposing)
+        {
+            base.Dispose(disposing);
+            owner.Close(use);
+        }
+    }
+}

@@ -1,0 +1,156 @@
+using System.Buffers;
+using System.Net;
+using System.Net.Sockets;
+using Concord.Gateway.Admission;
+using Concord.Limits;
+using Concord.Tests.Client;
+using Concord.Tests.Configs.Rest;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Concord.Tests.Gateway;
+
+public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
+{
+    private static readonly Capacity Small = new(Connections: 20, Requests: 4, Handshakes: 1, WindowBytes: 128 << 10);
+
+    private static CancellationToken Patience => RestServer.Patience;
+
+    [Theory]
+    [InlineData(256L << 20, null, 4096, 2048)]
+    [InlineData(16L << 30, 1024L, 320, 256)]
+    [InlineData(16L << 30, 100L, 64, 64)]
+    public void The_limits_follow_memory_and_descriptors(long memory, long? descriptors, int connections, int requests)
+    {
+        var capacity = Capacity.Of(memory, descriptors);
+        Assert.Equal((connections, requests), (capacity.Connections, capacity.Requests));
+    }
+
+    [Fact]
+    public async Task Health_answers_while_all_connections_are_taken()
+    {
+        await using var gateway = await TestGateway.StartAsync(
+            server,
+            "full",
+            capacity: Small with
+            {
+                Connections = 1,
+            }
+        );
+        using var first = await gateway.Http.GetAsync("/", Patience);
+        using var other = new HttpClient();
+
+        var refusal = await Record.ExceptionAsync(() => other.GetAsync(gateway.Http.BaseAddress, Patience));
+
+        Assert.True(refusal is HttpRequestException or SocketException, $"{refusal}");
+        Assert.Equal("Healthy", await gateway.Admin.GetStringAsync("/livez", Patience));
+    }
+
+    [Fact]
+    public async Task One_user_may_have_all_requests_until_another_needs_one_or_the_heap_is_full()
+    {
+        await using var backend = await TestBackend.StartAsync(static context =>
+            context.Request.Path == "/slow"
+                ? new TaskCompletionSource().Task.WaitAsync(context.RequestAborted)
+                : context.Response.WriteAsync("ok")
+        );
+        await using var gateway = await TestGateway.StartAsync(
+            server,
+            "crowd",
+            capacity: Small,
+            trusted: IPNetwork.Parse("127.0.0.0/8")
+        );
+        var limits = gateway.Services.GetRequiredService<GatewayLimits>();
+        await gateway.RegisterAsync("crowd", "a", backend.Url);
+        await gateway.RouteAsync("""routes: { all: { service: crowd, match: { path: "/{**rest}" } } }""");
+        await gateway.UntilAsync("/", static text => text == "ok", "the route works");
+        await Wait.UntilAsync(() => Task.FromResult(limits.Requests.Open == 0), "no request is open");
+        var slow = Enumerable
+            .Range(0, 4)
+            .Select(_ => gateway.Http.PostAsync("/slow", new StringContent("x"), Patience))
+            .ToList();
+        await Wait.UntilAsync(() => Task.FromResult(limits.Requests.Open == 4), "all places are taken");
+
+        using var refused = await gateway.Http.GetAsync("/", Patience);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
+
+        using var other = new HttpClient { DefaultRequestHeaders = { { "X-Forwarded-For", "192.0.2.1" } } };
+        Assert.Equal("ok", await other.GetStringAsync(gateway.Http.BaseAddress, Patience));
+        await Assert.ThrowsAsync<HttpRequestException>(() => Task.WhenAny(slow).Unwrap());
+
+        limits.MakeRoom(alive: 3, most: 4);
+        await Assert.ThrowsAsync<HttpRequestException>(() => Task.WhenAll(slow));
+        await Wait.UntilAsync(
+            () => Task.FromResult(limits.Requests.Open + limits.Connections.Open == 0),
+            "all is free"
+        );
+    }
+
+    [Fact]
+    public async Task The_heap_is_guarded_and_buffers_are_small_and_not_kept()
+    {
+        await using var gateway = await TestGateway.StartAsync(server, "buffers");
+        var all = gateway.Services;
+        Assert.Single(all.GetServices<IHostedService>().OfType<HeapGuard>());
+        Assert.Equal(64 << 10, all.GetRequiredService<IOptions<SocketTransportOptions>>().Value.MaxReadBufferSize);
+        Assert.Same(MemoryPool<byte>.Shared, all.GetRequiredService<IMemoryPoolFactory<byte>>().Create());
+    }
+
+    [Fact]
+    public async Task A_handshake_waits_until_another_one_has_ended()
+    {
+        var time = new FakeTimeProvider();
+        var limits = new GatewayLimits(Small, new(1), time, NullLogger<GatewayLimits>.Instance);
+        await using var first = new DefaultConnectionContext();
+        await using var second = new DefaultConnectionContext();
+        await limits.BeginHandshakeAsync(first, Patience);
+        var waiting = limits.BeginHandshakeAsync(second, Patience);
+        Assert.False(waiting.IsCompleted);
+
+        await GatewayLimits.AfterTls(static _ => Task.CompletedTask)(first);
+        time.Advance(TimeSpan.FromSeconds(1));
+        await waiting;
+    }
+
+    [Theory]
+    [InlineData(false, true, false)]
+    [InlineData(false, false, true)]
+    [InlineData(true, true, true)]
+    public async Task A_new_connection_to_an_instance_replaces_only_unused_ones(bool isHttp2, bool hasEnded, bool stays)
+    {
+        await using var backend = await TestBackend.StartAsync("a");
+        var (sockets, streams) = (new InstanceSockets(1), new List<NetworkStream>());
+        using var http = new HttpClient(
+            new SocketsHttpHandler
+            {
+                ConnectCallback = async (context, cancellation) =>
+                {
+                    streams.Add((NetworkStream)await sockets.ConnectAsync(context, cancellation));
+                    return streams[^1];
+                },
+            }
+        );
+        using var message = new HttpRequestMessage(HttpMethod.Get, new Uri(server.Url, "/livez"))
+        {
+            Version = isHttp2 ? HttpVersion.Version20 : HttpVersion.Version11,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        var request = new Work(null, static () => { });
+        sockets.UseFor(request);
+        using var answer = await http.SendAsync(message, Patience);
+        if (hasEnded)
+        {
+            request.End();
+        }
+
+        await http.GetStringAsync(backend.Url, Patience);
+
+        Assert.Equal(stays, !streams[0].Socket.SafeHandle.IsClosed);
+    }
+}
