@@ -721,9 +721,10 @@ public sealed class NodeCore
         }
     }
 
-    private HashSet<LeaseId> RevokedUnderWay()
+    /// <summary>The set is sorted, because clients can choose ids with equal hashes.</summary>
+    private SortedSet<LeaseId> RevokedUnderWay()
     {
-        var revoked = new HashSet<LeaseId>();
+        var revoked = new SortedSet<LeaseId>();
         if (_options.Broken.HasFlag(BrokenNodeRules.ExpiresRevoked))
         {
             return revoked;

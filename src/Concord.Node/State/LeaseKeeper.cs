@@ -9,7 +9,7 @@ namespace Concord.Node.State;
 internal sealed class LeaseKeeper(NodeOptions options)
 {
     private readonly LeaseClock _clock = new(options.TickMilliseconds);
-    private readonly Dictionary<LeaseId, List<RequestToken>> _waitingForEnd = [];
+    private readonly SortedDictionary<LeaseId, List<RequestToken>> _waitingForEnd = [];
     private int _waitingCount;
     private bool _isExpiryUnderWay;
 
@@ -148,7 +148,7 @@ internal sealed class LeaseKeeper(NodeOptions options)
         IsActive = false;
         _isExpiryUnderWay = false;
         _clock.Clear();
-        foreach (var token in _waitingForEnd.OrderBy(pair => pair.Key.Value).SelectMany(pair => pair.Value))
+        foreach (var token in _waitingForEnd.SelectMany(pair => pair.Value))
         {
             effects.Leases.Add(new(token, RequestOutcome.NotLeader, null));
         }

@@ -1,3 +1,5 @@
+using Concord.Store;
+
 namespace Concord.Server.Redis;
 
 /// <summary>Compares keys as received bytes, so that a lookup allocates no array.</summary>
@@ -13,13 +15,7 @@ internal sealed class KeyBytes : IEqualityComparer<byte[]>, IAlternateEqualityCo
 
     public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) => alternate.SequenceEqual(other);
 
-    /// <summary>Each process has a new seed, so that nobody can choose keys with equal hashes.</summary>
-    public int GetHashCode(ReadOnlySpan<byte> alternate)
-    {
-        var hash = default(HashCode);
-        hash.AddBytes(alternate);
-        return hash.ToHashCode();
-    }
+    public int GetHashCode(ReadOnlySpan<byte> alternate) => Tables.HashOfChosen(alternate);
 
     public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
 }

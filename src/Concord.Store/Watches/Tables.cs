@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Concord.Store;
 
 /// <summary>
@@ -10,7 +12,17 @@ public static class Tables
     public static IEqualityComparer<long> ChosenNumbers { get; } =
         EqualityComparer<long>.Create(
             static (one, other) => one == other,
-            static number => HashCode.Combine((int)number, (int)(number >> 32))
+            static number => HashOfChosen(MemoryMarshal.AsBytes(new ReadOnlySpan<long>(in number)))
+        );
+
+    /// <summary>
+    /// For bytes that a client chooses. <see cref="HashCode"/> gives some inputs the same hash with nearly every seed.
+    /// The hash of texts is made to prevent that.
+    /// </summary>
+    public static int HashOfChosen(ReadOnlySpan<byte> bytes) =>
+        HashCode.Combine(
+            string.GetHashCode(MemoryMarshal.Cast<byte, char>(bytes)),
+            bytes.Length % sizeof(char) == 0 ? -1 : bytes[^1]
         );
 
     public static void Shrink<TKey, TValue>(this Dictionary<TKey, TValue> table)

@@ -17,15 +17,8 @@ internal readonly record struct WatchFilter(KeyRange Range, bool NoPut, bool NoD
         && Range.Start.Span.SequenceEqual(other.Range.Start.Span)
         && Range.End.Span.SequenceEqual(other.Range.End.Span);
 
-    public override int GetHashCode()
-    {
-        var hash = new HashCode();
-        hash.AddBytes(Range.Start.Span);
-        hash.AddBytes(Range.End.Span);
-        hash.Add(NoPut);
-        hash.Add(NoDelete);
-        return hash.ToHashCode();
-    }
+    public override int GetHashCode() =>
+        HashCode.Combine(Tables.HashOfChosen(Range.Start.Span), Tables.HashOfChosen(Range.End.Span), NoPut, NoDelete);
 }
 
 /// <summary>
