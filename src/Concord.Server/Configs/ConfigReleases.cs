@@ -14,8 +14,8 @@ internal sealed record ReleaseOutcome(ReleasePlan Plan, long Revision);
 /// </summary>
 internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger<ConfigReleases> logger)
 {
-    /// <summary>How long a release waits for others to finish. Even many releases at once take far less.</summary>
-    private static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(10);
+    /// <summary>How long a release waits for others. A long one has given way by then.</summary>
+    private static readonly TimeSpan TurnMax = ConfigCallLimiter.WorkMax + TimeSpan.FromSeconds(2);
 
     private readonly ConfigsLog _log = new(logger);
 
@@ -241,6 +241,11 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
         var isAlone = await TryTakeTurnAsync(cancellation);
         try
         {
+            if (isAlone)
+            {
+                LongWork.Add(store.GivingWayAt(store.Releasing));
+            }
+
             return await WriteAsync(makePlan, targets, origin, cancellation);
         }
         finally

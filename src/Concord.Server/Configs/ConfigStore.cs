@@ -50,6 +50,23 @@ internal sealed class ConfigStore : CallerStore
 
     public bool HasLeader() => Store.Status.HasLeader;
 
+    /// <summary>
+    /// A check for the steps of a call that has one of these places. Other users wait there before they ask for a turn,
+    /// so the turn of the call does not see them. The time begins with the first step.
+    /// </summary>
+    public Action GivingWayAt(FairPlaces places)
+    {
+        long? began = null;
+        return () =>
+        {
+            began ??= Time.GetTimestamp();
+            if (Time.GetElapsedTime(began.Value) > ConfigCallLimiter.WorkMax && places.HasWaitingBesides(UserOrAddress))
+            {
+                throw ConfigCallLimiter.TookTooLong();
+            }
+        };
+    }
+
     /// <summary>The store as one caller may use it.</summary>
     public ConfigStore For(Caller? caller, CallReservation? call = null, bool isForPage = false) =>
         new(Store, caller, isServer: false, _caches) { Call = call, IsForPage = isForPage };

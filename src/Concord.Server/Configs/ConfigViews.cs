@@ -161,22 +161,13 @@ internal sealed class ConfigViews(ConfigStore store)
         try
         {
             var state = await store.ReadToServeAsync(cancellation);
-            var began = store.Time.GetTimestamp();
+            LongWork.Add(store.GivingWayAt(store.Searching));
             return Search(state, words, most, Step);
 
             void Step()
             {
                 cancellation.ThrowIfCancellationRequested();
                 LongWork.Step();
-
-                // Other searches wait before they ask for a turn, so the turn of this call does not see them.
-                if (
-                    store.Time.GetElapsedTime(began) > ConfigCallLimiter.WorkMax
-                    && store.Searching.HasWaitingBesides(store.UserOrAddress)
-                )
-                {
-                    throw ConfigCallLimiter.TookTooLong();
-                }
             }
         }
         finally

@@ -11,6 +11,9 @@ internal static class LongWork
     /// <summary>Sets the check for the rest of the calling method, and for everything that it calls.</summary>
     public static void Begin(Action check) => Checks.Value = check;
 
+    /// <summary>As <see cref="Begin"/>, but the present check stays too.</summary>
+    public static void Add(Action check) => Checks.Value += check;
+
     /// <summary>Sets the check only for this work.</summary>
     public static void Run(Action work, Action check)
     {
