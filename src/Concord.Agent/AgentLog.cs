@@ -1,7 +1,9 @@
+using Concord.Limits;
+
 namespace Concord.Agent;
 
 /// <summary>The log messages of the agent, with ids from 2100 to 2199.</summary>
-internal sealed partial class AgentLog(ILogger logger)
+internal sealed partial class AgentLog(ILogger logger) : IConnectionLimitLog
 {
     [LoggerMessage(
         2100,
@@ -100,4 +102,17 @@ internal sealed partial class AgentLog(ILogger logger)
         "Ended {Count} calls, because the agent uses {Alive} of its {Most} bytes. Give it more memory"
     )]
     public partial void HeapNearlyFull(int count, long alive, long most);
+
+    [LoggerMessage(
+        2119,
+        LogLevel.Warning,
+        "Closed the connection from {Address}, because {Most} are open. Give the agent more memory and open files"
+    )]
+    private partial void TooManyConnections(string address, int most);
+
+    void IConnectionLimitLog.Refused(string address, int most) => TooManyConnections(address, most);
+
+    void IConnectionLimitLog.Displaced(string address, int most) => TooManyConnections(address, most);
+
+    void IConnectionLimitLog.Crowded(string address, int own, int most) => TooManyConnections(address, most);
 }

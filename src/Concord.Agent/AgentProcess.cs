@@ -60,6 +60,7 @@ internal sealed class AgentProcess : IAsyncDisposable
         CancellationToken cancellation
     )
     {
+        CostlyCertificates.Refuse();
         var port = BindGossip(options);
         try
         {
@@ -136,7 +137,6 @@ internal sealed class AgentProcess : IAsyncDisposable
                 .ConfigureKestrel(kestrel =>
                 {
                     kestrel.AddServerHeader = false;
-                    kestrel.Limits.MaxConcurrentConnections = options.ConnectionsMax;
                     kestrel.Limits.Http2.MaxStreamsPerConnection = CallRoom.StreamsMax(options.CallBytesMax);
 
                     // In a burst, a body may wait behind the headers of many other calls. Its call counts meanwhile.
@@ -144,9 +144,13 @@ internal sealed class AgentProcess : IAsyncDisposable
                     kestrel.Listen(options.Listen, listen =>
                     {
                         listen.Protocols = HttpProtocols.Http2;
+                        listen.Use(ConnectionSlot.LeaveAtEnd);
                         listen.Use(kestrel.ApplicationServices.GetRequiredService<FollowedConnections>().Wrap);
                     });
                 });
+            LimitedSockets.Put(services, (provider, _) =>
+                new((int)options.ConnectionsMax, TimeProvider.System, provider.GetRequiredService<AgentLog>())
+            );
             var app = builder.Build();
 
             // Creates the data directory, which other parts use too, and fails early if it cannot.

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Concord.Limits;
 
 namespace Concord.Agent;
 
@@ -11,10 +11,7 @@ internal static class ConnectionShare
     /// <summary>For the runtime, gossip and health checks.</summary>
     private const long OwnDescriptors = 544;
 
-    private const string LimitsFile = "/proc/self/limits";
-    private const string DescriptorsRow = "Max open files";
-
-    public static long OfProcess() => Of(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, Descriptors());
+    public static long OfProcess() => Of(ProcessLimits.MemoryBytes, ProcessLimits.Descriptors);
 
     /// <param name="descriptors">Null if the system does not report a limit.</param>
     public static long Of(long memoryBytes, long? descriptors) =>
@@ -22,17 +19,4 @@ internal static class ConnectionShare
             memoryBytes / MemoryPerConnection,
             descriptors is { } most ? Math.Max(most - OwnDescriptors, most / 4) : long.MaxValue
         );
-
-    private static long? Descriptors()
-    {
-        if (!File.Exists(LimitsFile))
-        {
-            return null;
-        }
-
-        var row = File.ReadLines(LimitsFile)
-            .FirstOrDefault(static line => line.StartsWith(DescriptorsRow, StringComparison.Ordinal));
-        var soft = row?[DescriptorsRow.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0];
-        return long.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) ? limit : null;
-    }
 }

@@ -46,7 +46,9 @@ public readonly record struct ProbeResult(CheckState State, string Reason)
 
     public static ProbeResult Passing { get; } = new(CheckState.Passing, "");
 
-    public static ProbeResult Critical(string reason) => new(CheckState.Critical, reason);
+    /// <param name="reason">A long one is cut, because it may quote a name that the target has chosen.</param>
+    public static ProbeResult Critical(string reason) =>
+        new(CheckState.Critical, reason is { Length: > ReasonCharactersMax } ? reason[..ReasonCharactersMax] : reason);
 }
 
 /// <summary>

@@ -223,7 +223,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
         var cause = error is RpcException { Status.DebugException: { } inner }
             ? inner.GetBaseException()
             : error.GetBaseException();
-        var text = cause switch
+        return cause switch
         {
             RpcException status => $"gRPC status {status.StatusCode}",
 
@@ -232,6 +232,5 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
             or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } => "the answer is not HTTP",
             _ => string.Concat(cause.Message.Select(static one => char.IsControl(one) ? ' ' : one)),
         };
-        return text.Length <= ProbeResult.ReasonCharactersMax ? text : text[..ProbeResult.ReasonCharactersMax];
     }
 }

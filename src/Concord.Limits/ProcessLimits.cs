@@ -22,7 +22,7 @@ public static class ProcessLimits
     {
         get
         {
-            if (!OperatingSystem.IsLinux())
+            if (!File.Exists(LimitsFile))
             {
                 return null;
             }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Threading.Channels;
+using Concord.Limits;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -54,6 +55,9 @@ internal sealed class FollowedConnections(StreamRoom room, AgentLog log)
                 ThreadPool.UnsafeQueueUserWorkItem(static one => one.Abort(), connection, preferLocal: false);
             });
             connection.Features.Set(streams);
+
+            // A process may connect long before its first call, so it keeps its place.
+            connection.Features.Get<ConnectionSlot>()?.Spoke();
             connection.Transport = new Transport(
                 new Reader(connection.Transport.Input, streams, _starting),
                 new Writer(connection.Transport.Output, streams)

@@ -35,6 +35,7 @@ internal static class GatewayHost
     /// <exception cref="ArgumentException">A setting cannot work.</exception>
     public static WebApplication Build(GatewaySettings settings)
     {
+        CostlyCertificates.Refuse();
         var builder = WebApplication.CreateSlimBuilder(
             new WebApplicationOptions { ApplicationName = "concord-gateway" }
         );

@@ -133,6 +133,19 @@ public sealed class HealthCheckTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_redirect_to_a_long_name_gives_a_reason_that_the_servers_accept()
+    {
+        var host = string.Join('.', Enumerable.Repeat("abcdefghi", 100));
+        _answer = $"HTTP/1.1 302 Found\r\nLocation: http://{host}.invalid/\r\nContent-Length: 0\r\n\r\n";
+        Serve();
+        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+
+        var result = await probes.RunAsync(Spec(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/"), default);
+
+        Assert.Equal((CheckState.Critical, ProbeResult.ReasonCharactersMax), (result.State, result.Reason.Length));
+    }
+
+    [Fact]
     public async Task A_redirect_is_followed_to_hosts_that_are_named_and_not_for_ever()
     {
         _answer = $"HTTP/1.1 302 Found\r\nLocation: /again\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
-namespace Concord.Server.Tls;
+namespace Concord.Limits;
 
 /// <summary>
 /// Refuses certificates that OpenSSL would expand to hundreds of megabytes. A certificate can name its revocation lists
@@ -10,9 +10,9 @@ namespace Concord.Server.Tls;
 /// <remarks>
 /// That happens before .NET shows a certificate to any callback, so anybody can cause it. OpenSSL has an earlier
 /// callback, but .NET does not offer it. So this class sets it for each TLS context that the process creates. That
-/// includes the connections that the server opens, such as health checks.
+/// includes the connections that it opens, such as health checks.
 /// </remarks>
-internal static unsafe partial class CostlyCertificates
+public static unsafe partial class CostlyCertificates
 {
     /// <summary>The copied names of one handshake, as they are encoded. Usual certificates have none.</summary>
     public const int CopiedBytesMax = 4 << 10;
