@@ -27,6 +27,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     private static readonly TimeSpan RefusedMax = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly CopyPace _pace = new(TimeProvider.System);
     private volatile bool _hasFailed;
 
     /// <summary>A full store still answers reads, but counts as unavailable.</summary>
@@ -51,13 +52,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                     request switch
                     {
                         StoreRequest.Read => ReadAsync(stop),
-                        StoreRequest.Write write => WriteAsync(
-                            write.Version,
-                            write.Record.Encode(),
-                            write.Block is { } block ? (block.Number, Encode(block.Entries)) : null,
-                            write.Record.FirstBlock,
-                            stop
-                        ),
+                        StoreRequest.Write write => WriteInPaceAsync(write, stop),
                         StoreRequest.Confirm confirm => ConfirmAsync(confirm.Version, confirm.IsHeartbeat, stop),
                         StoreRequest.ReadBlocks read => ReadBlocksAsync(read.First, read.End, stop),
                         _ => throw new System.Diagnostics.UnreachableException(),
@@ -72,6 +67,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                 async stop =>
                 {
                     await SavePieceAsync(snapshot, number, piece, stop).ConfigureAwait(false);
+                    _pace.PieceSaved(piece.Length);
                     return true;
                 },
                 CancellationToken.None
@@ -210,6 +206,14 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
         var output = new ArrayBufferWriter<byte>();
         MessageCodec.Encode(message, output);
         return output.WrittenSpan.ToArray();
+    }
+
+    private async Task<StoreAnswer> WriteInPaceAsync(StoreRequest.Write write, CancellationToken stop)
+    {
+        (long Number, byte[] Data)? block = write.Block is { } added ? (added.Number, Encode(added.Entries)) : null;
+        await _pace.WaitAsync(block?.Data.Length ?? 0).ConfigureAwait(false);
+        return await WriteAsync(write.Version, write.Record.Encode(), block, write.Record.FirstBlock, stop)
+            .ConfigureAwait(false);
     }
 
     private async Task AskAsync(StoreRequest request, Action<StoreAnswer> answer)

@@ -36,9 +36,11 @@ internal sealed class ZooKeeperStore : EngineStore
         _pieces = new("zookeeper", address.ToString(), login.ConnectAsync, login.Explain);
     }
 
-    /// <summary>A request may have a little less than 1 MiB (<c>jute.maxbuffer</c>), and the record needs room too.
+    /// <summary>
+    /// A request may have nearly 1 MiB (<c>jute.maxbuffer</c>). But ZooKeeper keeps its last 500 writes in memory, so
+    /// the pieces of a snapshot are small.
     /// </summary>
-    public override int BlockBytesMax => 512 << 10;
+    public override int BlockBytesMax => 128 << 10;
 
     public override int CommandBytesMax => 900_000;
 
