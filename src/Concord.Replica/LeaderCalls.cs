@@ -20,6 +20,8 @@ internal sealed class LeaderCalls
     /// <summary>Commands for the leader share a message up to this size, as entries do.</summary>
     private const int BatchBytesMax = 1 << 20;
 
+    private const int LeaseCallBytes = 32;
+
     private readonly NodeCore _node;
     private readonly ReplicaCalls _calls;
     private readonly IPeerNetwork? _network;
@@ -43,6 +45,13 @@ internal sealed class LeaderCalls
     /// Ticks until this replica stops waiting for the replies of former leaders; 0 if it waits for none.
     /// </summary>
     private int _ticksToSilence;
+
+    /// <summary>
+    /// A call that has timed out without a reply of the present leader. Further commands wait, because they would pile
+    /// up on the way without counting for the quota.
+    /// </summary>
+    private (MemberId Leader, long Number)? _unanswered;
+    private int _ticksToCheck;
 
     /// <param name="patienceTicks">How long to wait for the replies of a former leader. After a transfer of leadership
     /// it is alive and replies. If it is dead, its connection ends sooner. So this limit is for a former leader that is
@@ -125,6 +134,7 @@ internal sealed class LeaderCalls
             var number = reply.Numbers[i];
             if (!_sent.Remove(number) || _calls.Find(number) is not { } request)
             {
+                _unanswered = _unanswered?.Number == number ? null : _unanswered;
                 if (reply.Outcome == RequestOutcome.Done)
                 {
                     _unapplied.AddLate(reply.First + i, reply.Term);
@@ -147,6 +157,12 @@ internal sealed class LeaderCalls
 
     public void Receive(PeerMessage.LeaseReply reply)
     {
+        if (_unanswered?.Number == reply.Number)
+        {
+            _unanswered = null;
+            Retry();
+        }
+
         if (!_sent.Remove(reply.Number))
         {
             return;
@@ -218,6 +234,7 @@ internal sealed class LeaderCalls
     public void Connected(MemberId member)
     {
         _leaving.Remove(member);
+        _ticksToCheck = 0;
         Retry();
     }
 
@@ -249,6 +266,7 @@ internal sealed class LeaderCalls
         if (!_node.Leader.IsNone)
         {
             Flush();
+            _unanswered = _unanswered?.Leader == _node.Leader ? _unanswered : null;
             _ticksToSilence = _patienceTicks;
             Retry();
         }
@@ -283,12 +301,28 @@ internal sealed class LeaderCalls
             _postponed.Dequeue();
         }
 
-        if (_sent.Count > _calls.Count)
+        if (--_ticksToCheck <= 0 || _sent.Count > _calls.Count)
         {
-            foreach (var number in _sent.Keys.Where(number => _calls.Find(number) is null).ToArray())
+            _ticksToCheck = _patienceTicks;
+            ForgetTimedOut();
+        }
+    }
+
+    private void ForgetTimedOut()
+    {
+        foreach (var (number, leader) in _sent.Where(pair => _calls.Find(pair.Key) is null).ToArray())
+        {
+            _sent.Remove(number);
+            if (leader == _node.Leader)
             {
-                _sent.Remove(number);
+                _unanswered ??= (leader, number);
             }
+        }
+
+        if (_unanswered is { } call)
+        {
+            // The reply may be lost. Every version answers this harmless question, after all earlier commands.
+            _network!.Send(call.Leader, new PeerMessage.LeaseCall(call.Number, default, Renew: false), LeaseCallBytes);
         }
     }
 
@@ -360,9 +394,10 @@ internal sealed class LeaderCalls
         switch (request.Kind)
         {
             case RequestKind.Propose:
-                return !_unapplied.IsFull && TryCollect(leader, number, request.Command);
+                return _unanswered?.Leader != leader
+                    && !_unapplied.IsFull
+                    && TryCollect(leader, number, request.Command);
             case RequestKind.KeepAlive or RequestKind.TimeToLive:
-                const int LeaseCallBytes = 32;
                 return TrySend(
                     leader,
                     number,

@@ -213,6 +213,30 @@ public sealed class LeaderCallsTests : IDisposable
         Assert.Equal(2, _network.Messages.OfType<PeerMessage.Propose>().Count());
     }
 
+    [Fact]
+    public void After_a_command_without_a_reply_further_ones_wait_until_the_leader_answers()
+    {
+        var first = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[1], default);
+        first.Deadline = 1;
+        Begin(first);
+        _leader.Flush();
+        _calls.TimeOut(now: 2, StoreFailures.NoLeaderInTime);
+        for (var tick = 0; tick <= Patience; tick++)
+        {
+            _leader.Tick();
+        }
+
+        Begin(ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[1], default));
+        _leader.Flush();
+        Assert.Single(_network.Messages.OfType<PeerMessage.Propose>());
+
+        // The first question may be lost too.
+        var repeated = _network.Messages.OfType<PeerMessage.LeaseCall>().ElementAt(1);
+        _leader.Receive(new PeerMessage.LeaseReply(repeated.Number, RequestOutcome.Done, null));
+        _leader.Flush();
+        Assert.Equal(2, _network.Messages.OfType<PeerMessage.Propose>().Count());
+    }
+
     /// <summary>If the transfer fails, this leader ends the leases whose time has run out meanwhile.</summary>
     [Fact]
     public void A_leader_renews_leases_while_it_transfers_its_leadership()
