@@ -116,7 +116,8 @@ internal sealed class RegistryHub : IDisposable
 
         if (IsBehind(entry, known))
         {
-            CatchUp(entry);
+            // One attempt is enough, because the view is in the hub now and gets all later changes.
+            Refresh(entry, _store.State, new(Time));
         }
 
         return entry;
@@ -158,11 +159,11 @@ internal sealed class RegistryHub : IDisposable
         long revision
     )
     {
-        List<(InstanceQuery, Exception)> failed = [];
+        RegistryState state;
+        List<InstancesEntry> affected;
         lock (_lock)
         {
-            var state = _store.State();
-            var time = new RefreshTime(Time);
+            state = _store.State();
             _rounds.Enqueue((state.Revision, services));
             if (_rounds.Count > RoundsMax)
             {
@@ -170,27 +171,29 @@ internal sealed class RegistryHub : IDisposable
             }
 
             string[]? sorted = null;
-            foreach (
-                var entry in _entries
-                    .Values.Where(entry =>
-                        services is null
-                        || (
-                            entry.Query.Service.Length > 0
-                                ? services.Contains(entry.Query.Service)
-                                : HasNameFor(entry.Query, sorted ??= [.. services.Order(StringComparer.Ordinal)])
-                        )
+            affected = _entries
+                .Values.Where(entry =>
+                    services is null
+                    || (
+                        entry.Query.Service.Length > 0
+                            ? services.Contains(entry.Query.Service)
+                            : HasNameFor(entry.Query, sorted ??= [.. services.Order(StringComparer.Ordinal)])
                     )
-                    // Views that select from the same instances are resolved one after another, and share the
-                    // instances.
-                    .GroupBy(static entry => (entry.Query.Service, entry.Query.Prefix))
-                    .SelectMany(static entries => entries)
-                    .ToList()
-            )
+                )
+                // Views that select from the same instances are resolved one after another, and share the
+                // instances.
+                .GroupBy(static entry => (entry.Query.Service, entry.Query.Prefix))
+                .SelectMany(static entries => entries)
+                .ToList();
+        }
+
+        List<(InstanceQuery, Exception)> failed = [];
+        var time = new RefreshTime(Time);
+        foreach (var entry in affected)
+        {
+            if (Refresh(entry, () => state, time) is { } failure)
             {
-                if (Refresh(entry, () => ResolvedInstances.Of(state, entry.Query), time) is { } failure)
-                {
-                    failed.Add((entry.Query, failure));
-                }
+                failed.Add((entry.Query, failure));
             }
         }
 
@@ -306,30 +309,6 @@ internal sealed class RegistryHub : IDisposable
         }
     }
 
-    /// <summary>One attempt is enough, because the view is in the hub now and gets all later changes.</summary>
-    private void CatchUp(InstancesEntry entry)
-    {
-        var view = new Lazy<ResolvedInstances>(() => ResolvedInstances.Of(_store.State(), entry.Query));
-        long revision;
-        try
-        {
-            revision = view.Value.Revision;
-        }
-        catch (Exception)
-        {
-            // The refresh gets the same failure, and passes it on to all followers.
-            revision = long.MaxValue;
-        }
-
-        lock (_lock)
-        {
-            if (_entries.GetValueOrDefault(entry.Query) == entry && revision > entry.Checked)
-            {
-                Refresh(entry, () => view.Value, new(Time));
-            }
-        }
-    }
-
     /// <summary>
     /// Called under the lock. There is one view for each whole service, but any number of partial views. Clients that
     /// follow many partial views must not keep others from following whole services.
@@ -357,35 +336,53 @@ internal sealed class RegistryHub : IDisposable
             round.Revision > revision && (round.Services is null || round.Services.Any(query.Concerns))
         );
 
-    /// <summary>Called under the lock.</summary>
+    /// <summary>
+    /// Takes the lock only after the view is resolved. Each follower that comes or goes meanwhile would block a thread.
+    /// </summary>
     /// <returns>Why the view could not be resolved.</returns>
-    private Exception? Refresh(InstancesEntry entry, Func<ResolvedInstances> resolve, RefreshTime time)
+    private Exception? Refresh(InstancesEntry entry, Func<RegistryState> state, RefreshTime time)
     {
         try
         {
-            var hasChanged = false;
-            if (!time.TryRun(entry.Memory, () => hasChanged = entry.Refresh(resolve())))
-            {
-                throw new StoreException(
+            return time.TryRun(entry.Memory, () => Publish(entry, ResolvedInstances.Of(state(), entry.Query)))
+                ? null
+                : throw new StoreException(
                     StoreFailure.TooManyRequests,
                     "The views that one client address follows need too much memory or time."
                 );
-            }
-
-            if (hasChanged)
-            {
-                Wake(entry.Followers);
-            }
-
-            return null;
         }
         catch (Exception e)
         {
-            entry.Fail(e);
-            entry.End();
-            _entries.Remove(entry.Query);
-            Wake(entry.Followers);
-            return e;
+            lock (_lock)
+            {
+                if (_entries.GetValueOrDefault(entry.Query) != entry)
+                {
+                    // Its followers have left, or have got another failure.
+                    return null;
+                }
+
+                entry.Fail(e);
+                entry.End();
+                _entries.Remove(entry.Query);
+                Wake(entry.Followers);
+                return e;
+            }
+        }
+    }
+
+    /// <summary>The view may have ended or got a newer state while this one was resolved.</summary>
+    private void Publish(InstancesEntry entry, ResolvedInstances view)
+    {
+        lock (_lock)
+        {
+            if (
+                _entries.GetValueOrDefault(entry.Query) == entry
+                && view.Revision >= entry.Checked
+                && entry.Refresh(view)
+            )
+            {
+                Wake(entry.Followers);
+            }
         }
     }
 

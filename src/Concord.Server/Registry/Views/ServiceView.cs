@@ -19,7 +19,7 @@ internal sealed record ServiceView(
     public static ServiceView Of(string name, ReadOnlySpan<RegistryInstance> instances, int panicPercent)
     {
         var (healthy, counted, held) = (0, 0, 0);
-        var tags = new SortedSet<string>(StringComparer.Ordinal);
+        var tags = new HashSet<string>(StringComparer.Ordinal);
         foreach (var one in instances)
         {
             healthy += one.State.IsHealthy() ? 1 : 0;
@@ -35,7 +35,7 @@ internal sealed record ServiceView(
             held,
             healthy * 100L < (long)counted * panicPercent,
             panicPercent,
-            [.. tags]
+            [.. tags.Order(StringComparer.Ordinal)]
         );
     }
 
