@@ -35,13 +35,13 @@ internal sealed class RedisListeners
                 continue;
             }
 
-            // All clients share this list, so its time counts for no address.
-            if (session.Subscriptions.NeedsAllKeys || session.Tracking.Flags.HasFlag(TrackingFlags.Broadcast))
-            {
-                _ = changes.All;
-            }
-
-            if (!time.TryRun(new(session.Port.Memory, session.Address), () => Tell(session, changes, rights)))
+            // All clients share this list, so it has a time of its own.
+            var needsAll =
+                session.Subscriptions.NeedsAllKeys || session.Tracking.Flags.HasFlag(TrackingFlags.Broadcast);
+            if (
+                (needsAll && !time.TryRun(null, () => _ = changes.All))
+                || !time.TryRun(new(session.Port.Memory, session.Address), () => Tell(session, changes, rights))
+            )
             {
                 TellMissed(session);
             }

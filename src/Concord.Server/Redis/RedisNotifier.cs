@@ -1,6 +1,7 @@
 using Concord.Mvcc.Auth;
 using Concord.Server.Auth;
 using Concord.Server.Configs;
+using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Releases;
 using Concord.Store;
 
@@ -17,6 +18,9 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(10);
 
     private readonly TaskCompletionSource _follows = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Releases that wait share one time. With a new time for each, messages could be very late.</summary>
+    private RefreshTime? _time;
     private long _revision;
     private volatile AuthState? _auth;
 
@@ -53,15 +57,22 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
                     redisPort.Listeners.Tell(
                         new(store.State(), [.. heads], redisPort.Names),
                         store.View().Auth,
-                        new(redisPort.Time)
+                        _time ??= new(redisPort.Time)
                     );
                 }
 
                 break;
         }
 
+        if (notice is not WatchNotice.Events told || !HasReleaseAfter(told.Changes[^1].ModRevision))
+        {
+            _time = null;
+        }
+
         Volatile.Write(ref _revision, notice.Revision);
     }
+
+    private bool HasReleaseAfter(long revision) => store.View().Get(ConfigKeys.Counter.Span)?.ModRevision > revision;
 
     private void CheckUsers()
     {

@@ -501,8 +501,10 @@ public sealed class BoundTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
     }
 
-    [Fact]
-    public async Task Subscribers_of_an_address_whose_time_is_used_up_are_disconnected()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Subscribers_are_disconnected_when_their_address_or_the_list_of_keys_has_no_time(bool needsList)
     {
         await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
@@ -510,7 +512,7 @@ public sealed class BoundTests
         var (clock, listeners) = (new FakeTimeProvider(), new RedisListeners());
         var (slow, other) = (Subscriber("slow"), Subscriber("other"));
         var time = new Concord.Server.Configs.Push.RefreshTime(clock);
-        time.TryRun(new(redisPort.Memory, "slow"), () => clock.Advance(TimeSpan.FromMinutes(1)));
+        time.TryRun(needsList ? null : new(redisPort.Memory, "slow"), () => clock.Advance(TimeSpan.FromMinutes(1)));
 
         listeners.Tell(AllChanges(server), redisPort.View().Auth, time);
 
@@ -527,7 +529,11 @@ public sealed class BoundTests
                 pipe.Writer,
                 default
             );
-            session.Subscriptions.Change("__keyspace@0__:orders"u8.ToArray(), isPattern: false, begins: true);
+            session.Subscriptions.Change(
+                "__keyspace@0__:orders"u8.ToArray(),
+                isPattern: needsList && address == "slow",
+                begins: true
+            );
             listeners.Set(session, listens: true);
             return outbox;
         }
