@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Concord.Agent.Forwarding;
 using Concord.Checks;
 using Google.Protobuf;
 
@@ -30,6 +31,7 @@ internal sealed class AnswerStore
     private readonly FairPlaces _reading = new(ReadsMax);
     private readonly string _folder;
     private readonly AgentLog _log;
+    private readonly LongAnswers? _longAnswers;
     private readonly DiskWriter _disk;
     private readonly long _waitingBytesMax;
 
@@ -73,8 +75,9 @@ internal sealed class AnswerStore
     /// </summary>
     private bool _hasForbiddenFiles;
 
-    public AnswerStore(AgentOptions options, AgentLog log)
+    public AnswerStore(AgentOptions options, AgentLog log, LongAnswers? longAnswers = null)
     {
+        _longAnswers = longAnswers;
         _folder = Path.GetFullPath(Path.Combine(options.DataDir, "answers"));
         _log = log;
         CreateFolder();
@@ -221,6 +224,7 @@ internal sealed class AnswerStore
             await Parsing.EnterToWorkAsync(path, cancellation);
             try
             {
+                using var places = await EnterAsync(Find(path).Waiting?.Length ?? 0, cancellation);
                 found = Find(path);
                 if (found.Waiting is not null)
                 {
@@ -268,6 +272,9 @@ internal sealed class AnswerStore
     /// <summary>The same for the start of the agent. It blocks its thread while the disk hangs.</summary>
     public T? Recall<T>(string kind, IMessage question, MessageParser<T> parser)
         where T : class, IMessage<T> => Read(PathOf(kind, question), parser);
+
+    private Task<IDisposable?> EnterAsync(long bytes, CancellationToken cancellation) =>
+        _longAnswers?.EnterSavedAsync(bytes, cancellation) ?? Task.FromResult<IDisposable?>(null);
 
     private (byte[]? Waiting, bool IsOnDisk) Find(string path)
     {
@@ -329,6 +336,7 @@ internal sealed class AnswerStore
                 _recalled.Add(path);
             }
 
+            using var places = EnterAsync(content.Length, CancellationToken.None).GetAwaiter().GetResult();
             return parser.ParseFrom(content);
         }
         catch (Exception error)

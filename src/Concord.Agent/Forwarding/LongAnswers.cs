@@ -90,6 +90,11 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     /// <param name="inner">The messages of one call, each with the prefix of gRPC.</param>
     internal Stream Wrap(Stream inner, MethodDescriptor? method = null) => new Body(this, inner, method);
 
+    /// <summary>A very long saved answer is parsed in the same places, because its objects take as much.</summary>
+    /// <returns>Gives the places back. Null if the answer needs none.</returns>
+    public async Task<IDisposable?> EnterSavedAsync(long bytes, CancellationToken cancellation) =>
+        bytes > MessageBytesPerPlace ? await TakePlacesAsync("saved answers", bytes, cancellation) : null;
+
     public void Dispose() => _places.Dispose();
 
     private static int PlacesOf(long bytes) => (int)Math.Clamp(bytes / BytesPerPlace, PlacesMin, int.MaxValue);
@@ -113,8 +118,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
             throw Refusal();
         }
 
-        var count = (int)Math.Min(_placeCount, 1 + (messageBytes / MessageBytesPerPlace));
-        var entering = TakePlacesAsync(count, cancellation);
+        var entering = TakePlacesAsync(Connection, messageBytes, cancellation);
         if (!entering.IsCompleted)
         {
             // The beginning of the message arrives meanwhile, and thousands of calls may wait.
@@ -140,9 +144,10 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         return new(taken, time);
     }
 
-    private async Task<RateLimitLease> TakePlacesAsync(int count, CancellationToken cancellation)
+    private async Task<RateLimitLease> TakePlacesAsync(string group, long bytes, CancellationToken cancellation)
     {
-        await _next.EnterAsync(Connection, cancellation);
+        var count = (int)Math.Min(_placeCount, 1 + (bytes / MessageBytesPerPlace));
+        await _next.EnterAsync(group, cancellation);
         try
         {
             return await _places.AcquireAsync(count, cancellation);

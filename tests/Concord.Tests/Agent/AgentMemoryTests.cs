@@ -128,6 +128,23 @@ public sealed class AgentMemoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_very_long_saved_answer_waits_for_the_places_of_long_answers()
+    {
+        var (view, stop) = (new ViewId(), TestContext.Current.CancellationToken);
+        var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.MessageBytesPerPlace) };
+        _folder.Save(Options(), "ConfigView", view, saved);
+        using var answers = new LongAnswers(0, TimeProvider.System);
+        var store = new AnswerStore(Options(), new(NullLogger.Instance), answers);
+
+        using (await answers.EnterSavedAsync(long.MaxValue, stop))
+        {
+            Assert.Null(await store.RecallSoonAsync("ConfigView", view, EffectiveConfiguration.Parser, stop));
+        }
+
+        Assert.Equal(saved, await store.RecallAsync("ConfigView", view, EffectiveConfiguration.Parser, stop));
+    }
+
+    [Fact]
     public void A_finished_store_does_not_write_a_late_answer()
     {
         var (store, view) = (Store(), new ViewId());
