@@ -36,6 +36,8 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
 
     public abstract int BlockBytesMax { get; }
 
+    public virtual int PieceBytesMax => BlockBytesMax;
+
     public abstract int CommandBytesMax { get; }
 
     public void Ask(StoreRequest request, Action<StoreAnswer> answer)

@@ -259,7 +259,8 @@ internal sealed class EtcdStore : EngineStore
             { StatusCode: StatusCode.Unavailable } => $"{_address} cannot be reached or has no leader. "
                 + $"Check that it runs, and that this is its client port (2379); etcds:// is for TLS.",
             { Detail: var text } when text.Contains("space exceeded", StringComparison.Ordinal) =>
-                $"{_address} is full. Compact and defragment it, or raise its --quota-backend-bytes.",
+                $"{_address} is full. Compact and defragment it, or raise its --quota-backend-bytes. "
+                    + "Then run 'etcdctl alarm disarm'.",
             { Detail: var text } when text.Contains("request is too large", StringComparison.Ordinal) =>
                 $"{_address} does not accept a request of this size. Raise its --max-request-bytes.",
             { StatusCode: StatusCode.Unauthenticated or StatusCode.InvalidArgument } =>

@@ -37,10 +37,12 @@ internal sealed class ZooKeeperStore : EngineStore
     }
 
     /// <summary>
-    /// A request may have nearly 1 MiB (<c>jute.maxbuffer</c>). But ZooKeeper keeps its last 500 writes in memory, so
-    /// the pieces of a snapshot are small.
+    /// A request may have a little less than 1 MiB (<c>jute.maxbuffer</c>), and the record needs room too.
     /// </summary>
-    public override int BlockBytesMax => 128 << 10;
+    public override int BlockBytesMax => 512 << 10;
+
+    /// <summary>ZooKeeper keeps its last 500 writes in memory, and a snapshot has hundreds of pieces.</summary>
+    public override int PieceBytesMax => 128 << 10;
 
     public override int CommandBytesMax => 900_000;
 

@@ -21,6 +21,9 @@ public interface IVoterStore : IDisposable
     /// <summary>The most bytes of entries that a block may have. The whole request is a little larger.</summary>
     int BlockBytesMax { get; }
 
+    /// <summary>The most bytes of a snapshot in one request.</summary>
+    int PieceBytesMax => BlockBytesMax;
+
     /// <summary>The largest command that the store takes.</summary>
     int CommandBytesMax { get; }
 

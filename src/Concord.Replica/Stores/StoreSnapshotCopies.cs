@@ -118,7 +118,7 @@ internal sealed class StoreSnapshotCopies
             checksum = Crc32C.Append(checksum, chunk.Span);
             for (var rest = chunk; !rest.IsEmpty; )
             {
-                var length = Math.Min(rest.Length, store.BlockBytesMax);
+                var length = Math.Min(rest.Length, store.PieceBytesMax);
                 var piece = new byte[1 + length];
                 piece[0] = Body;
                 rest[..length].CopyTo(piece.AsMemory(1));
