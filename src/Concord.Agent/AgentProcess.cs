@@ -4,9 +4,9 @@ using Concord.Agent.Cache;
 using Concord.Agent.Checks;
 using Concord.Agent.Forwarding;
 using Concord.Agent.Gossip;
-using Concord.Agent.Streams;
 using Concord.Client;
 using Concord.Limits;
+using Concord.Limits.Streams;
 using Concord.Members.Wire;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -101,7 +101,10 @@ internal sealed class AgentProcess : IAsyncDisposable
                 var log = provider.GetRequiredService<AgentLog>();
                 return HeapGuard.OfProcess((alive, most) => log.HeapNearlyFull(calls.ResetBusiest(), alive, most));
             });
-            services.AddSingleton<FollowedConnections>();
+            services.AddSingleton(static provider => new FollowedConnections(
+                provider.GetRequiredService<StreamRoom>(),
+                provider.GetRequiredService<AgentLog>().TooManyStreams
+            ));
             services.AddSingleton<CountedAnswers>();
             services.AddSingleton<Upstream>();
             services.AddSingleton<AnswerStore>();
@@ -145,6 +148,14 @@ internal sealed class AgentProcess : IAsyncDisposable
                     {
                         listen.Protocols = HttpProtocols.Http2;
                         listen.Use(ConnectionSlot.LeaveAtEnd);
+                        listen.Use(static next =>
+                            connection =>
+                            {
+                                // A process may connect long before its first call, so it keeps its place.
+                                connection.Features.Get<ConnectionSlot>()?.Spoke();
+                                return next(connection);
+                            }
+                        );
                         listen.Use(kestrel.ApplicationServices.GetRequiredService<FollowedConnections>().Wrap);
                     });
                 });

@@ -88,4 +88,12 @@ internal static partial class GatewayLog
         long most,
         int before
     );
+
+    [LoggerMessage(
+        7314,
+        LogLevel.Warning,
+        "Closed the connection from {Address}, because HTTP/2 streams take too much memory. Check what this client "
+            + "does, or give the gateway more memory ({Before} more since the last warning)"
+    )]
+    public static partial void TooManyStreams(ILogger log, System.Net.EndPoint? address, int before);
 }

@@ -9,7 +9,8 @@ namespace Concord.Limits;
 /// <remarks>
 /// When the limit is reached, a new connection replaces one that has sent nothing for a while. If there is none, it
 /// replaces the newest connection of the address with the most connections, unless its own address already has half as
-/// many. So one host cannot keep the others out.
+/// many. So one host cannot keep the others out. If a program reports its requests, an idle connection goes before
+/// that of the busiest address.
 /// </remarks>
 /// <param name="most">Connections that may be open at once.</param>
 public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimitLog log)
@@ -20,6 +21,9 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
     /// <summary>A client sends its first bytes within this time, also over a slow line.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(5);
 
+    /// <summary>The last answer needs a moment to leave, and the next request often follows at once.</summary>
+    private static readonly TimeSpan IdleMin = TimeSpan.FromSeconds(1);
+
     /// <summary>At most 64 KiB wait when a connection ends. A slow line needs far less time for them.</summary>
     private static readonly TimeSpan LastAnswerMax = TimeSpan.FromSeconds(60);
 
@@ -27,6 +31,9 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
     private static readonly TimeSpan BarTime = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
+
+    /// <summary>The connections whose requests have all ended, the longest idle first.</summary>
+    private readonly LinkedList<ConnectionSlot> _idle = [];
 
     // Both lists are in the order in which the connections were made.
     private readonly LinkedList<ConnectionSlot> _silent = [];
@@ -67,7 +74,7 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
 
             if (_open >= Most)
             {
-                displaced = LongestSilent() ?? NewestOfCrowd(address);
+                displaced = LongestOf(_silent, SilenceMax) ?? LongestOf(_idle, IdleMin) ?? NewestOfCrowd(address);
                 if (displaced is null)
                 {
                     Interlocked.Increment(ref _refused);
@@ -170,6 +177,18 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
         }
     }
 
+    internal void CountRequests(ConnectionSlot place, int change)
+    {
+        lock (_lock)
+        {
+            EndSilence(place);
+            if ((place.Requests += change) == 0 && !place.IsLost)
+            {
+                (place.InSilent, place.Since) = (_idle.AddLast(place), time.GetTimestamp());
+            }
+        }
+    }
+
     internal void Leave(ConnectionSlot place)
     {
         lock (_lock)
@@ -181,9 +200,9 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
 
     private bool IsBarring() => time.GetElapsedTime(_barredSince) < BarTime;
 
-    private ConnectionSlot? LongestSilent()
+    private ConnectionSlot? LongestOf(LinkedList<ConnectionSlot> quiet, TimeSpan least)
     {
-        if (_silent.First?.Value is not { } place || time.GetElapsedTime(place.Since) < SilenceMax)
+        if (quiet.First?.Value is not { } place || time.GetElapsedTime(place.Since) < least)
         {
             return null;
         }
@@ -225,7 +244,7 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
     {
         if (place.InSilent is { } node)
         {
-            _silent.Remove(node);
+            node.List!.Remove(node);
             place.InSilent = null;
         }
     }
@@ -236,7 +255,7 @@ public interface IConnectionLimitLog
 {
     void Refused(string address, int most);
 
-    /// <summary>A silent connection was closed.</summary>
+    /// <summary>A silent or idle connection was closed.</summary>
     void Displaced(string address, int most);
 
     /// <summary>The address with the most connections has lost one.</summary>
@@ -268,16 +287,25 @@ public sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext conn
 
     public string Address { get; } = address;
 
-    public long Since { get; } = since;
+    /// <summary>When the connection was made, or last became idle.</summary>
+    public long Since { get; internal set; } = since;
 
     /// <summary>The connection has lost its place. Its own token shows that only after the queued work.</summary>
     public bool IsLost => InAddress is null;
 
-    /// <summary>Null after the client has sent something. Guarded by the lock of the limit.</summary>
+    /// <summary>Null unless the connection is silent or idle. Guarded by the lock of the limit.</summary>
     internal LinkedListNode<ConnectionSlot>? InSilent { get; set; }
 
     /// <summary>Null after another connection got the place. Guarded by the lock of the limit.</summary>
     internal LinkedListNode<ConnectionSlot>? InAddress { get; set; }
+
+    /// <summary>The open requests. Guarded by the lock of the limit.</summary>
+    internal int Requests { get; set; }
+
+    public void BeginRequest() => limit.CountRequests(this, 1);
+
+    /// <summary>Without an open request, the connection may lose its place to a new one.</summary>
+    public void EndRequest() => limit.CountRequests(this, -1);
 
     /// <summary>The client has sent its first bytes.</summary>
     public void Spoke() => limit.Spoke(this);

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Concord.Agent.Cache;
-using Concord.Agent.Streams;
 using Concord.Checks;
+using Concord.Limits.Streams;
 using Concord.Protocol.V1;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;

@@ -4,7 +4,7 @@ namespace Concord.Gateway.Admission;
 /// What the gateway takes on at once. The numbers assume usual traffic, because the worst case would refuse many quiet
 /// WebSockets that fit. The heap guard handles the worst case.
 /// </summary>
-internal sealed record Capacity(int Connections, int Requests, int Handshakes, int WindowBytes)
+internal sealed record Capacity(int Connections, int Requests, int Handshakes, int WindowBytes, long StreamBytes)
 {
     /// <summary>Enough for several scrapers and probes of every kind.</summary>
     public const int AdminConnections = 64;
@@ -36,7 +36,9 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
             Count(Math.Min(memoryBytes / RequestBytes, half / 5 * 4)),
             Count(memoryBytes / 4 / HandshakeBytes),
             // A small HTTP/2 window slows a distant user. So from 2 GiB on, it is the default of the web server.
-            (int)Math.Clamp(memoryBytes / 2048, 128 << 10, 1 << 20)
+            (int)Math.Clamp(memoryBytes / 2048, 128 << 10, 1 << 20),
+            // All requests fit with 10 KB of cookies each.
+            memoryBytes / 4
         );
     }
 

@@ -2,8 +2,10 @@ using System.Buffers;
 using System.Net;
 using Concord.Gateway.Proxying;
 using Concord.Limits;
+using Concord.Limits.Streams;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Concord.Gateway.Admission;
 
@@ -29,6 +31,8 @@ internal sealed class GatewayLimits
     private readonly ILogger _log;
     private readonly ConnectionLimit _admin;
     private readonly WarningThrottle _heapWarnings = new();
+    private readonly WarningThrottle _streamWarnings = new();
+    private readonly FollowedConnections _http2;
 
     public GatewayLimits(Capacity capacity, InstanceSockets instances, TimeProvider time, ILogger<GatewayLimits> log)
     {
@@ -37,6 +41,9 @@ internal sealed class GatewayLimits
         Connections = Limit(capacity.Connections, "connections");
         Requests = Limit(capacity.Requests, "requests");
         Handshakes = Limit(capacity.Handshakes, "TLS handshakes");
+
+        // The window of a connection limits its unread bodies, and the heap guard weighs their requests.
+        _http2 = new(new(capacity.StreamBytes, time, countsBodies: false), WarnOfStreams);
         GatewayLog.Capacity(log, capacity.Connections, capacity.Requests);
 
         ConnectionLimit Limit(int most, string what) => new(most, time, new Warnings(what, time, log));
@@ -80,6 +87,22 @@ internal sealed class GatewayLimits
             return next(connection);
         };
 
+    /// <summary>The first middleware for requests. It sees the headers as the client sent them.</summary>
+    public static Task WeighAsync(HttpContext context, RequestDelegate next) =>
+        HttpProtocol.IsHttp2(context.Request.Protocol) ? FollowedConnections.WeighAsync(context, next) : next(context);
+
+    /// <summary>The last connection middleware. It recognizes HTTP/2 in the same way as the web server.</summary>
+    public ConnectionDelegate FollowHttp2(ConnectionDelegate next, HttpProtocols offered)
+    {
+        var followed = _http2.Wrap(next);
+        return connection =>
+        {
+            var chosen = connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol ?? default;
+            var isHttp2 = offered == HttpProtocols.Http2 || chosen.Span.SequenceEqual("h2"u8);
+            return isHttp2 ? followed(connection) : next(connection);
+        };
+    }
+
     /// <summary>Waits for a place, because all users connect at once after a restart.</summary>
     public async Task BeginHandshakeAsync(ConnectionContext connection, CancellationToken cancellation)
     {
@@ -105,14 +128,16 @@ internal sealed class GatewayLimits
     public async Task AdmitAsync(HttpContext context, RequestDelegate next)
     {
         var connection = context.Features.Get<ConnectionSlot>()!;
-        if (connection.IsLost)
+        var isStreamLost =
+            HttpProtocol.IsHttp2(context.Request.Protocol) && context.Features.Get<StreamRoom.Held>() is null;
+        if (connection.IsLost || isStreamLost)
         {
             // Requests that were already received would take more memory just when there is none.
             context.Abort();
             return;
         }
 
-        connection.Spoke();
+        connection.BeginRequest();
         var sender = new IPEndPoint(
             context.Connection.RemoteIpAddress ?? IPAddress.None,
             context.Connection.RemotePort
@@ -123,6 +148,7 @@ internal sealed class GatewayLimits
             // A body would stay in memory until the client reads it.
             context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
             context.Response.Headers.RetryAfter = "1";
+            connection.EndRequest();
             return;
         }
 
@@ -135,6 +161,7 @@ internal sealed class GatewayLimits
         finally
         {
             request.End();
+            connection.EndRequest();
         }
     }
 
@@ -146,6 +173,14 @@ internal sealed class GatewayLimits
             {
                 GatewayLog.HeapNearlyFull(_log, count, address, alive, most, before);
             }
+        }
+    }
+
+    private void WarnOfStreams(EndPoint? client)
+    {
+        if (_streamWarnings.TryTake(_time, out var before))
+        {
+            GatewayLog.TooManyStreams(_log, client, before);
         }
     }
 

@@ -74,6 +74,7 @@ internal static class GatewayHost
                 AdminPages.Map(admin);
             }
         );
+        app.Use(GatewayLimits.WeighAsync);
         if (settings.TrustedProxies.Count > 0)
         {
             app.UseForwardedHeaders(TrustIn(settings.TrustedProxies));
@@ -296,6 +297,8 @@ internal static class GatewayHost
                     limits.AdminAddress = listen;
                     listen.Use(AdminConnection.Mark);
                 }
+
+                listen.Use(next => limits.FollowHttp2(next, listen.Protocols));
             }
 
             if (url.Host is "localhost" && url.Port != 0)

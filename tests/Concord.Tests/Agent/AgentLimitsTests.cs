@@ -3,7 +3,7 @@ using System.IO.Compression;
 using Concord.Agent;
 using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
-using Concord.Agent.Streams;
+using Concord.Limits.Streams;
 using Concord.Protocol.V1;
 using Google.Protobuf;
 using Grpc.Core;

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Concord.Gateway.Admission;
 using Concord.Limits;
+using Concord.Limits.Streams;
 using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
 using Microsoft.AspNetCore.Connections;
@@ -18,7 +19,13 @@ namespace Concord.Tests.Gateway;
 
 public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
 {
-    private static readonly Capacity Small = new(Connections: 20, Requests: 4, Handshakes: 1, WindowBytes: 128 << 10);
+    private static readonly Capacity Small = new(
+        Connections: 20,
+        Requests: 4,
+        Handshakes: 1,
+        WindowBytes: 128 << 10,
+        StreamBytes: 256 << 10
+    );
 
     private static CancellationToken Patience => RestServer.Patience;
 
@@ -33,8 +40,12 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
     }
 
     [Fact]
-    public async Task Health_answers_while_all_connections_are_taken()
+    public async Task Health_answers_while_all_connections_are_taken_and_an_idle_one_gives_way()
     {
+        var (began, end) = (new TaskCompletionSource(), new TaskCompletionSource());
+        await using var backend = await TestBackend.StartAsync(context =>
+            context.Request.Path == "/slow" && began.TrySetResult() ? end.Task : context.Response.WriteAsync("ok")
+        );
         await using var gateway = await TestGateway.StartAsync(
             server,
             "full",
@@ -43,13 +54,75 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
                 Connections = 1,
             }
         );
-        using var first = await gateway.Http.GetAsync("/", Patience);
+        await RouteAllAsync(gateway, backend);
+        var first = gateway.Http.GetStringAsync("/slow", Patience);
+        await began.Task.WaitAsync(Patience);
         using var other = new HttpClient();
 
         var refusal = await Record.ExceptionAsync(() => other.GetAsync(gateway.Http.BaseAddress, Patience));
 
         Assert.True(refusal is HttpRequestException or SocketException, $"{refusal}");
         Assert.Equal("Healthy", await gateway.Admin.GetStringAsync("/livez", Patience));
+
+        end.SetResult();
+        await first;
+        await Wait.UntilAsync(
+            async () => await Record.ExceptionAsync(() => other.GetAsync(gateway.Http.BaseAddress, Patience)) is null,
+            "the other user has the place"
+        );
+    }
+
+    [Fact]
+    public async Task A_long_upload_passes_over_HTTP2_and_too_many_long_headers_close_the_connection()
+    {
+        await using var backend = await TestBackend.StartAsync(static async context =>
+        {
+            await context.Request.Body.CopyToAsync(Stream.Null);
+            await (
+                context.Request.Path == "/slow"
+                    ? new TaskCompletionSource().Task.WaitAsync(context.RequestAborted)
+                    : context.Response.WriteAsync("ok")
+            );
+        });
+        await using var gateway = await TestGateway.StartAsync(
+            server,
+            "streams",
+            capacity: Small with
+            {
+                Requests = 20,
+            }
+        );
+        await RouteAllAsync(gateway, backend);
+        using var http = new HttpClient
+        {
+            BaseAddress = gateway.Http2Url,
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            DefaultRequestHeaders = { { "Cookie", new string('a', 16_000) } },
+        };
+
+        using var upload = await http.PostAsync("/", new ByteArrayContent(new byte[2 << 20]), Patience);
+        Assert.Equal(HttpStatusCode.OK, upload.StatusCode);
+
+        var slow = Enumerable.Range(0, 10).Select(_ => http.GetAsync("/slow", Patience));
+        await Assert.ThrowsAsync<HttpRequestException>(() => Task.WhenAny(slow).Unwrap());
+    }
+
+    [Fact]
+    public void Many_small_connections_of_one_address_do_not_close_the_larger_one_of_another()
+    {
+        var room = new StreamRoom(10 * StreamRoom.UnseenBytes, new FakeTimeProvider());
+        HashSet<string> closed = [];
+        using var user = room.Open(() => closed.Add("user"), "user");
+        user.Received(new(Length: 0, Type: 1, Flags: 0, Stream: 1));
+        user.Find(1)!.BeginCall(StreamRoom.UnseenBytes);
+
+        for (var i = 0; i < 20; i++)
+        {
+            room.Open(() => closed.Add("crowd"), "crowd").Received(new(Length: 0, Type: 1, Flags: 0, Stream: 1));
+        }
+
+        Assert.Equal("crowd", Assert.Single(closed));
     }
 
     [Fact]
@@ -152,5 +225,13 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         await http.GetStringAsync(backend.Url, Patience);
 
         Assert.Equal(stays, !streams[0].Socket.SafeHandle.IsClosed);
+    }
+
+    private static async Task RouteAllAsync(TestGateway gateway, TestBackend backend)
+    {
+        var service = gateway.Environment;
+        await gateway.RegisterAsync(service, "a", backend.Url);
+        await gateway.RouteAsync($$"""routes: { all: { service: {{service}}, match: { path: "/{**rest}" } } }""");
+        await gateway.UntilAsync("/", static text => text == "ok", "the route works");
     }
 }

@@ -64,6 +64,25 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
+    public void The_longest_idle_connection_gives_way_and_one_with_a_request_stays()
+    {
+        var limit = new ConnectionLimit(3, _time, _log);
+        TestConnection[] all = [Connection(), Connection(), Connection()];
+        var places = all.Where(limit.TryAdmit).Select(static one => one.Features.Get<ConnectionSlot>()!).ToList();
+        places.ForEach(static place => place.BeginRequest());
+        places[0].BeginRequest();
+        places[0].EndRequest();
+        places[2].EndRequest();
+        places[1].EndRequest();
+        Assert.False(limit.TryAdmit(Connection()));
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.True(limit.TryAdmit(Connection()));
+        Assert.Equal([false, false, true], all.Select(static one => one.IsAborted));
+    }
+
+    [Fact]
     public void A_silent_connection_is_closed_for_a_new_one_and_an_active_one_stays()
     {
         var limit = new ConnectionLimit(2, _time, _log);

@@ -1,18 +1,20 @@
-namespace Concord.Agent.Streams;
+namespace Concord.Limits.Streams;
 
 /// <summary>Limits the memory of the HTTP/2 streams of all connections. Thread-safe.</summary>
 /// <remarks>
-/// Kestrel keeps a stream longer than its call: while the end of the answer waits, while the process has not ended its
+/// Kestrel keeps a stream longer than its call: while the end of the answer waits, while the client has not ended its
 /// side, and then in a pool. A refused call has such a stream too, so only closing a connection frees this memory. The
-/// room closes the connection that takes the most, apart from the usual size of its open calls.
+/// room chooses the address that takes the most, and closes its largest connection. The usual size of open calls does
+/// not count for this choice.
 /// </remarks>
-internal sealed class StreamRoom(long bytesMax, TimeProvider time)
+/// <param name="countsBodies">A request body counts until its call reports <see cref="Held.Read"/>.</param>
+public sealed class StreamRoom(long bytesMax, TimeProvider time, bool countsBodies = true)
 {
     /// <summary>A stream with the usual headers and a short answer.</summary>
     internal const int StreamBytes = 8 << 10;
 
     /// <summary>The part of <see cref="StreamBytes"/> that is for the headers, and that for the answer.</summary>
-    internal const int UsualTextBytes = 2 << 10;
+    public const int UsualTextBytes = 2 << 10;
 
     /// <summary>Headers that no call has seen count as the longest that Kestrel accepts.</summary>
     internal const int UnseenBytes = 72 << 10;
@@ -28,6 +30,8 @@ internal sealed class StreamRoom(long bytesMax, TimeProvider time)
 
     private readonly Lock _lock = new();
     private readonly HashSet<Connection> _connections = [];
+    private readonly Dictionary<string, long> _weightOfAddress = [];
+    private readonly bool _countsBodies = countsBodies;
 
     /// <summary>The answered streams without a call, the oldest first.</summary>
     private readonly LinkedList<Held> _expiring = [];
@@ -36,11 +40,11 @@ internal sealed class StreamRoom(long bytesMax, TimeProvider time)
     private long Now => time.GetTimestamp();
 
     /// <param name="close">Ends the connection. It runs within a lock.</param>
-    public Connection Open(Action close)
+    public Connection Open(Action close, string address = "")
     {
         lock (_lock)
         {
-            var connection = new Connection(this, close);
+            var connection = new Connection(this, close, address);
             _connections.Add(connection);
             return connection;
         }
@@ -56,21 +60,32 @@ internal sealed class StreamRoom(long bytesMax, TimeProvider time)
 
         while (_used > bytesMax)
         {
-            _connections.MaxBy(static one => one.Excess)!.Close();
+            _connections.MaxBy(one => (_weightOfAddress.GetValueOrDefault(one.Address), one.Excess))!.Close();
         }
     }
 
-    internal sealed class Connection(StreamRoom room, Action close) : IDisposable
+    /// <summary>Requires the lock.</summary>
+    private void AddWeight(string address, long bytes)
+    {
+        if (bytes != 0 && (_weightOfAddress[address] = _weightOfAddress.GetValueOrDefault(address) + bytes) == 0)
+        {
+            _weightOfAddress.Remove(address);
+        }
+    }
+
+    public sealed class Connection(StreamRoom room, Action close, string address) : IDisposable
     {
         private readonly Dictionary<int, Held> _streams = [];
         private readonly List<Held> _pooled = [];
         private int _lastStream;
 
-        /// <summary>The memory of its streams, apart from the usual size of those with a call.</summary>
-        public long Excess { get; set; }
+        internal string Address => address;
 
-        /// <summary>A frame of the process goes to Kestrel. False: the connection is closed.</summary>
-        public bool Received(FrameHeader frame)
+        /// <summary>The memory of its streams, apart from the usual size of those with a call.</summary>
+        internal long Excess { get; set; }
+
+        /// <summary>A frame of the client goes to Kestrel. False: the connection is closed.</summary>
+        internal bool Received(FrameHeader frame)
         {
             lock (room._lock)
             {
@@ -96,7 +111,7 @@ internal sealed class StreamRoom(long bytesMax, TimeProvider time)
         }
 
         /// <summary>Requires the lock.</summary>
-        public void Pool(Held stream)
+        internal void Pool(Held stream)
         {
             _pooled.Add(stream);
             if (_pooled.Count > PooledMax)
@@ -106,7 +121,7 @@ internal sealed class StreamRoom(long bytesMax, TimeProvider time)
         }
 
         /// <summary>Requires the lock.</summary>
-        public void Remove(int id, Held stream)
+        internal void Remove(int id, Held stream)
         {
             _pooled.Remove(stream);
             _streams.Remove(id);
@@ -116,7 +131,7 @@ internal sealed class StreamRoom(long bytesMax, TimeProvider time)
             }
         }
 
-        public void Close()
+        internal void Close()
         {
             Dispose();
             close();
@@ -133,7 +148,7 @@ internal sealed class StreamRoom(long bytesMax, TimeProvider time)
     }
 
     /// <summary>One stream.</summary>
-    internal sealed class Held(StreamRoom room, Connection connection, int id)
+    public sealed class Held(StreamRoom room, Connection connection, int id)
     {
         private Phase _phase;
         private int _headerFrames;
@@ -141,7 +156,7 @@ internal sealed class StreamRoom(long bytesMax, TimeProvider time)
         private long _unreadBytes;
         private bool _isAsked;
         private bool _isAnswered;
-        private (long Bytes, long Excess) _counted;
+        private (long Bytes, long Weight, long Excess) _counted;
         private LinkedListNode<Held>? _expiry;
 
         private enum Phase
@@ -167,17 +182,17 @@ internal sealed class StreamRoom(long bytesMax, TimeProvider time)
         /// <summary>Kestrel has ended its side.</summary>
         public void Answered() => Change(() => _isAnswered = true);
 
-        public void Received(FrameHeader frame) =>
+        internal void Received(FrameHeader frame) =>
             Change(() =>
             {
                 _headerFrames += frame.IsHeaders ? 1 : 0;
-                _unreadBytes += frame.IsData ? frame.Length : 0;
+                _unreadBytes += frame.IsData && room._countsBodies ? frame.Length : 0;
                 _isAsked |= frame.IsLast;
                 _isAnswered |= frame.IsReset;
             });
 
         /// <summary>Requires the lock.</summary>
-        public void Drop()
+        internal void Drop()
         {
             _phase = Phase.Gone;
             SetExpiry(false);
@@ -219,12 +234,15 @@ internal sealed class StreamRoom(long bytesMax, TimeProvider time)
 
         private void Count(long bytes)
         {
+            var weight = bytes - (_phase == Phase.InCall ? StreamBytes : 0);
+            room.AddWeight(connection.Address, weight - _counted.Weight);
+
             // The estimate for a stream that is about to begin is no reason to choose its connection.
             var isStarting = _phase == Phase.BeforeCall && !_isAnswered;
-            var excess = isStarting ? StreamBytes : bytes - (_phase == Phase.InCall ? StreamBytes : 0);
+            var excess = isStarting ? StreamBytes : weight;
             room._used += bytes - _counted.Bytes;
             connection.Excess += excess - _counted.Excess;
-            _counted = (bytes, excess);
+            _counted = (bytes, weight, excess);
         }
     }
 }

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Concord.Agent.Streams;
+namespace Concord.Limits.Streams;
 
 /// <summary>The header of an HTTP/2 frame (RFC 9113, section 4.1).</summary>
 internal readonly record struct FrameHeader(int Length, byte Type, byte Flags, int Stream)

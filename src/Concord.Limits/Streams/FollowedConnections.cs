@@ -1,15 +1,17 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Net;
 using System.Threading.Channels;
-using Concord.Limits;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
-namespace Concord.Agent.Streams;
+namespace Concord.Limits.Streams;
 
 /// <summary>Shows all frames to <see cref="StreamRoom"/>, because Kestrel does not report its streams.</summary>
-internal sealed class FollowedConnections(StreamRoom room, AgentLog log)
+/// <param name="reportClosed">Gets the client of each connection that the room closes.</param>
+public sealed class FollowedConnections(StreamRoom room, Action<EndPoint?> reportClosed)
 {
     /// <summary>A client sends these bytes before its first frame.</summary>
     private const int PrefaceBytes = 24;
@@ -49,15 +51,15 @@ internal sealed class FollowedConnections(StreamRoom room, AgentLog log)
     public ConnectionDelegate Wrap(ConnectionDelegate next) =>
         async connection =>
         {
-            using var streams = room.Open(() =>
-            {
-                log.TooManyStreams(connection.RemoteEndPoint);
-                ThreadPool.UnsafeQueueUserWorkItem(static one => one.Abort(), connection, preferLocal: false);
-            });
+            using var streams = room.Open(
+                () =>
+                {
+                    reportClosed(connection.RemoteEndPoint);
+                    ThreadPool.UnsafeQueueUserWorkItem(static one => one.Abort(), connection, preferLocal: false);
+                },
+                connection.Features.Get<ConnectionSlot>()?.Address ?? ""
+            );
             connection.Features.Set(streams);
-
-            // A process may connect long before its first call, so it keeps its place.
-            connection.Features.Get<ConnectionSlot>()?.Spoke();
             connection.Transport = new Transport(
                 new Reader(connection.Transport.Input, streams, _starting),
                 new Writer(connection.Transport.Output, streams)
