@@ -63,8 +63,13 @@ public sealed class AgentPortTests : IAsyncLifetime
         using var second = await ConnectAsync();
         await GreetAsync(second);
 
-        using var third = await ConnectAsync();
-        await Assert.ThrowsAnyAsync<IOException>(() => GreetAsync(third));
+        // The reset may arrive before the client has seen that it is connected.
+        var refusal = await Record.ExceptionAsync(async () =>
+        {
+            using var third = await ConnectAsync();
+            await GreetAsync(third);
+        });
+        Assert.True(refusal is IOException or SocketException, $"{refusal}");
     }
 
     [Fact]
