@@ -161,6 +161,9 @@ internal sealed class AgentProcess : IAsyncDisposable
                 });
             LimitedSockets.Put(services, (provider, _) =>
                 new((int)options.ConnectionsMax, TimeProvider.System, provider.GetRequiredService<AgentLog>())
+                {
+                    IsOneHost = true,
+                }
             );
             var app = builder.Build();
 
@@ -199,6 +202,7 @@ internal sealed class AgentProcess : IAsyncDisposable
                 .Services.Configure<ConsoleLoggerOptions>(static console =>
                     console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite
                 )
+                .GuardConsoleFromFloods()
         );
         await using var agent = await StartAsync(options, logging, cancellation);
         var log = agent.Services.GetRequiredService<AgentLog>();

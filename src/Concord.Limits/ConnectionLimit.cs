@@ -45,24 +45,28 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
 
     public int Most { get; } = most;
 
+    /// <summary>All clients are local. They can choose any loopback address, so addresses mean nothing.</summary>
+    public bool IsOneHost { get; init; }
+
     public int Open => Volatile.Read(ref _open);
 
     /// <summary>The number of connections that were refused, or closed to make room, since the start.</summary>
     public long Refused => Interlocked.Read(ref _refused);
 
+    /// <summary>The open requests on the connections of an address.</summary>
     /// <param name="address">A result of <see cref="ClientAddress.Of"/>.</param>
-    public int OpenOf(string address)
+    public int RequestsOf(string address)
     {
         lock (_lock)
         {
-            return _ofAddress.GetValueOrDefault(address)?.Count ?? 0;
+            return _ofAddress.GetValueOrDefault(address)?.Sum(static place => place.Requests) ?? 0;
         }
     }
 
     /// <summary>Counts a new connection. Returns false if it must be closed at once.</summary>
     public bool TryAdmit(ConnectionContext connection)
     {
-        var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        var address = IsOneHost ? "" : ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         ConnectionSlot? displaced = null;
         lock (_lock)
         {

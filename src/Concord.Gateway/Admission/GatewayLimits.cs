@@ -89,7 +89,7 @@ internal sealed class GatewayLimits
 
     /// <summary>The first middleware for requests. It sees the headers as the client sent them.</summary>
     public static Task WeighAsync(HttpContext context, RequestDelegate next) =>
-        HttpProtocol.IsHttp2(context.Request.Protocol) ? FollowedConnections.WeighAsync(context, next) : next(context);
+        IsFollowed(context) ? FollowedConnections.WeighAsync(context, next) : next(context);
 
     /// <summary>The last connection middleware. It recognizes HTTP/2 in the same way as the web server.</summary>
     public ConnectionDelegate FollowHttp2(ConnectionDelegate next, HttpProtocols offered)
@@ -128,8 +128,7 @@ internal sealed class GatewayLimits
     public async Task AdmitAsync(HttpContext context, RequestDelegate next)
     {
         var connection = context.Features.Get<ConnectionSlot>()!;
-        var isStreamLost =
-            HttpProtocol.IsHttp2(context.Request.Protocol) && context.Features.Get<StreamRoom.Held>() is null;
+        var isStreamLost = IsFollowed(context) && context.Features.Get<StreamRoom.Held>() is null;
         if (connection.IsLost || isStreamLost)
         {
             // Requests that were already received would take more memory just when there is none.
@@ -167,7 +166,9 @@ internal sealed class GatewayLimits
 
     public void MakeRoom(long alive, long most)
     {
-        foreach (var (address, count) in Connections.CloseBusiest(one => BusyRequestBytes * Requests.OpenOf(one)))
+        foreach (
+            var (address, count) in Connections.CloseBusiest(one => BusyRequestBytes * Connections.RequestsOf(one))
+        )
         {
             if (_heapWarnings.TryTake(_time, out var before))
             {
@@ -175,6 +176,8 @@ internal sealed class GatewayLimits
             }
         }
     }
+
+    private static bool IsFollowed(HttpContext context) => context.Features.Get<StreamRoom.Connection>() is not null;
 
     private void WarnOfStreams(EndPoint? client)
     {

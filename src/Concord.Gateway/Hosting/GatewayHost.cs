@@ -238,9 +238,16 @@ internal static class GatewayHost
         // reading for a while.
         kestrel.Limits.MinRequestBodyDataRate = null;
         kestrel.Limits.MinResponseDataRate = null;
-        kestrel.Limits.Http2.InitialConnectionWindowSize = settings.Capacity.WindowBytes;
-        // One upload that waits must leave a part of the window to the other streams.
-        kestrel.Limits.Http2.InitialStreamWindowSize = settings.Capacity.WindowBytes / 4 * 3;
+        // The web server refills a window after half of it was read. So an upload that waits should hold less than
+        // half, or it stops the other streams. The default of the web server stays the upper limit.
+        var http2 = kestrel.Limits.Http2;
+        http2.InitialConnectionWindowSize = Math.Min(
+            http2.InitialConnectionWindowSize,
+            2 * settings.Capacity.WindowBytes
+        );
+        http2.InitialStreamWindowSize = settings.Capacity.WindowBytes / 4 * 3;
+        // The settings of ASP.NET can add addresses, and their connections count too.
+        kestrel.ConfigureEndpointDefaults(static listen => listen.Use(ConnectionSlot.LeaveAtEnd));
         var limits = kestrel.ApplicationServices.GetRequiredService<GatewayLimits>();
         var certificate = settings.CertificateFile is { } file
             ? new GatewayCertificate(
@@ -278,7 +285,6 @@ internal static class GatewayHost
             {
                 listen.Protocols =
                     url.Scheme == "http" && protocols == HttpProtocols.Http1AndHttp2 ? HttpProtocols.Http1 : protocols;
-                listen.Use(ConnectionSlot.LeaveAtEnd);
                 if (url.Scheme == "https")
                 {
                     listen.Use(GatewayLimits.BeforeTls);

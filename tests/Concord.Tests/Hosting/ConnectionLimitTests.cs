@@ -119,6 +119,15 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
+    public void On_one_host_another_address_gets_no_place_of_others()
+    {
+        var limit = new ConnectionLimit(6, _time, _log) { IsOneHost = true };
+        Assert.All(Enumerable.Range(0, 6), _ => Assert.True(limit.TryAdmit(Connection())));
+
+        Assert.False(limit.TryAdmit(Connection("127.0.0.2")));
+    }
+
+    [Fact]
     public async Task A_connection_counts_until_its_last_answer_is_sent_and_is_closed_if_nobody_reads_it()
     {
         var limit = new ConnectionLimit(1, _time, _log);

@@ -1,3 +1,4 @@
+using Concord.Limits;
 using Concord.Server.Hosting.Logging;
 using Concord.Server.Settings;
 using Microsoft.Extensions.Logging;

@@ -1,3 +1,4 @@
+using Concord.Limits;
 using Concord.Server.Settings;
 using Concord.Server.Telemetry;
 using Microsoft.Extensions.Logging.Console;
@@ -54,20 +55,6 @@ internal static class ServerLogging
             logging.Services.Configure<ConsoleLoggerOptions>(console =>
                 console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite
             );
-            GuardFromFloods(logging.Services);
+            logging.Services.GuardConsoleFromFloods();
         });
-
-    private static void GuardFromFloods(IServiceCollection services)
-    {
-        var console = services.Single(service =>
-            service.ServiceType == typeof(ILoggerProvider)
-            && service.ImplementationType == typeof(ConsoleLoggerProvider)
-        );
-        services.Remove(console);
-        services.AddSingleton<ConsoleLoggerProvider>();
-        services.AddSingleton<ILoggerProvider>(static all => new RateLimitedLoggerProvider(
-            all.GetRequiredService<ConsoleLoggerProvider>(),
-            TimeProvider.System
-        ));
-    }
 }

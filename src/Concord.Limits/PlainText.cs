@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Concord.Server.Hosting.Logging;
+namespace Concord.Limits;
 
 /// <summary>
 /// Writes control characters and direction marks as escapes. Log messages contain names, paths and reasons that users

@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
 
-namespace Concord.Server.Hosting.Logging;
+namespace Concord.Limits;
 
 /// <summary>
 /// Keeps repeated messages from filling the log. The first few messages of a kind are written, the others are counted,
@@ -132,5 +135,23 @@ internal sealed class RateLimitedLoggerProvider : ILoggerProvider, ISupportExter
                 );
             }
         }
+    }
+}
+
+/// <summary>Puts <see cref="RateLimitedLoggerProvider"/> before the console.</summary>
+public static class LogFloods
+{
+    public static void GuardConsoleFromFloods(this IServiceCollection services)
+    {
+        var console = services.Single(service =>
+            service.ServiceType == typeof(ILoggerProvider)
+            && service.ImplementationType == typeof(ConsoleLoggerProvider)
+        );
+        services.Remove(console);
+        services.AddSingleton<ConsoleLoggerProvider>();
+        services.AddSingleton<ILoggerProvider>(static all => new RateLimitedLoggerProvider(
+            all.GetRequiredService<ConsoleLoggerProvider>(),
+            TimeProvider.System
+        ));
     }
 }
