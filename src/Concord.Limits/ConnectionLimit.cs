@@ -244,7 +244,7 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
         }
     }
 
-    private void EndSilence(ConnectionSlot place)
+    private static void EndSilence(ConnectionSlot place)
     {
         if (place.InSilent is { } node)
         {
