@@ -370,10 +370,16 @@ internal sealed class HostProcess
         PlanTick();
     }
 
-    /// <summary>With little memory, snapshots are often slow, so that members have to wait for them.</summary>
+    /// <summary>
+    /// With little memory, snapshots are often slow, so that members have to wait for them. A rare long delay must not
+    /// use up the time that the cluster gets to recover.
+    /// </summary>
     private long LongWorkDelay() =>
         World.RunSettings.HasLittleMemory && World.Events.Now < World.RunSettings.FaultPhase && _dice.Chance(300)
-            ? _dice.Around(_dice.Pick<long>([100_000, 500_000, 500_000, 5_000_000]))
+            ? Math.Min(
+                _dice.Around(_dice.Pick<long>([100_000, 500_000, 500_000, 5_000_000])),
+                World.RunSettings.FaultPhase + (10 * RunSettings.Second) - World.Events.Now
+            )
             : 0;
 
     private void CountLimits()
