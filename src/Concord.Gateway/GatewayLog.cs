@@ -69,7 +69,7 @@ internal static partial class GatewayLog
     [LoggerMessage(
         7312,
         LogLevel.Warning,
-        "The limit of {Most} {What} is reached, so one from {Address} has no place. Check what this client does, "
+        "The limit of {Most} {What} is reached, so {Address} lost one or had to wait. Check what this client does, "
             + "or give the gateway more memory and open files ({Before} more since the last warning)"
     )]
     public static partial void LimitReached(ILogger log, int most, string what, string address, int before);

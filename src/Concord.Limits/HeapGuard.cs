@@ -116,7 +116,7 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServic
 
     private sealed class ProcessHeap : IHeap
     {
-        public long Most { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        public long Most { get; } = ProcessLimits.MemoryBytes;
 
         public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);
 

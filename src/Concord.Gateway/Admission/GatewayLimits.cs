@@ -23,7 +23,7 @@ internal sealed class GatewayLimits
     /// <summary>The time limit of a handshake that has a place.</summary>
     private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>The same with the wait for the place.</summary>
+    /// <summary>The time limit of a handshake, including its wait for a place.</summary>
     public static readonly TimeSpan HandshakeTotalMax = TimeSpan.FromSeconds(60);
 
     private readonly InstanceSockets _instances;
@@ -144,7 +144,7 @@ internal sealed class GatewayLimits
         var request = new Work(sender, context.Abort);
         if (!Requests.TryAdmit(request))
         {
-            // A body would stay in memory until the client reads it.
+            // The answer has no body, because that would stay in memory until the client reads it.
             context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
             context.Response.Headers.RetryAfter = "1";
             connection.EndRequest();

@@ -259,7 +259,7 @@ internal sealed class ConcordServer : IAsyncDisposable
                 ListenUrls = options.ListenPeerUrls,
                 ListensAlone = options.HasPeerPort,
 
-                // A turn works on as much again while these wait.
+                // The limit is half of the share, because the running turn may hold the other half.
                 ReceivedBytesMax = MemoryShare.LogBytes(ProcessLimits.MemoryBytes) / 2,
                 GossipAddress = gossip?.Address.ToString() ?? "",
                 Tls = tls is null ? null : new(tls.ForConnect, tls.ForAccept),
@@ -347,7 +347,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             sockets.MaxReadBufferSize = UnreadBytesMax
         );
         builder.Services.Configure<SocketTransportOptions>(InlineSockets.Configure);
-        LimitedListenerFactory.Put(builder.Services, options, logging);
+        ServerConnectionLimits.Put(builder.Services, options, logging);
 
         // This comes after the sockets, because Kestrel adds them only if it has nothing else to listen with.
         builder.Services.AddSingleton<InProcessListener>();

@@ -35,7 +35,7 @@ internal sealed class RedisListeners
                 continue;
             }
 
-            // All clients share this list, so it has a time of its own.
+            // All clients share this list, so it has its own time limit.
             var needsAll =
                 session.Subscriptions.NeedsAllKeys || session.Tracking.Flags.HasFlag(TrackingFlags.Broadcast);
             if (

@@ -19,7 +19,7 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
 
     private readonly TaskCompletionSource _follows = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Releases that wait share one time. With a new time for each, messages could be very late.</summary>
+    /// <summary>Waiting releases share one time limit. Otherwise their messages could be minutes late.</summary>
     private RefreshTime? _time;
     private long _revision;
     private volatile AuthState? _auth;

@@ -9,7 +9,7 @@ namespace Concord.Server.Calls;
 /// Sets the server's limits of connections. The addresses that serve only metrics and health have their own, so they
 /// answer even when clients have taken all other places.
 /// </summary>
-internal static class LimitedListenerFactory
+internal static class ServerConnectionLimits
 {
     /// <summary>Enough for several scrapers and probes of every kind.</summary>
     private const int OperatorsMax = 32;
