@@ -17,16 +17,23 @@ internal sealed class EtcdStore : EngineStore
 {
     private readonly EtcdAddress _address;
     private readonly EtcdMembers _members;
+    private readonly EtcdHistory _history;
     private readonly string _prefix;
     private readonly ByteString _record;
     private readonly ByteString _life;
     private long _removed;
 
-    public EtcdStore(EtcdAddress address, string cluster, Action<VoterStoreException?> report)
+    public EtcdStore(
+        EtcdAddress address,
+        string cluster,
+        Action<VoterStoreException?> report,
+        long historyBytes = EtcdHistory.KeptBytes
+    )
         : base(report)
     {
         _address = address;
         _members = new(address, TimeLimit, answerBytesMax: null);
+        _history = new(historyBytes, CompactAsync);
         _prefix = $"concord/engine/{cluster}/";
         _record = Key("record");
         _life = Key("life");
@@ -47,6 +54,19 @@ internal sealed class EtcdStore : EngineStore
             .ConfigureAwait(false);
         return answer.Kvs.Any(found => found.ModRevision == revision);
     }
+
+    protected override Task<IReadOnlyList<EngineRisk>> FindRisksAsync(CancellationToken stop) =>
+        Task.FromResult<IReadOnlyList<EngineRisk>>(
+            _history.Failure is { } reason
+                ?
+                [
+                    new(
+                        $"The last compaction of {_address} has failed ({reason}), so large writes can fill it. "
+                            + "Allow its user to compact, or set a short --auto-compaction-retention."
+                    ),
+                ]
+                : []
+        );
 
     protected override async Task<StoreAnswer> ReadAsync(CancellationToken stop)
     {
@@ -107,6 +127,7 @@ internal sealed class EtcdStore : EngineStore
             return new StoreAnswer.Outdated();
         }
 
+        _history.Written(request.CalculateSize(), answer.Header.Revision);
         _removed = Math.Max(_removed, firstNeeded);
         return new StoreAnswer.Done(answer.Header.Revision);
     }
@@ -124,6 +145,11 @@ internal sealed class EtcdStore : EngineStore
         );
         var answer = await CallAsync((keys, options) => keys.TxnAsync(request, options), isRead: true, stop)
             .ConfigureAwait(false);
+        if (answer.Succeeded && showsLife)
+        {
+            _history.Written(0, answer.Header.Revision);
+        }
+
         return answer.Succeeded ? new StoreAnswer.Done(version) : new StoreAnswer.Outdated();
     }
 
@@ -140,21 +166,22 @@ internal sealed class EtcdStore : EngineStore
         return Blocks(answer.Kvs.Select(static pair => pair.Value.ToByteArray()));
     }
 
-    protected override Task SavePieceAsync(
+    protected override async Task SavePieceAsync(
         string snapshot,
         int number,
         ReadOnlyMemory<byte> piece,
         CancellationToken stop
-    ) =>
-        CallAsync(
-            (keys, options) =>
-                keys.PutAsync(
-                    new() { Key = PieceKey(snapshot, number), Value = UnsafeByteOperations.UnsafeWrap(piece) },
-                    options
-                ),
-            isRead: false,
-            stop
-        );
+    )
+    {
+        var request = new PutRequest
+        {
+            Key = PieceKey(snapshot, number),
+            Value = UnsafeByteOperations.UnsafeWrap(piece),
+        };
+        var answer = await CallAsync((keys, options) => keys.PutAsync(request, options), isRead: false, stop)
+            .ConfigureAwait(false);
+        _history.Written(piece.Length, answer.Header.Revision);
+    }
 
     protected override async Task<byte[]?> LoadPieceAsync(string snapshot, int number, CancellationToken stop)
     {
@@ -212,6 +239,13 @@ internal sealed class EtcdStore : EngineStore
             .ConfigureAwait(false);
         return answer.Count;
     }
+
+    private Task<CompactionResponse> CompactAsync(long revision) =>
+        _members.RunAsync(
+            async (keys, options) => await keys.CompactAsync(new() { Revision = revision }, options),
+            isRead: false,
+            CancellationToken.None
+        );
 
     private TxnRequest Compared(long version)
     {
