@@ -44,6 +44,7 @@ internal sealed class ConfigHub : IDisposable
     {
         _store = store;
         _time = time;
+        Gate = new(time);
         _timer = time.CreateTimer(
             static hub => ((ConfigHub)hub!).OnTick(),
             this,
@@ -97,6 +98,9 @@ internal sealed class ConfigHub : IDisposable
     /// at once would keep all threads busy. They do not wait for new views, which may take seconds.
     /// </summary>
     public FairPlaces Joining { get; } = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
+
+    /// <summary>Calls pass it before they add a connection or end a subscription.</summary>
+    public RefreshGate Gate { get; }
 
     /// <summary>Counts what clients did with the pushed changes.</summary>
     public PushCounts Pushes { get; } = new();
@@ -186,9 +190,12 @@ internal sealed class ConfigHub : IDisposable
             throw Known.Uncertain(key, e.Error);
         }
 
-        async Task<ViewSubscription> BeginAsync() =>
-            (IsFollowed(key) ? await InPlaceAsync(Joining, store, BeginIfFollowed, cancellation) : null)
-            ?? await InPlaceAsync(Resolving, store, Begin, cancellation);
+        async Task<ViewSubscription> BeginAsync()
+        {
+            await Gate.PassAsync();
+            return (IsFollowed(key) ? await InPlaceAsync(Joining, store, BeginIfFollowed, cancellation) : null)
+                ?? await InPlaceAsync(Resolving, store, Begin, cancellation);
+        }
 
         // The view may have been left or given up during the wait. To resolve it here would hold up all who join.
         ViewSubscription? BeginIfFollowed() => IsFollowed(key) ? Begin() : null;
@@ -206,6 +213,7 @@ internal sealed class ConfigHub : IDisposable
     {
         var address = store.Call?.Address ?? "";
         await places.EnterToWorkAsync(address, cancellation);
+        await Gate.PassAsync();
         return UsePlace(places, address, resolve);
     }
 
@@ -393,8 +401,9 @@ internal sealed class ConfigHub : IDisposable
     }
 
     /// <summary>Ends a connection; completes when nothing is written to it any more.</summary>
-    public Task RemoveAsync(WatchConnection connection)
+    public async Task RemoveAsync(WatchConnection connection)
     {
+        await Gate.PassAsync();
         lock (_lock)
         {
             _connections.Remove(connection);
@@ -407,7 +416,7 @@ internal sealed class ConfigHub : IDisposable
         }
 
         connection.Close();
-        return connection.Completion;
+        await connection.Completion;
     }
 
     public void Signal(WatchConnection connection)
@@ -532,36 +541,56 @@ internal sealed class ConfigHub : IDisposable
     /// with the next change. The other views are not affected.
     /// </summary>
     /// <param name="changed">Null when anything may have changed.</param>
-    public void Refresh(IReadOnlySet<Scope>? changed, long revision)
+    /// <returns>How long the next refresh should wait, so that waiting calls get their turn.</returns>
+    public TimeSpan Refresh(IReadOnlySet<Scope>? changed, long revision)
     {
         var behind = new List<ViewSubscription>();
         List<(ViewKey Key, Exception Reason)> failed = [];
+        TimeSpan pause;
         lock (_lock)
         {
-            var state = _store.State();
-            var time = new RefreshTime(_time);
-            foreach (
-                var family in _families.Values.Where(family =>
-                    changed is null || family.Failure is not null || family.Scopes.Overlaps(changed)
-                )
-            )
+            Gate.Close();
+            try
             {
-                behind.AddRange(family.Refresh(state, time));
-                if (family.Failure is { } reason)
-                {
-                    failed.Add((family.Key, reason));
-                }
-
-                if (family.IsEmpty)
-                {
-                    _families.Remove(family.Key.Text);
-                }
+                RefreshFamilies(changed, behind, failed);
+            }
+            finally
+            {
+                pause = Gate.Open();
             }
         }
 
         failed.ForEach(one => Failed?.Invoke(one.Key, one.Reason));
         Volatile.Write(ref _revision, Math.Max(Revision, revision));
         SignalAll(behind);
+        return pause;
+    }
+
+    private void RefreshFamilies(
+        IReadOnlySet<Scope>? changed,
+        List<ViewSubscription> behind,
+        List<(ViewKey Key, Exception Reason)> failed
+    )
+    {
+        var state = _store.State();
+        var time = new RefreshTime(_time);
+        foreach (
+            var family in _families.Values.Where(family =>
+                changed is null || family.Failure is not null || family.Scopes.Overlaps(changed)
+            )
+        )
+        {
+            behind.AddRange(family.Refresh(state, time));
+            if (family.Failure is { } reason)
+            {
+                failed.Add((family.Key, reason));
+            }
+
+            if (family.IsEmpty)
+            {
+                _families.Remove(family.Key.Text);
+            }
+        }
     }
 
     private void SignalAll(List<ViewSubscription> behind)
@@ -646,6 +675,12 @@ internal sealed class ConfigHub : IDisposable
             Volatile.Write(ref _ticksWithoutLeader, 0);
         }
 
+        _ = SendHeartbeatsAsync();
+    }
+
+    private async Task SendHeartbeatsAsync()
+    {
+        await Gate.PassAsync();
         WatchEvent.Heartbeat? heartbeat = null;
         var quiet = new List<WatchConnection>();
         lock (_lock)
@@ -666,60 +701,6 @@ internal sealed class ConfigHub : IDisposable
         {
             connection.AskHeartbeat(heartbeat ??= new(Revision));
             Signal(connection);
-        }
-    }
-}
-
-/// <summary>
-/// Watches the heads in the store and tells the hub what has changed. It also runs the senders of the hub.
-/// </summary>
-internal sealed class ConfigStoreFollower(ConfigStore store, ConfigHub hub, ILogger<ConfigStoreFollower> logger)
-    : BackgroundService
-{
-    /// <summary>Sending only copies bytes, so more senders than processors would wait for each other.</summary>
-    private static readonly int SendersMax = Math.Max(2, Environment.ProcessorCount);
-
-    private readonly ConfigsLog _log = new(logger);
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        hub.Failed = (key, reason) => _log.ViewFailed(reason, key.Application, key.Environment);
-        var senders = Enumerable
-            .Range(0, SendersMax)
-            .Select(_ => Task.Run(hub.SendAsync, CancellationToken.None))
-            .ToList();
-        using var stopping = stoppingToken.Register(hub.Stop);
-        var changes = store.Follower(TimeProvider.System, _log.FollowFailed);
-
-        // Followers that lose the right to read their view learn it at once, not only with its next change.
-        var checking = changes.FollowAuthAsync(hub.CheckAgain, stoppingToken);
-        await changes.FollowAsync([new(ConfigKeys.AllHeads, ProgressNotify: true)], Take, stoppingToken);
-        hub.Stop();
-        hub.Dispose();
-        await checking;
-        await Task.WhenAll(senders);
-    }
-
-    private void Take(WatchNotice notice)
-    {
-        switch (notice)
-        {
-            case WatchNotice.Created:
-                hub.Refresh(null, notice.Revision);
-                break;
-            case WatchNotice.Events events:
-                hub.Refresh(
-                    events
-                        .Changes.Select(ConfigKeys.PathOfHead)
-                        .OfType<ConfigPath>()
-                        .Select(static path => new Scope(path.Application, path.Environment))
-                        .ToHashSet(),
-                    events.Changes[^1].ModRevision
-                );
-                break;
-            case WatchNotice.Progress:
-                hub.Refresh(new HashSet<Scope>(), notice.Revision);
-                break;
         }
     }
 }

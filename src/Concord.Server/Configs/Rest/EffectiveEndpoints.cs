@@ -132,6 +132,7 @@ internal static class EffectiveEndpoints
         http.Response.Headers.CacheControl = "no-store";
         http.Response.Headers["X-Accel-Buffering"] = "no";
         http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+        await hub.Gate.PassAsync();
         hub.Add(connection);
         try
         {

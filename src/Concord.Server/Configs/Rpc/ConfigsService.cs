@@ -311,6 +311,7 @@ internal sealed class ConfigsService(
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, leaderLost);
         var http = context.GetHttpContext();
         var connection = new GrpcWatchConnection(hub, access.Store(http), time, http.Response.BodyWriter);
+        await hub.Gate.PassAsync();
         hub.Add(connection);
         var reading = ReadAsync(requestStream, connection, ending.Token);
         try

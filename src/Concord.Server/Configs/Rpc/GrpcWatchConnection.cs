@@ -34,6 +34,7 @@ internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, Time
             case WatchConfigRequest.RequestOneofCase.Unsubscribe:
                 if (Find(request.Unsubscribe.Subscription) is { } over)
                 {
+                    await hub.Gate.PassAsync();
                     hub.Unsubscribe(over);
                 }
 
@@ -83,6 +84,7 @@ internal sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, Time
     {
         if (Find(subscribe.Subscription) is { } replaced)
         {
+            await hub.Gate.PassAsync();
             hub.Unsubscribe(replaced);
         }
 
