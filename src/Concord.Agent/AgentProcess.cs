@@ -21,8 +21,6 @@ internal sealed class AgentProcess : IAsyncDisposable
     /// <summary>How long open calls may take to finish at shutdown.</summary>
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
 
-    private const int Fault = 5;
-
     /// <summary>The buffer of a connection in each direction. Nothing counts it, and loopback needs little.</summary>
     private const int SocketBytes = 16 << 10;
 
@@ -213,7 +211,7 @@ internal sealed class AgentProcess : IAsyncDisposable
         // A part has failed; the host has logged why.
         using var failed = agent
             .Services.GetRequiredService<IHostApplicationLifetime>()
-            .ApplicationStopping.Register(() => asked.TrySetResult(Fault));
+            .ApplicationStopping.Register(() => asked.TrySetResult(FatalErrorHandler.BugCode));
         using var term = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
         var exitCode = await asked.Task;

@@ -1,5 +1,8 @@
 using System.CommandLine.Invocation;
 using Concord.Agent;
+using Concord.Limits;
+
+FatalErrorHandler.Watch("concord-agent");
 
 var parsed = AgentCommand.Create(AgentProcess.RunAsync).Parse(args);
 if (parsed.Action is ParseErrorAction wrong)

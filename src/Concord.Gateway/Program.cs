@@ -4,6 +4,8 @@ using Concord.Gateway;
 using Concord.Gateway.Hosting;
 using Concord.Limits;
 
+FatalErrorHandler.Watch("concord-gateway");
+
 // The web host handles signals: it drains and stops accepting requests first. The parser must not end the process
 // before that.
 var parsed = GatewayCommand.Create(RunAsync).Parse(args);
@@ -26,7 +28,6 @@ static async Task<int> RunAsync(GatewaySettings settings, CancellationToken canc
         WindowMax,
         Environment.GetEnvironmentVariable(WindowMax) ?? $"{settings.Capacity.WindowBytes}"
     );
-    EndWhenHeapIsFull();
     try
     {
         await using var app = GatewayHost.Build(settings);
@@ -57,18 +58,4 @@ static async Task<int> RunAsync(GatewaySettings settings, CancellationToken canc
         );
         return 2;
     }
-}
-
-// The web server catches this error like any other, and the process would look alive and do nothing. The runtime also
-// throws it when the system has no more threads, so the heap is checked too.
-static void EndWhenHeapIsFull()
-{
-    var (half, reason) = (ProcessLimits.MemoryBytes / 2, "concord-gateway ends: its memory is used up.");
-    AppDomain.CurrentDomain.FirstChanceException += (_, raised) =>
-    {
-        if (raised.Exception is OutOfMemoryException && GC.GetTotalMemory(forceFullCollection: false) > half)
-        {
-            Environment.FailFast(reason);
-        }
-    };
 }

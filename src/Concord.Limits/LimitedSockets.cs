@@ -17,6 +17,7 @@ public sealed class LimitedSockets(IConnectionListenerFactory inner, Func<EndPoi
     {
         var sockets = services.Last(static service => service.ServiceType == typeof(IConnectionListenerFactory));
         services.Remove(sockets);
+        services.AddSingleton<IMemoryPoolFactory<byte>>(BufferPools.OfProcess());
         services.AddSingleton<IConnectionListenerFactory>(all => new LimitedSockets(
             (IConnectionListenerFactory)ActivatorUtilities.CreateInstance(all, sockets.ImplementationType!),
             endpoint => limitOf(all, endpoint)

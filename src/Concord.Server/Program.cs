@@ -1,4 +1,5 @@
 using System.CommandLine.Invocation;
+using Concord.Limits;
 using Concord.Server.Administration;
 using Concord.Server.CommandLine;
 using Concord.Server.Demonstration;
@@ -9,7 +10,10 @@ using Concord.Server.Settings;
 using Concord.Server.Tls;
 using Concord.Storage;
 
-FatalErrorHandler.Watch();
+FatalErrorHandler.Watch(
+    "concord-server",
+    "Give it more memory, or store less: see --quota-backend-bytes, --history-retention and --max-connections."
+);
 Preloading.Begin();
 
 // The web host handles signals: it stops accepting calls first. The parser must not end the process before that, and

@@ -179,6 +179,32 @@ public sealed class ProcessLimitTests
         Assert.Equal(code, process.ExitCode);
     }
 
+    [Theory]
+    [InlineData("agent")]
+    [InlineData("gateway")]
+    public async Task The_other_programs_also_end_when_their_memory_is_used_up(string name)
+    {
+        using var folder = new TemporaryFolder();
+        using var server = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
+        server.Start();
+        string[] own =
+            name == "agent"
+                ? ["--listen=127.0.0.1:0", "--gossip-listen=127.0.0.1:0", "--data-dir"]
+                : ["--listen-urls=http://127.0.0.1:0", "--listen-admin-url=http://127.0.0.1:0", "--cache-dir"];
+        await using var process = TestProcess.Start(
+            name == "agent" ? Built.Agent : Built.Gateway,
+            [.. own, folder["data"], "--endpoints", $"http://{server.LocalEndpoint}"],
+            new Dictionary<string, string> { ["DOTNET_STARTUP_HOOKS"] = typeof(StartupHook).Assembly.Location }
+        );
+        await process.WaitForLineAsync(static line => line.Contains("http:", StringComparison.Ordinal));
+
+        await process.TellAsync("memory");
+
+        await process.WaitForExitAsync();
+        Assert.Contains($"concord-{name} ends with exit code 8", process.Output, StringComparison.Ordinal);
+        Assert.Equal(8, process.ExitCode);
+    }
+
     private static async Task<string> AddressAsync(TestProcess process)
     {
         var line = await process.WaitForLineAsync(line =>

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net;
 using Concord.Gateway.Proxying;
 using Concord.Limits;
@@ -61,7 +60,6 @@ internal sealed class GatewayLimits
     public static void Add(IServiceCollection services, Capacity capacity)
     {
         services.AddSingleton(capacity).AddSingleton<GatewayLimits>();
-        services.AddSingleton<IMemoryPoolFactory<byte>, SharedPool>();
         services.AddHostedService(static all => HeapGuard.OfProcess(all.GetRequiredService<GatewayLimits>().MakeRoom));
         LimitedSockets.Put(services, static (all, endpoint) => all.GetRequiredService<GatewayLimits>().Of(endpoint));
     }
@@ -197,14 +195,6 @@ internal sealed class GatewayLimits
         )
             ? _admin
             : Connections;
-
-    /// <summary>
-    /// The web server's own pools keep all returned buffers for minutes. Closing clients would free no memory then.
-    /// </summary>
-    private sealed class SharedPool : IMemoryPoolFactory<byte>
-    {
-        public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => MemoryPool<byte>.Shared;
-    }
 
     private sealed class Warnings(string what, TimeProvider time, ILogger log) : IConnectionLimitLog
     {

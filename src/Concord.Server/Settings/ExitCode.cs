@@ -28,8 +28,8 @@ internal static class ExitCode
     /// <summary>
     /// An assertion of the program has failed. Continuing could damage data. Please report it with the log.
     /// </summary>
-    public const int Bug = 5;
+    public const int Bug = Limits.FatalErrorHandler.BugCode;
 
     /// <summary>The process has used all memory that it may use.</summary>
-    public const int OutOfMemory = 8;
+    public const int OutOfMemory = Limits.FatalErrorHandler.OutOfMemoryCode;
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using Concord.Gateway.Admission;
@@ -172,7 +171,7 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         var all = gateway.Services;
         Assert.Single(all.GetServices<IHostedService>().OfType<HeapGuard>());
         Assert.Equal(64 << 10, all.GetRequiredService<IOptions<SocketTransportOptions>>().Value.MaxReadBufferSize);
-        Assert.Same(MemoryPool<byte>.Shared, all.GetRequiredService<IMemoryPoolFactory<byte>>().Create());
+        Assert.IsType<BufferPools>(all.GetRequiredService<IMemoryPoolFactory<byte>>());
     }
 
     [Fact]

@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
-using Concord.Server.Settings;
 
-namespace Concord.Server.Hosting;
+namespace Concord.Limits;
 
 /// <summary>
 /// Ends the process with a documented exit code after an unhandled error on any thread, or when the memory is used up.
@@ -13,8 +12,11 @@ namespace Concord.Server.Hosting;
 /// look alive and do nothing. So the process ends at the first such error if the heap is full. If only a single request
 /// asks for too much memory, only that request fails.
 /// </remarks>
-internal static partial class FatalErrorHandler
+public static partial class FatalErrorHandler
 {
+    public const int BugCode = 5;
+    public const int OutOfMemoryCode = 8;
+
     /// <summary>This memory is freed before the last message is written, because that needs some memory too.</summary>
     private const int ReserveBytes = 1 << 20;
 
@@ -24,6 +26,9 @@ internal static partial class FatalErrorHandler
     /// <summary>Errors within this time do not come from a single request.</summary>
     private static readonly TimeSpan Together = TimeSpan.FromSeconds(10);
 
+    private static string _program = "";
+    private static string _remedy = "";
+    private static byte[] _shortMessage = [];
     private static byte[]? _reserve;
     private static int _endingThread;
 
@@ -36,8 +41,11 @@ internal static partial class FatalErrorHandler
     private static int _depth;
 
     /// <summary>Starts to handle errors of this process. Call it once.</summary>
-    public static void Watch()
+    /// <param name="remedy">What an operator can do if the memory is used up.</param>
+    public static void Watch(string program, string remedy = "Give it more memory.")
     {
+        (_program, _remedy) = (program, remedy);
+        _shortMessage = Encoding.UTF8.GetBytes($"{program} ends with exit code 8: its memory is used up.\n");
         _reserve = GC.AllocateUninitializedArray<byte>(ReserveBytes);
         AppDomain.CurrentDomain.FirstChanceException += static (_, raised) =>
         {
@@ -54,8 +62,8 @@ internal static partial class FatalErrorHandler
             }
 
             End(
-                ExitCode.Bug,
-                $"concord-server ends with exit code {ExitCode.Bug} because of a bug in the program. "
+                BugCode,
+                $"{_program} ends with exit code {BugCode} because of a bug in the program. "
                     + $"Please report it:\n{raised.ExceptionObject}\n"
             );
         };
@@ -67,7 +75,7 @@ internal static partial class FatalErrorHandler
             _ =>
                 End(
                     code,
-                    $"concord-server ends with exit code {code}: "
+                    $"{_program} ends with exit code {code}: "
                         + $"it could not shut down gracefully within {time.TotalSeconds:0} seconds.\n"
                 ),
             null,
@@ -85,8 +93,8 @@ internal static partial class FatalErrorHandler
         {
             if (++_depth > 2)
             {
-                WriteWithoutMemory("concord-server ends with exit code 8: its memory is used up.\n"u8);
-                Exit(ExitCode.OutOfMemory);
+                WriteWithoutMemory(_shortMessage);
+                Exit(OutOfMemoryCode);
             }
 
             if (_depth > 1 || (!IsAboutThread(error) && IsHeapFull()))
@@ -118,11 +126,10 @@ internal static partial class FatalErrorHandler
         Volatile.Write(ref _reserve, null);
         var memory = GC.GetGCMemoryInfo();
         End(
-            ExitCode.OutOfMemory,
-            $"concord-server ends with exit code {ExitCode.OutOfMemory}: "
+            OutOfMemoryCode,
+            $"{_program} ends with exit code {OutOfMemoryCode}: "
                 + $"its memory is used up ({memory.HeapSizeBytes} of {memory.TotalAvailableMemoryBytes} bytes). "
-                + "Give it more memory, or store less: "
-                + "see --quota-backend-bytes, --history-retention and --max-connections.\n"
+                + $"{_remedy}\n"
         );
     }
 
