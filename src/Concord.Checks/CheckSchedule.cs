@@ -10,7 +10,12 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
     /// <summary>The maximum number of concurrent checks. Each needs a socket, a thread or a write.</summary>
     private const int ChecksMax = 128;
 
+    /// <summary>The same for one service. Its checks may all hang, and those of others must go on.</summary>
+    private const int ServiceChecksMax = 96;
+
     private readonly FairPlaces _places = new(ChecksMax);
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, (FairPlaces Places, int Instances)> _services = new(StringComparer.Ordinal);
 
     /// <summary>Repeats the check of one instance until it is cancelled.</summary>
     /// <param name="service">The service of the instance. Services take turns, so a service whose instances do not
@@ -30,12 +35,14 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
         ArgumentNullException.ThrowIfNull(probe);
         ArgumentNullException.ThrowIfNull(take);
         var interval = TimeSpan.FromMilliseconds(check.IntervalMs);
+        var ofService = CountInstances(service, 1);
         try
         {
             // Many instances may be registered or taken over at once. This spreads their checks.
             await Task.Delay(interval * (Random.Shared.NextDouble() / 2), time, stop);
             while (true)
             {
+                await ofService.EnterAsync(service, stop);
                 try
                 {
                     await CheckAsync(service, probe, take, stop);
@@ -50,6 +57,10 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
 
                     fault(error);
                 }
+                finally
+                {
+                    ofService.Leave();
+                }
 
                 await Task.Delay(interval * (0.9 + (Random.Shared.NextDouble() / 5)), time, stop);
             }
@@ -57,6 +68,25 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
         catch (OperationCanceledException)
         {
             // The instance was removed, or somebody else checks it now.
+        }
+        finally
+        {
+            CountInstances(service, -1);
+        }
+    }
+
+    /// <summary>Returns the places of the service. They are kept while it has instances.</summary>
+    private FairPlaces CountInstances(string service, int added)
+    {
+        lock (_lock)
+        {
+            var (places, instances) = _services.Remove(service, out var known) ? known : (new(ServiceChecksMax), 0);
+            if (instances + added > 0)
+            {
+                _services.Add(service, (places, instances + added));
+            }
+
+            return places;
         }
     }
 

@@ -188,6 +188,24 @@ public sealed class HostCheckerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_service_whose_checks_hang_leaves_places_for_others()
+    {
+        var hanging = new TaskCompletionSource<ProbeResult>();
+        using var checker = new HostChecker(
+            (one, check, stop) => one.Service == "web" ? hanging.Task.WaitAsync(stop) : LookAsync(one, check, stop),
+            SendAsync,
+            _time,
+            new(NullLogger.Instance)
+        );
+        _targets["a"] = CheckState.Passing;
+
+        checker.Apply(new() { Set = { Enumerable.Range(0, 200).Select(static n => One($"i{n}")) } });
+        checker.Apply(new() { Set = { new AssignedCheck(One("a")) { Service = "other" } } });
+
+        await LooksAsync("a", 5);
+    }
+
+    [Fact]
     public void There_are_not_more_instances_than_a_host_has()
     {
         var table = new CheckTable();
