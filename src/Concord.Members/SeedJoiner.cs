@@ -80,7 +80,7 @@ public sealed class SeedJoiner(
             var known = member
                 .Members.Where(static one => one.Status is MemberStatus.Alive or MemberStatus.Suspect)
                 .Select(static one => one.Info.Address)
-                .ToHashSet();
+                .ToHashSet(MemberAddresses.Comparer);
             GossipAddress[] missing =
             [
                 .. (await seeds(cancellation).ConfigureAwait(false)).Where(seed => !known.Contains(seed)),

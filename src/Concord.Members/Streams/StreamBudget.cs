@@ -14,6 +14,12 @@ internal sealed class StreamBudget
     /// </summary>
     public static readonly long BytesMax = BytesFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
+    /// <summary>
+    /// A stream always gets this much, because a sender without a key can use up the budget with unfinished frames.
+    /// It is enough for a probe or a change of keys. The limit of streams keeps the sum at 4 MiB.
+    /// </summary>
+    private const int ShortBytes = 32 << 10;
+
     private long _taken;
 
     public long Taken => Volatile.Read(ref _taken);
@@ -30,7 +36,7 @@ internal sealed class StreamBudget
         /// <exception cref="StreamRefusedException">The budget is used up.</exception>
         public void Take(long bytes)
         {
-            if (Interlocked.Add(ref budget._taken, bytes) > BytesMax)
+            if (Interlocked.Add(ref budget._taken, bytes) > BytesMax && _bytes + bytes > ShortBytes)
             {
                 Interlocked.Add(ref budget._taken, -bytes);
                 throw new StreamRefusedException(PacketRefusal.None, "the memory for gossip streams is used up");

@@ -9,8 +9,18 @@ namespace Concord.Members.Wire;
 /// </summary>
 internal sealed class MemberAddresses
 {
+    /// <summary>
+    /// An address's own hash combines its parts with XOR. Invented members could all have the same one, and a table of
+    /// them would take quadratic time.
+    /// </summary>
+    public static readonly EqualityComparer<GossipAddress> Comparer = EqualityComparer<GossipAddress>.Create(
+        static (one, other) => one == other,
+        static one =>
+            HashCode.Combine((uint)one.Ip, (uint)(one.Ip >> 32), (uint)(one.Ip >> 64), (uint)(one.Ip >> 96), one.Port)
+    );
+
     private readonly Dictionary<string, GossipAddress> _byName = new(StringComparer.Ordinal);
-    private readonly Dictionary<GossipAddress, int> _names = [];
+    private readonly Dictionary<GossipAddress, int> _names = new(Comparer);
 
     public int Count => _names.Count;
 

@@ -99,6 +99,27 @@ public sealed class PortFuzzTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_probe_is_answered_while_other_streams_use_up_the_budget()
+    {
+        var (context, budget) = (StreamContextOf(), new StreamBudget());
+        using var unfinished = budget.Open();
+        using var probe = budget.Open();
+        var answer = new GossipMessage.Ack(1);
+        unfinished.Take(StreamBudget.BytesMax);
+
+        Assert.Equal(answer, context.Decode(context.Encode(answer, probe).Span, probe));
+        Assert.Throws<StreamRefusedException>(() => probe.Take(32 << 10));
+    }
+
+    [Fact]
+    public void Addresses_with_repeated_parts_have_different_hashes()
+    {
+        var addresses = Enumerable.Range(0, 1000).Select(static n => new GossipAddress((ulong)n * 0x1_0000_0001, 1));
+
+        Assert.InRange(addresses.DistinctBy(MemberAddresses.Comparer.GetHashCode).Count(), 990, 1000);
+    }
+
+    [Fact]
     public void A_frame_of_many_messages_is_refused_before_they_are_decoded()
     {
         var bytes = new ArrayBufferWriter<byte>();
