@@ -280,6 +280,8 @@ internal sealed class AgentConfigsService(
     )
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+
+        // A failed write ends the stream, so it need not release this.
         using var writing = new SemaphoreSlim(1, 1);
         var revisions = new System.Collections.Concurrent.ConcurrentDictionary<int, long>();
         var reading = ReadAsync();
@@ -289,19 +291,24 @@ internal sealed class AgentConfigsService(
             do
             {
                 await Task.Delay(LookInterval, time, stop);
-                if (time.GetElapsedTime(said) >= SignOfLife)
+
+                // A view may wait for a hanging disk, and the stream must still end when the servers are back.
+                if (time.GetElapsedTime(said) >= SignOfLife && await writing.WaitAsync(0, stop))
                 {
                     said = time.GetTimestamp();
                     foreach (var (subscription, revision) in revisions)
                     {
-                        await WriteAsync(
+                        await responses.WriteAsync(
                             new()
                             {
                                 Subscription = subscription,
                                 Heartbeat = new() { Revision = revision },
-                            }
+                            },
+                            ending.Token
                         );
                     }
+
+                    writing.Release();
                 }
             } while (!reading.IsCompleted && !await AreThereAsync(stop));
         }
@@ -321,25 +328,18 @@ internal sealed class AgentConfigsService(
                 var request = requests.Current;
                 if (request.RequestCase == WatchConfigRequest.RequestOneofCase.Subscribe)
                 {
-                    await WriteAsync(await KnownAsync(request.Subscribe, revisions, ending.Token));
+                    // A view counts only while it is written, so it must not wait behind a heartbeat once it is parsed.
+                    await writing.WaitAsync(ending.Token);
+                    await responses.WriteAsync(
+                        await KnownAsync(request.Subscribe, revisions, ending.Token),
+                        ending.Token
+                    );
+                    writing.Release();
                 }
                 else if (request.RequestCase == WatchConfigRequest.RequestOneofCase.Unsubscribe)
                 {
                     revisions.TryRemove(request.Unsubscribe.Subscription, out _);
                 }
-            }
-        }
-
-        async Task WriteAsync(WatchConfigResponse response)
-        {
-            await writing.WaitAsync(ending.Token);
-            try
-            {
-                await responses.WriteAsync(response, ending.Token);
-            }
-            finally
-            {
-                writing.Release();
             }
         }
     }

@@ -95,7 +95,7 @@ internal sealed class CountedAnswers : Interceptor
     }
 
     /// <param name="hasWindow">The call has its own stream from the servers.</param>
-    private sealed class Writer<T>(IServerStreamWriter<T> inner, CallRoom.Call room, bool hasWindow)
+    internal sealed class Writer<T>(IServerStreamWriter<T> inner, CallRoom.Call room, bool hasWindow)
         : IServerStreamWriter<T>
         where T : class
     {

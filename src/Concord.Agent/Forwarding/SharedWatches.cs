@@ -1,8 +1,10 @@
+using System.Security.Cryptography;
 using System.Threading.Channels;
 using Concord.Agent.Cache;
 using Concord.Client;
 using Concord.Client.Registry;
 using Concord.Protocol.V1;
+using Google.Protobuf;
 using Grpc.Core;
 using InstanceFilter = Concord.Protocol.V1.InstanceFilter;
 
@@ -65,7 +67,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     private static readonly TimeSpan KeepInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<InstanceFilter, Shared> _open = [];
+    private readonly Dictionary<string, Shared> _open = [];
 
     /// <summary>The open watches without followers, the oldest first.</summary>
     private readonly List<Shared> _idle = [];
@@ -98,11 +100,12 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         Func<long, bool>? tryHoldWaiting = null
     )
     {
+        var key = KeyOf(filter);
         lock (_lock)
         {
-            if (!_open.TryGetValue(filter, out var shared))
+            if (!_open.TryGetValue(key, out var shared))
             {
-                _open.Add(filter, shared = new(filter));
+                _open.Add(key, shared = new(filter) { Key = key });
                 var connection = CallRoom.Current?.Connection;
 
                 // The watch outlives the call of its first follower, so it must not keep or use that call.
@@ -144,6 +147,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
 
         _stopping.Dispose();
     }
+
+    /// <summary>A filter's own hash combines its fields with XOR, so a process could make thousands collide.</summary>
+    private static string KeyOf(InstanceFilter filter) => Convert.ToHexString(SHA256.HashData(filter.ToByteArray()));
 
     private void Close(Reader reader)
     {
@@ -187,7 +193,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             if (shared.Idle is not null)
             {
                 EndIdle(shared);
-                _open.Remove(shared.Filter);
+                _open.Remove(shared.Key);
 
                 // The last change may not be on disk yet.
                 Keep(shared);
@@ -413,9 +419,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         lock (_lock)
         {
             // It may have been dropped for lack of followers, and been opened again since.
-            if (_open.GetValueOrDefault(shared.Filter) == shared)
+            if (_open.GetValueOrDefault(shared.Key) == shared)
             {
-                _open.Remove(shared.Filter);
+                _open.Remove(shared.Key);
             }
 
             EndIdle(shared);
@@ -429,6 +435,8 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     public sealed class Shared(InstanceFilter filter)
     {
         public InstanceFilter Filter { get; } = filter;
+
+        public string Key { get; init; } = "";
 
         public long FilterBytes { get; } = ParsedSize.OfRequest(filter);
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
+using System.Threading.Channels;
 using Concord.Agent;
 using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
@@ -10,6 +11,7 @@ using Concord.Tests.Client;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -25,6 +27,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private readonly LongAnswers _answers = new(0, new FakeTimeProvider());
+    private readonly AgentOptions _options;
     private readonly ConcordClient _client;
     private readonly AnswerStore _store;
     private readonly Upstream _upstream;
@@ -33,7 +36,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     public SharedWatchesTests()
     {
         var log = new AgentLog(NullLogger.Instance);
-        var options = new AgentOptions
+        _options = new AgentOptions
         {
             Name = "a",
             Endpoints = [TestClients.Dead()],
@@ -44,13 +47,13 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         _client = new(
             new ConcordClientOptions
             {
-                Endpoints = options.Endpoints,
+                Endpoints = _options.Endpoints,
                 CallTimeout = Wait.Bound,
                 WrapHandler = _ => _answers.Wrap(new Server(this)),
             }
         );
-        _store = _folder.OpenStore(options);
-        _upstream = new(_client, options with { CallBytesMax = 0 }, _store, log) { ReadTimeout = Wait.Bound };
+        _store = _folder.OpenStore(_options);
+        _upstream = new(_client, _options with { CallBytesMax = 0 }, _store, log) { ReadTimeout = Wait.Bound };
         _watches = new(_upstream, _store, new FakeTimeProvider()) { LastIdleBytesMax = 20 << 20 };
     }
 
@@ -84,6 +87,75 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         await AnnounceAsync(LongAnswers.ShortBytes + 1);
 
         await counted.Task.WaitAsync(Stop);
+    }
+
+    [Fact]
+    public void Filters_with_the_same_hash_have_different_keys()
+    {
+        using var one = _watches.Open(new() { Zone = "a", Version = "a" });
+        using var equal = _watches.Open(new() { Zone = "a", Version = "a" });
+        using var other = _watches.Open(new() { Zone = "b", Version = "b" });
+
+        Assert.Same(one.Shared, equal.Shared);
+        Assert.NotEqual(one.Shared.Key, other.Shared.Key);
+    }
+
+    [Fact]
+    public async Task A_write_that_waits_for_the_process_keeps_no_parsed_view()
+    {
+        await WriteAsync(new WatchConfigResponse { Full = new() }, isKept: false);
+        await WriteAsync(new WatchConfigResponse { Delta = new() }, isKept: false);
+        await WriteAsync(new WatchServicesResponse { Full = new() }, isKept: false);
+        await WriteAsync(new WatchServicesResponse { Delta = new() }, isKept: false);
+
+        // All followers get the same heartbeat.
+        await WriteAsync(new WatchServicesResponse { Heartbeat = new() }, isKept: true);
+
+        Task WriteAsync<T>(T message, bool isKept)
+            where T : class, IMessage<T> =>
+            new CallRoom(1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
+            {
+                var (whole, answers) = (message.Clone(), new Messages<T>());
+                var writing = new CountedAnswers.Writer<T>(answers, CallRoom.Current!, false).WriteAsync(message, Stop);
+
+                Assert.Equal(isKept, message.CalculateSize() > 0);
+                Assert.Equal(whole, await answers.NextAsync(Stop));
+                await writing;
+            });
+    }
+
+    [Fact]
+    public async Task A_saved_view_is_not_read_while_a_heartbeat_waits_for_the_process()
+    {
+        var time = new FakeTimeProvider();
+        await using var client = new ConcordClient(TestClients.Options(TestClients.Dead()));
+        var away = new Upstream(client, _options, _store, new(NullLogger.Instance))
+        {
+            ReadTimeout = TimeSpan.FromMilliseconds(100),
+        };
+        var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
+        var (requests, answers) = (new Messages<WatchConfigRequest>(), new Messages<WatchConfigResponse>());
+        var late = new ViewId { Application = "late" };
+        _store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
+        var watching = new AgentConfigsService(away, _store, time, lifetime).Watch(requests, answers, new Caller(""));
+        await requests.WriteAsync(new() { Subscribe = new() }, Stop);
+        await answers.NextAsync(Stop);
+        await Wait.UntilAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(15));
+                return answers.IsWaiting;
+            },
+            "a heartbeat waits"
+        );
+
+        await requests.WriteAsync(new() { Subscribe = new() { View = late } }, Stop);
+        _store.Remember("ConfigView", late, new EffectiveConfiguration { Release = 2 });
+
+        Assert.NotNull((await answers.NextAsync(Stop)).Heartbeat);
+        Assert.Equal(2, (await answers.NextAsync(Stop)).Full?.Release);
+        lifetime.StopApplication();
+        await Assert.ThrowsAsync<RpcException>(() => watching);
     }
 
     [Fact]
@@ -225,6 +297,44 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     {
         await AnnounceAsync(message.CalculateSize());
         await _stream.Writer.WriteAsync(message.ToByteArray(), Stop);
+    }
+
+    /// <summary>A stream without a buffer. A waiting reader continues within the write.</summary>
+    private sealed class Messages<T> : IAsyncStreamReader<T>, IServerStreamWriter<T>
+        where T : class, IMessage<T>
+    {
+        private readonly Channel<(T, TaskCompletionSource)> _written = Channel.CreateUnbounded<(
+            T,
+            TaskCompletionSource
+        )>(new() { AllowSynchronousContinuations = true });
+
+        public T Current { get; private set; } = null!;
+
+        public WriteOptions? WriteOptions { get; set; }
+
+        public bool IsWaiting => _written.Reader.Count > 0;
+
+        public Task WriteAsync(T message) => WriteAsync(message, CancellationToken.None);
+
+        public Task WriteAsync(T message, CancellationToken cancellationToken)
+        {
+            var read = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _written.Writer.TryWrite((message.Clone(), read));
+            return read.Task.WaitAsync(cancellationToken);
+        }
+
+        public async Task<T> NextAsync(CancellationToken stop)
+        {
+            var (message, read) = await _written.Reader.ReadAsync(CancellationToken.None).AsTask().WaitAsync(stop);
+            read.SetResult();
+            return message;
+        }
+
+        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        {
+            Current = await NextAsync(cancellationToken);
+            return true;
+        }
     }
 
     private sealed class Caller(string peer) : ServerCallContext
