@@ -24,19 +24,22 @@ internal sealed class AnswerStore
     /// </summary>
     private const long WaitingBytesMax = 64 << 20;
 
-    /// <summary>So many files are read at the same time. Each needs a thread, and no call counts it yet.</summary>
+    /// <summary>So many short files are read at once. Each needs a thread, and no call counts it yet.</summary>
     private const int ReadsMax = 2;
 
     /// <summary>Files take turns, so a burst of reads for one answer does not delay the others.</summary>
     private readonly FairPlaces _reading = new(ReadsMax);
+
+    /// <summary>A very long file can take a second to parse. It has its own place, so it delays no short one.</summary>
+    private readonly FairPlaces _readingLong = new(1);
     private readonly string _folder;
     private readonly AgentLog _log;
     private readonly LongAnswers? _longAnswers;
     private readonly DiskWriter _disk;
     private readonly long _waitingBytesMax;
 
-    /// <summary>The paths of all files. Only the writer changes them.</summary>
-    private readonly ConcurrentDictionary<string, bool> _files = [];
+    /// <summary>The paths and lengths of all files. Only the writer changes them.</summary>
+    private readonly ConcurrentDictionary<string, long> _files = [];
 
     /// <summary>Nobody uses the disk while holding it.</summary>
     private readonly Lock _lock = new();
@@ -81,9 +84,9 @@ internal sealed class AnswerStore
         _folder = Path.GetFullPath(Path.Combine(options.DataDir, "answers"));
         _log = log;
         CreateFolder();
-        foreach (var path in Directory.EnumerateFiles(_folder))
+        foreach (var file in new DirectoryInfo(_folder).EnumerateFiles())
         {
-            _files[path] = true;
+            _files[file.FullName] = file.Exists ? file.Length : 0;
         }
 
         HadAnswers = !_files.IsEmpty;
@@ -96,6 +99,12 @@ internal sealed class AnswerStore
 
     /// <summary>A working disk needs far less, and a call has five seconds.</summary>
     internal TimeSpan SoonMax { get; set; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// The most bytes of all files. A host needs a few megabytes. New answers may fill only half of it, so that they
+    /// leave room for the saved ones to grow.
+    /// </summary>
+    internal long BytesMax { get; set; } = 1L << 30;
 
     /// <summary>Earlier runs have left answers.</summary>
     public bool HadAnswers { get; }
@@ -242,8 +251,9 @@ internal sealed class AnswerStore
             return null;
         }
 
-        await _reading.EnterAsync(path, cancellation);
-        var answer = await ReadAsync(path, parser).WaitAsync(cancellation);
+        var reading = _files.GetValueOrDefault(path) > LongAnswers.MessageBytesPerPlace ? _readingLong : _reading;
+        await reading.EnterAsync(path, cancellation);
+        var answer = await ReadAsync(path, parser, reading).WaitAsync(cancellation);
         return era == Era ? answer : null;
     }
 
@@ -257,7 +267,7 @@ internal sealed class AnswerStore
         where T : class, IMessage<T>
     {
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeLimit.CancelAfter(_isSlow && Volatile.Read(ref _reads) == ReadsMax ? TimeSpan.Zero : SoonMax);
+        timeLimit.CancelAfter(_isSlow && Volatile.Read(ref _reads) >= ReadsMax ? TimeSpan.Zero : SoonMax);
         try
         {
             return await RecallAsync(kind, question, parser, timeLimit.Token);
@@ -287,7 +297,7 @@ internal sealed class AnswerStore
     }
 
     /// <summary>A read cannot be cancelled, so it keeps its thread and its place when its caller leaves.</summary>
-    private async Task<T?> ReadAsync<T>(string path, MessageParser<T> parser)
+    private async Task<T?> ReadAsync<T>(string path, MessageParser<T> parser, FairPlaces reading)
         where T : class, IMessage<T>
     {
         Interlocked.Increment(ref _reads);
@@ -304,7 +314,7 @@ internal sealed class AnswerStore
         {
             _isSlow = false;
             Interlocked.Decrement(ref _reads);
-            _reading.Leave();
+            reading.Leave();
         }
     }
 
@@ -463,9 +473,11 @@ internal sealed class AnswerStore
             return;
         }
 
-        var isNew = !File.Exists(path);
-        if (isNew && !HasRoom())
+        var length = hash.Length + bytes.Length;
+        if (!HasRoom(isNew: !File.Exists(path), length - _files.GetValueOrDefault(path)))
         {
+            // An older version would stay for ever.
+            Delete(path);
             return;
         }
 
@@ -484,7 +496,7 @@ internal sealed class AnswerStore
         }
 
         File.Move(fresh, path, overwrite: true);
-        _files[path] = true;
+        _files[path] = length;
         _written[path] = hash;
     }
 
@@ -514,10 +526,10 @@ internal sealed class AnswerStore
         }
     }
 
-    /// <summary>Whether another answer may be stored. Answers that this run has not needed make room for it.</summary>
-    private bool HasRoom()
+    /// <summary>Whether an answer may be stored. Answers that this run has not needed make room for it.</summary>
+    private bool HasRoom(bool isNew, long addedBytes)
     {
-        if (_files.Count >= FilesMax)
+        if (!Fits())
         {
             _old ??= new(
                 new DirectoryInfo(_folder)
@@ -525,7 +537,7 @@ internal sealed class AnswerStore
                     .OrderBy(static file => file.LastWriteTimeUtc)
                     .Select(static file => file.FullName)
             );
-            while (_files.Count >= FilesMax && _old.TryDequeue(out var path))
+            while (!Fits() && _old.TryDequeue(out var path))
             {
                 lock (_lock)
                 {
@@ -539,7 +551,12 @@ internal sealed class AnswerStore
             }
         }
 
-        return _files.Count < FilesMax;
+        return Fits();
+
+        bool Fits() =>
+            isNew ? _files.Count < FilesMax && Total() <= BytesMax / 2 : addedBytes <= 0 || Total() <= BytesMax;
+
+        long Total() => _files.Sum(static file => file.Value) + addedBytes;
     }
 
     /// <summary>Somebody may delete the folder to clear the answers while the agent runs.</summary>

@@ -145,6 +145,51 @@ public sealed class AgentMemoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_short_saved_answer_does_not_wait_for_very_long_ones()
+    {
+        var (view, parser, stop) = (new ViewId(), EffectiveConfiguration.Parser, TestContext.Current.CancellationToken);
+        var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.MessageBytesPerPlace) };
+        _folder.Save(Options(), "Long", view, saved);
+        _folder.Save(Options(), "Short", view, new EffectiveConfiguration());
+        using var answers = new LongAnswers(0, TimeProvider.System);
+        var store = new AnswerStore(Options(), new(NullLogger.Instance), answers);
+        Task waiting;
+
+        using (await answers.EnterSavedAsync(long.MaxValue, stop))
+        {
+            waiting = Task.WhenAll(Enumerable.Range(0, 5).Select(_ => store.RecallAsync("Long", view, parser, stop)));
+            Assert.NotNull(await store.RecallAsync("Short", view, parser, stop).WaitAsync(Wait.Bound, stop));
+        }
+
+        await waiting;
+    }
+
+    [Fact]
+    public void The_bytes_of_saved_answers_are_limited()
+    {
+        var store = Store();
+        Assert.True(Saves("unused", 4000));
+        store = Store();
+        store.BytesMax = 10_000;
+
+        Assert.True(Saves("first", 4000));
+        Assert.False(Has("unused"));
+        Assert.False(Saves("second", 4000));
+        Assert.True(Saves("first", 9000));
+        Assert.False(Saves("first", 11_000));
+        Assert.True(Saves("second", 4000));
+
+        bool Saves(string kind, int bytes)
+        {
+            store.Remember(kind, new ViewId(), new EffectiveConfiguration { Version = new('v', bytes) });
+            store.Flush();
+            return Has(kind);
+        }
+
+        bool Has(string kind) => store.Recall(kind, new ViewId(), EffectiveConfiguration.Parser) is not null;
+    }
+
+    [Fact]
     public void A_finished_store_does_not_write_a_late_answer()
     {
         var (store, view) = (Store(), new ViewId());
