@@ -19,10 +19,10 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
     private static readonly TimeSpan ReconnectMax = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// A member is pinged after it was silent for this many timeouts, and has as long to answer. Otherwise the
-    /// connection to a frozen member would keep each call that it could not send. etcd wants 5 seconds between pings.
+    /// A member is pinged after it was silent for this many timeouts, and has one to answer. Otherwise a dead
+    /// connection would stay in use, and keep each call that it could not send. etcd wants 5 seconds between pings.
     /// </summary>
-    private const int SilentTimeLimits = 4;
+    private const int SilentTimeLimits = 2;
 
     /// <summary>There is one channel for each member. A channel connects when it is first used.</summary>
     private readonly GrpcChannel[] _channels =
@@ -41,7 +41,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
                         UseProxy = false,
                         EnableMultipleHttp2Connections = true,
                         KeepAlivePingDelay = timeLimit * SilentTimeLimits,
-                        KeepAlivePingTimeout = timeLimit * SilentTimeLimits,
+                        KeepAlivePingTimeout = timeLimit,
                         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
                     },
                     DisposeHttpClient = true,

@@ -189,7 +189,7 @@ internal sealed class PeerConnection : IDisposable
     }
 
     /// <summary>Keep-alive notices a dead host within about 8 s, also on an idle connection.</summary>
-    private static void Tune(Socket socket, TimeSpan timeout)
+    internal static void Tune(Socket socket, TimeSpan timeout)
     {
         socket.NoDelay = true;
         socket.SendTimeout = (int)timeout.TotalMilliseconds;
@@ -198,5 +198,14 @@ internal sealed class PeerConnection : IDisposable
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 5);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
+
+        // Keep-alive pauses while sent bytes are not acknowledged. TCP repeats them ever more rarely, for 15 minutes.
+        // So a cluster would stay down long after a partition has ended.
+        if (OperatingSystem.IsLinux())
+        {
+            const int TcpUserTimeout = 18;
+            var milliseconds = Math.Max(8000, socket.SendTimeout);
+            socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpUserTimeout, BitConverter.GetBytes(milliseconds));
+        }
     }
 }

@@ -13,6 +13,9 @@ internal sealed class PeerListener : IDisposable
     /// </summary>
     public const int ConnectionsMax = 256;
 
+    /// <summary>An answer can take tens of megabytes, and inquiries pile up while this process is paused.</summary>
+    public const int InquiriesMax = 2;
+
     /// <summary>The pause after a failed accept, for example when there was no file descriptor left.</summary>
     private static readonly TimeSpan AcceptRetry = TimeSpan.FromMilliseconds(100);
 
@@ -24,6 +27,7 @@ internal sealed class PeerListener : IDisposable
     private readonly Dictionary<Thread, MemberId> _members = [];
     private readonly Lock _lock = new();
     private readonly ManualResetEventSlim _stopped = new();
+    private readonly SemaphoreSlim _inquiries = new(InquiriesMax);
 
     /// <summary>Set before the first connection is accepted.</summary>
     private PeerNetwork _network = null!;
@@ -98,6 +102,7 @@ internal sealed class PeerListener : IDisposable
         }
 
         _stopped.Dispose();
+        _inquiries.Dispose();
     }
 
     /// <inheritdoc cref="IPeerTransport.Close"/>
@@ -260,6 +265,28 @@ internal sealed class PeerListener : IDisposable
             _members[Thread.CurrentThread] = hello.From;
         }
 
+        if (hello.Lane != PeerConnectionKind.Inquiry)
+        {
+            Answer(connection, hello, address);
+            return;
+        }
+
+        _inquiries.Wait();
+        try
+        {
+            if (!connection.IsClosed)
+            {
+                Answer(connection, hello, address);
+            }
+        }
+        finally
+        {
+            _inquiries.Release();
+        }
+    }
+
+    private void Answer(PeerConnection connection, PeerHello hello, string address)
+    {
         var frame = new FrameBuffer();
         var lane = _network.Greet(hello, address, frame);
         if (lane == PeerConnectionKind.Messages)

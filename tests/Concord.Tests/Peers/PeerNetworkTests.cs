@@ -58,6 +58,46 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
+    public async Task Inquiries_that_were_given_up_while_they_waited_get_no_answer()
+    {
+        using var slow = new ManualResetEventSlim();
+        using PeerEnd a = new(1),
+            b = new(2);
+        PeerEnd.Connect(a, b);
+        await a.ExpectAsync(b.Id, PeerEvent.Connected);
+        var answers = 0;
+        b.Network.Tell = () =>
+        {
+            Interlocked.Increment(ref answers);
+            slow.Wait(Patience);
+            return new byte[3];
+        };
+
+        for (var i = 0; i < 10; i++)
+        {
+            using var impatient = new CancellationTokenSource(TimeSpan.FromMilliseconds(50));
+            Assert.Null(a.Network.Ask(b.Id, impatient.Token));
+        }
+
+        slow.Set();
+        Assert.Equal(3, a.Network.Ask(b.Id, Patience)?.Length);
+        Assert.InRange(answers, 1, PeerListener.InquiriesMax + 1);
+    }
+
+    [Fact]
+    public void Linux_ends_a_connection_whose_bytes_are_not_acknowledged()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux has TCP_USER_TIMEOUT.");
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        var milliseconds = new byte[4];
+
+        PeerConnection.Tune(socket, TimeSpan.FromSeconds(5));
+
+        socket.GetRawSocketOption((int)ProtocolType.Tcp, 18, milliseconds);
+        Assert.Equal(8000, BitConverter.ToInt32(milliseconds));
+    }
+
+    [Fact]
     public async Task A_member_that_ends_is_reported_refused_and_one_that_is_back_connected()
     {
         using PeerEnd a = new(1);
