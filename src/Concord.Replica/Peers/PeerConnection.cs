@@ -188,14 +188,14 @@ internal sealed class PeerConnection : IDisposable
         throw last ?? new SocketException((int)SocketError.HostNotFound);
     }
 
-    /// <summary>Keep-alive notices a dead host within about 8 s, also on an idle connection.</summary>
+    /// <summary>Keep-alive notices a dead host within about 6 s, also on an idle connection.</summary>
     internal static void Tune(Socket socket, TimeSpan timeout)
     {
         socket.NoDelay = true;
         socket.SendTimeout = (int)timeout.TotalMilliseconds;
         socket.ReceiveTimeout = (int)timeout.TotalMilliseconds;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 5);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 3);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
 
@@ -204,7 +204,7 @@ internal sealed class PeerConnection : IDisposable
         if (OperatingSystem.IsLinux())
         {
             const int TcpUserTimeout = 18;
-            var milliseconds = Math.Max(8000, socket.SendTimeout);
+            var milliseconds = Math.Max(6000, socket.SendTimeout);
             socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpUserTimeout, BitConverter.GetBytes(milliseconds));
         }
     }

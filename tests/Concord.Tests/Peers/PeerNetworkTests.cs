@@ -94,7 +94,7 @@ public sealed class PeerNetworkTests
         PeerConnection.Tune(socket, TimeSpan.FromSeconds(5));
 
         socket.GetRawSocketOption((int)ProtocolType.Tcp, 18, milliseconds);
-        Assert.Equal(8000, BitConverter.ToInt32(milliseconds));
+        Assert.Equal(6000, BitConverter.ToInt32(milliseconds));
     }
 
     [Fact]
