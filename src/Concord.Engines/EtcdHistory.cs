@@ -11,10 +11,10 @@ namespace Concord.Engines;
 internal sealed class EtcdHistory(long keptBytes, Func<long, Task> compact)
 {
     /// <summary>
-    /// Up to twice as much stays, which is a quarter of etcd's default quota. With usual writes, etcd's own compaction
-    /// comes first.
+    /// Twice as much may stay, and etcd frees its space late. Its default quota is 2 GiB. With usual writes, its own
+    /// compaction comes first.
     /// </summary>
-    public const long KeptBytes = 256 << 20;
+    public const long KeptBytes = 128 << 20;
 
     /// <summary>About what etcd stores with a version besides its value.</summary>
     private const int VersionBytes = 128;
