@@ -16,6 +16,9 @@ internal sealed class GatewayLimits
     /// <summary>The weight of a request when the busiest address is chosen: its buffers are full then.</summary>
     private const long BusyRequestBytes = 256 << 10;
 
+    /// <summary>Above this share of the memory, there is no time to wait for connections that are closing.</summary>
+    private const double UrgentShare = 0.85;
+
     /// <summary>How often a handshake without a place looks again. Others end after one or two round trips.</summary>
     private static readonly TimeSpan HandshakePause = TimeSpan.FromMilliseconds(100);
 
@@ -32,6 +35,11 @@ internal sealed class GatewayLimits
     private readonly WarningThrottle _heapWarnings = new();
     private readonly WarningThrottle _streamWarnings = new();
     private readonly FollowedConnections _http2;
+    private readonly PoolTurns _turns = new();
+    private readonly Lock _closing = new();
+
+    /// <summary>When a shortage last closed more than half of the connections.</summary>
+    private long? _mostClosedAt;
 
     public GatewayLimits(Capacity capacity, InstanceSockets instances, TimeProvider time, ILogger<GatewayLimits> log)
     {
@@ -62,6 +70,14 @@ internal sealed class GatewayLimits
         services.AddSingleton(capacity).AddSingleton<GatewayLimits>();
         services.AddHostedService(static all => HeapGuard.OfProcess(all.GetRequiredService<GatewayLimits>().MakeRoom));
         LimitedSockets.Put(services, static (all, endpoint) => all.GetRequiredService<GatewayLimits>().Of(endpoint));
+
+        // AddHostedService would ignore a second service of the same class.
+        services.AddSingleton<IHostedService>(static all =>
+        {
+            var limits = all.GetRequiredService<GatewayLimits>();
+            var memory = ResidentMemory.OfProcess(limits._time);
+            return new HeapGuard(memory, used => limits.MakeRoom(used, memory.Most));
+        });
     }
 
     /// <summary>The connection middleware before TLS. A handshake that fails ends here.</summary>
@@ -88,6 +104,21 @@ internal sealed class GatewayLimits
     /// <summary>The first middleware for requests. It sees the headers as the client sent them.</summary>
     public static Task WeighAsync(HttpContext context, RequestDelegate next) =>
         IsFollowed(context) ? FollowedConnections.WeighAsync(context, next) : next(context);
+
+    /// <summary>
+    /// The connection middleware for users. If thousands began their requests at once, their connections to instances
+    /// would time out while they wait for a thread, and health checks would wait behind all of them.
+    /// </summary>
+    public ConnectionDelegate BeginInTurn(ConnectionDelegate next) =>
+        async connection =>
+        {
+            var place = connection.Features.Get<ConnectionSlot>();
+            await _turns.WaitAsync(place?.Address ?? "").ConfigureAwait(false);
+            if (place is not { IsLost: true })
+            {
+                await next(connection).ConfigureAwait(false);
+            }
+        };
 
     /// <summary>The last connection middleware. It recognizes HTTP/2 in the same way as the web server.</summary>
     public ConnectionDelegate FollowHttp2(ConnectionDelegate next, HttpProtocols offered)
@@ -162,11 +193,27 @@ internal sealed class GatewayLimits
         }
     }
 
+    /// <summary>
+    /// Both guards can report the same shortage. Connections keep their memory for a moment after they are closed, so
+    /// the second report would close the other users.
+    /// </summary>
     public void MakeRoom(long alive, long most)
     {
-        foreach (
-            var (address, count) in Connections.CloseBusiest(one => BusyRequestBytes * Connections.RequestsOf(one))
-        )
+        using var scope = _closing.EnterScope();
+        var isFreeing = _mostClosedAt is { } since && _time.GetElapsedTime(since) < ResidentMemory.ClosingTime;
+        if (isFreeing && alive < UrgentShare * most)
+        {
+            return;
+        }
+
+        var open = Connections.Open;
+        var closed = Connections.CloseBusiest(one => BusyRequestBytes * Connections.RequestsOf(one));
+        if (closed.Sum(static one => one.Connections) > open / 2)
+        {
+            _mostClosedAt = _time.GetTimestamp();
+        }
+
+        foreach (var (address, count) in closed)
         {
             if (_heapWarnings.TryTake(_time, out var before))
             {

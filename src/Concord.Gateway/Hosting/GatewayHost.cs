@@ -285,6 +285,11 @@ internal static class GatewayHost
             {
                 listen.Protocols =
                     url.Scheme == "http" && protocols == HttpProtocols.Http1AndHttp2 ? HttpProtocols.Http1 : protocols;
+                if (!isAdmin)
+                {
+                    listen.Use(limits.BeginInTurn);
+                }
+
                 if (url.Scheme == "https")
                 {
                     listen.Use(GatewayLimits.BeforeTls);

@@ -27,6 +27,7 @@ public sealed class FollowedConnections(StreamRoom room, Action<EndPoint?> repor
 
     /// <summary>Has one item for each stream that waits for a thread.</summary>
     private readonly Channel<bool> _starting = Channel.CreateBounded<bool>(StartingMax);
+    private readonly PoolTurns _turns = new();
 
     /// <summary>The first middleware. It reports the headers of a call.</summary>
     public static async Task WeighAsync(HttpContext http, RequestDelegate next)
@@ -61,7 +62,7 @@ public sealed class FollowedConnections(StreamRoom room, Action<EndPoint?> repor
             );
             connection.Features.Set(streams);
             connection.Transport = new Transport(
-                new Reader(connection.Transport.Input, streams, _starting),
+                new Reader(connection.Transport.Input, streams, _starting, _turns),
                 new Writer(connection.Transport.Output, streams)
             );
             await next(connection);
@@ -75,7 +76,12 @@ public sealed class FollowedConnections(StreamRoom room, Action<EndPoint?> repor
     private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     /// <summary>Gives Kestrel at most one new frame with each read.</summary>
-    private sealed class Reader(PipeReader inner, StreamRoom.Connection streams, Channel<bool> starting) : PipeReader
+    private sealed class Reader(
+        PipeReader inner,
+        StreamRoom.Connection streams,
+        Channel<bool> starting,
+        PoolTurns turns
+    ) : PipeReader
     {
         private readonly FrameScanner _frames = new(PrefaceBytes);
         private ReadOnlySequence<byte> _given;
@@ -92,7 +98,7 @@ public sealed class FollowedConnections(StreamRoom room, Action<EndPoint?> repor
             {
                 if (++_frameCount % FramesPerTurn == 0)
                 {
-                    await Task.Yield();
+                    await turns.WaitAsync(streams.Address);
                 }
 
                 if (frame.IsHeaders)

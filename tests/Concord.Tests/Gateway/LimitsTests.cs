@@ -169,7 +169,7 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
     {
         await using var gateway = await TestGateway.StartAsync(server, "buffers");
         var all = gateway.Services;
-        Assert.Single(all.GetServices<IHostedService>().OfType<HeapGuard>());
+        Assert.Equal(2, all.GetServices<IHostedService>().OfType<HeapGuard>().Count());
         Assert.Equal(64 << 10, all.GetRequiredService<IOptions<SocketTransportOptions>>().Value.MaxReadBufferSize);
         Assert.IsType<BufferPools>(all.GetRequiredService<IMemoryPoolFactory<byte>>());
     }

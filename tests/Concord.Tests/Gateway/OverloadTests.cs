@@ -1,0 +1,117 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net;
+using Concord.Gateway.Admission;
+using Concord.Limits;
+using Concord.Limits.Streams;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Concord.Tests.Gateway;
+
+public sealed class OverloadTests
+{
+    private readonly FakeTimeProvider _time = new();
+
+    [Fact]
+    public void The_memory_of_the_process_is_measured()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux reports it.");
+        var memory = ResidentMemory.OfProcess(_time);
+        Assert.InRange(memory.Collect(isFull: true), 4 << 20, memory.Most);
+    }
+
+    [Fact]
+    public void Unused_memory_closes_nobody_and_each_shortage_is_noticed_at_the_same_size()
+    {
+        var (resident, alive) = (800L, 500L);
+        var memory = new ResidentMemory(1000, () => resident, () => resident = alive, _time);
+        using var guard = new HeapGuard(memory, _ => alive = 100);
+        guard.Check();
+        Assert.Equal(0, guard.Shortages);
+
+        for (var round = 1; round <= 3; round++)
+        {
+            resident = alive = 800;
+            guard.Check();
+            _time.Advance(ResidentMemory.ClosingTime);
+            guard.Check();
+            guard.Check();
+            Assert.Equal((round, 100L), (guard.Shortages, resident));
+        }
+    }
+
+    [Theory]
+    [InlineData(2, 75)]
+    [InlineData(0, 90)]
+    public void Other_users_stay_while_closed_connections_can_free_their_memory(int seconds, int percent)
+    {
+        var limits = new GatewayLimits(Capacity.Of(1 << 30, null), new(1), _time, NullLogger<GatewayLimits>.Instance);
+        foreach (var address in (int[])[1, 1, 1, 2])
+        {
+            limits.Connections.TryAdmit(new Work(new IPEndPoint(address, 1), static () => { }));
+        }
+
+        limits.MakeRoom(3, 4);
+        limits.MakeRoom(3, 4);
+        Assert.Equal(3, limits.Connections.Refused);
+
+        _time.Advance(TimeSpan.FromSeconds(seconds));
+        limits.MakeRoom(percent, 100);
+        Assert.Equal(4, limits.Connections.Refused);
+    }
+
+    [Fact]
+    public Task Only_a_few_connections_with_many_frames_wait_in_the_thread_pool() =>
+        AssertTakeTurnsAsync(
+            new FollowedConnections(new(1 << 20, _time), static _ => { }).Wrap(static connection =>
+                connection.Transport.Input.CopyToAsync(Stream.Null)
+            )
+        );
+
+    [Fact]
+    public Task Only_a_few_new_connections_wait_in_the_thread_pool()
+    {
+        var limits = new GatewayLimits(Capacity.Of(1 << 30, null), new(1), _time, NullLogger<GatewayLimits>.Instance);
+        return AssertTakeTurnsAsync(limits.BeginInTurn(static _ => Task.CompletedTask));
+    }
+
+    private static async Task AssertTakeTurnsAsync(ConnectionDelegate serve)
+    {
+        var (pool, before) = (new BusyPool(), SynchronizationContext.Current);
+        SynchronizationContext.SetSynchronizationContext(pool);
+        var all = Enumerable.Range(0, 3 * PoolTurns.QueuedMax).Select(_ => ServeAsync()).ToList();
+        SynchronizationContext.SetSynchronizationContext(before);
+
+        Assert.Equal(PoolTurns.QueuedMax, pool.Queued);
+        pool.Free.SetResult();
+        await Task.WhenAll(all);
+
+        async Task ServeAsync()
+        {
+            // Nine zeros are an empty frame.
+            var frames = PipeReader.Create(new ReadOnlySequence<byte>(new byte[2000]));
+            await using var connection = new DefaultConnectionContext
+            {
+                Transport = new Transport(frames, PipeWriter.Create(Stream.Null)),
+            };
+            await serve(connection);
+        }
+    }
+
+    private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+
+    private sealed class BusyPool : SynchronizationContext
+    {
+        public TaskCompletionSource Free { get; } = new();
+
+        public int Queued { get; private set; }
+
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+            Queued++;
+            _ = Free.Task.ContinueWith(_ => d(state), TaskScheduler.Default);
+        }
+    }
+}
