@@ -113,7 +113,9 @@ internal sealed class GatewayLimits
         async connection =>
         {
             var place = connection.Features.Get<ConnectionSlot>();
-            await _turns.WaitAsync(place?.Address ?? "").ConfigureAwait(false);
+            var address = place?.Address ?? "";
+            connection.Transport = new InputInTurns(connection.Transport, _turns, address);
+            await _turns.WaitAsync(address).ConfigureAwait(false);
             if (place is not { IsLost: true })
             {
                 await next(connection).ConfigureAwait(false);

@@ -77,6 +77,18 @@ public sealed class OverloadTests
         return AssertTakeTurnsAsync(limits.BeginInTurn(static _ => Task.CompletedTask));
     }
 
+    [Fact]
+    public Task Only_a_few_connections_with_much_input_wait_in_the_thread_pool()
+    {
+        var turns = new PoolTurns();
+        return AssertTakeTurnsAsync(async connection =>
+        {
+            using var copy = new MemoryStream();
+            await new InputInTurns(connection.Transport, turns, "").CopyToAsync(copy);
+            Assert.Equal(20_000, copy.Length);
+        });
+    }
+
     private static async Task AssertTakeTurnsAsync(ConnectionDelegate serve)
     {
         var (pool, before) = (new BusyPool(), SynchronizationContext.Current);
@@ -91,7 +103,7 @@ public sealed class OverloadTests
         async Task ServeAsync()
         {
             // Nine zeros are an empty frame.
-            var frames = PipeReader.Create(new ReadOnlySequence<byte>(new byte[2000]));
+            var frames = PipeReader.Create(new ReadOnlySequence<byte>(new byte[20_000]));
             await using var connection = new DefaultConnectionContext
             {
                 Transport = new Transport(frames, PipeWriter.Create(Stream.Null)),
