@@ -13,12 +13,6 @@ namespace Concord.Mirrors;
 internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? answerBytesMax) : IDisposable
 {
     /// <summary>
-    /// Callers pause between their attempts. If the channels paused longer, a call would fail although etcd is there
-    /// again.
-    /// </summary>
-    private static readonly TimeSpan ReconnectMax = TimeSpan.FromMilliseconds(200);
-
-    /// <summary>
     /// A member is pinged after it was silent for this many timeouts, and has one to answer. Otherwise a dead
     /// connection would stay in use, and keep each call that it could not send. etcd wants 5 seconds between pings.
     /// </summary>
@@ -33,13 +27,14 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
                 new()
                 {
                     MaxReceiveMessageSize = answerBytesMax,
-                    InitialReconnectBackoff = ReconnectMax,
-                    MaxReconnectBackoff = ReconnectMax,
                     // Like the client, it ignores the host's web proxy, which cannot pass HTTP/2 without TLS.
                     HttpHandler = new SocketsHttpHandler
                     {
                         UseProxy = false,
                         EnableMultipleHttp2Connections = true,
+                        ConnectTimeout = 2 * timeLimit,
+                        // With this callback, gRPC does not pause between attempts. The callers do that.
+                        ConnectCallback = (to, stop) => StoreSocket.ConnectAsync(to.DnsEndPoint, timeLimit, stop),
                         KeepAlivePingDelay = timeLimit * SilentTimeLimits,
                         KeepAlivePingTimeout = timeLimit,
                         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,

@@ -1,28 +1,74 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using Concord.Protocol;
 
 namespace Concord.Mirrors;
 
 /// <summary>Connects to another store, with TLS or without.</summary>
-internal static class StoreSocket
+public static class StoreSocket
 {
     private const int KeepAliveSeconds = 30;
+
+    /// <summary>
+    /// Connects for gRPC, which keeps using a connection after a call has timed out. So the system must end it when the
+    /// other host is silent.
+    /// </summary>
+    /// <exception cref="SocketException">No server answers within the time limit.</exception>
+    public static async ValueTask<Stream> ConnectAsync(
+        DnsEndPoint target,
+        TimeSpan timeLimit,
+        CancellationToken cancellation
+    )
+    {
+        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        attempt.CancelAfter(timeLimit);
+        Socket? socket = null;
+        try
+        {
+            socket = await Dialer.ConnectAsync(target, attempt.Token).ConfigureAwait(false);
+            var seconds = (int)Math.Ceiling(timeLimit.TotalSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, (seconds + 2) / 3);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
+            if (OperatingSystem.IsLinux())
+            {
+                const int TcpUserTimeout = 18;
+                socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpUserTimeout, BitConverter.GetBytes(1000 * seconds));
+            }
+
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new SocketException((int)SocketError.TimedOut);
+        }
+        catch
+        {
+            socket?.Dispose();
+            throw;
+        }
+    }
 
     /// <exception cref="IOException">No server answers there.</exception>
     /// <exception cref="SocketException">No server answers there.</exception>
     /// <exception cref="AuthenticationException">Its certificate is not trusted, or it speaks no TLS.</exception>
-    public static async Task<Stream> ConnectAsync(string host, int port, bool isSecure, CancellationToken cancellation)
+    internal static async Task<Stream> ConnectAsync(
+        string host,
+        int port,
+        bool isSecure,
+        CancellationToken cancellation
+    )
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = await Dialer.ConnectAsync(new(host, port), cancellation).ConfigureAwait(false);
         try
         {
             // Firewalls forget connections that are silent for some minutes, and a request would then get no answer.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
-            await socket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
             var stream = new NetworkStream(socket, ownsSocket: true);
             if (!isSecure)
             {

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Concord.Protocol;
 using Grpc.Core;
 using Grpc.Net.Client;
 
@@ -73,10 +74,9 @@ internal sealed class ChannelSet : IDisposable
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken stop)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = await Dialer.ConnectAsync(context.DnsEndPoint, stop).ConfigureAwait(false);
         try
         {
-            await socket.ConnectAsync(context.DnsEndPoint, stop).ConfigureAwait(false);
             var stream = new NetworkStream(socket, ownsSocket: true);
 
             // The handler does not secure a stream again that is already secured.

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Authentication;
+using Concord.Mirrors;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
 using Google.Protobuf;
@@ -32,8 +33,6 @@ internal sealed class RemoteRegion : IRegionStore
 
     private static readonly TimeSpan PingTimeLimit = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan ReconnectMax = TimeSpan.FromSeconds(1);
-
     /// <summary>
     /// After a wrong password, nobody asks again for this time. The other cluster delays its answers to a user who
     /// sends wrong passwords.
@@ -60,13 +59,14 @@ internal sealed class RemoteRegion : IRegionStore
                     new()
                     {
                         MaxReceiveMessageSize = null,
-                        MaxReconnectBackoff = ReconnectMax,
                         // Like the client, it ignores the host's web proxy, which cannot pass HTTP/2 without TLS.
                         HttpHandler = new SocketsHttpHandler
                         {
                             UseProxy = false,
                             EnableMultipleHttp2Connections = true,
-                            ConnectTimeout = PingTimeLimit,
+                            ConnectTimeout = 2 * PingTimeLimit,
+                            ConnectCallback = static (to, stop) =>
+                                StoreSocket.ConnectAsync(to.DnsEndPoint, PingTimeLimit, stop),
                             KeepAlivePingDelay = SilenceMax,
                             KeepAlivePingTimeout = PingTimeLimit,
                             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
