@@ -13,6 +13,17 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
     /// <summary>The same for one service. Its checks may all hang, and those of others must go on.</summary>
     private const int ServiceChecksMax = 96;
 
+    /// <summary>The same for all slow checks. One service cannot take all of these places.</summary>
+    private const int SlowChecksMax = 112;
+
+    /// <summary>A check is slow if its last run took longer than this.</summary>
+    private static readonly TimeSpan QuickRun = TimeSpan.FromSeconds(1);
+
+    /// <summary>A check is also slow if it may take longer than this.</summary>
+    private static readonly TimeSpan QuickTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Slow checks need one of these too, because the checks of many services may hang at once.</summary>
+    private readonly FairPlaces _slow = new(SlowChecksMax);
     private readonly FairPlaces _places = new(ChecksMax);
     private readonly Lock _lock = new();
     private readonly Dictionary<string, (FairPlaces Places, int Instances)> _services = new(StringComparer.Ordinal);
@@ -35,6 +46,7 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
         ArgumentNullException.ThrowIfNull(probe);
         ArgumentNullException.ThrowIfNull(take);
         var interval = TimeSpan.FromMilliseconds(check.IntervalMs);
+        var lastRun = TimeSpan.Zero;
         var ofService = CountInstances(service, 1);
         try
         {
@@ -45,7 +57,10 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
                 await ofService.EnterAsync(service, stop);
                 try
                 {
-                    await CheckAsync(service, probe, take, stop);
+                    lastRun =
+                        lastRun > QuickRun || check.TimeoutMs > QuickTimeout.TotalMilliseconds
+                            ? await CheckSlowAsync(service, probe, take, stop)
+                            : await CheckAsync(service, probe, take, stop);
                 }
                 catch (Exception error)
                 {
@@ -90,7 +105,26 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
         }
     }
 
-    private async Task CheckAsync(
+    private async Task<TimeSpan> CheckSlowAsync(
+        string service,
+        Func<CancellationToken, Task<ProbeResult>> probe,
+        Func<ProbeResult, CancellationToken, Task> take,
+        CancellationToken stop
+    )
+    {
+        await _slow.EnterAsync(service, stop);
+        try
+        {
+            return await CheckAsync(service, probe, take, stop);
+        }
+        finally
+        {
+            _slow.Leave();
+        }
+    }
+
+    /// <summary>Returns how long the probe took.</summary>
+    private async Task<TimeSpan> CheckAsync(
         string service,
         Func<CancellationToken, Task<ProbeResult>> probe,
         Func<ProbeResult, CancellationToken, Task> take,
@@ -100,7 +134,11 @@ public sealed class CheckSchedule(TimeProvider time, Action<Exception> fault)
         await _places.EnterAsync(service, stop);
         try
         {
-            await take(await probe(stop), stop);
+            var began = time.GetTimestamp();
+            var result = await probe(stop);
+            var took = time.GetElapsedTime(began);
+            await take(result, stop);
+            return took;
         }
         finally
         {

@@ -187,19 +187,27 @@ public sealed class HostCheckerTests : IAsyncDisposable
         Assert.Equal(60, _told.Distinct().Count());
     }
 
-    [Fact]
-    public async Task A_service_whose_checks_hang_leaves_places_for_others()
+    [Theory]
+    [InlineData(1, 1000)]
+    [InlineData(3, 60_000)]
+    public async Task Services_whose_checks_hang_leave_places_for_others(int services, int timeoutMs)
     {
         var hanging = new TaskCompletionSource<ProbeResult>();
         using var checker = new HostChecker(
-            (one, check, stop) => one.Service == "web" ? hanging.Task.WaitAsync(stop) : LookAsync(one, check, stop),
+            (one, check, stop) => one.Service != "other" ? hanging.Task.WaitAsync(stop) : LookAsync(one, check, stop),
             SendAsync,
             _time,
             new(NullLogger.Instance)
         );
         _targets["a"] = CheckState.Passing;
 
-        checker.Apply(new() { Set = { Enumerable.Range(0, 200).Select(static n => One($"i{n}")) } });
+        for (var n = 0; n < 200; n++)
+        {
+            var one = One($"i{n}");
+            (one.Service, one.Check.TimeoutMs) = ($"web{n % services}", timeoutMs);
+            checker.Apply(new() { Set = { one } });
+        }
+
         checker.Apply(new() { Set = { new AssignedCheck(One("a")) { Service = "other" } } });
 
         await LooksAsync("a", 5);
