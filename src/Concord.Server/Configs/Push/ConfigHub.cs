@@ -26,6 +26,12 @@ internal sealed class ConfigHub : IDisposable
     /// <summary>An election takes a second or two. After more ticks without a leader, nobody waits for one.</summary>
     private const int ElectionTicks = 3;
 
+    /// <summary>A subscriber leaves a longer refresh to <see cref="Refresh"/>, and looks again this often.</summary>
+    private static readonly TimeSpan QuickRefresh = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>A subscriber is refused if its views stay behind for this time.</summary>
+    private static readonly TimeSpan BehindMax = TimeSpan.FromSeconds(15);
+
     private readonly ConfigStore _store;
     private readonly TimeProvider _time;
     private readonly Lock _lock = new();
@@ -192,15 +198,29 @@ internal sealed class ConfigHub : IDisposable
 
         async Task<ViewSubscription> BeginAsync()
         {
-            await Gate.PassAsync();
-            return (IsFollowed(key) ? await InPlaceAsync(Joining, store, BeginIfFollowed, cancellation) : null)
-                ?? await InPlaceAsync(Resolving, store, Begin, cancellation);
+            for (var began = _time.GetTimestamp(); _time.GetElapsedTime(began) < BehindMax; )
+            {
+                await Gate.PassAsync();
+                var begun = IsAwaitingRefresh(key, store.State())
+                    ? null
+                    : (IsFollowed(key) ? await InPlaceAsync(Joining, store, BeginIfFollowed, cancellation) : null)
+                        ?? await InPlaceAsync(Resolving, store, Begin, cancellation);
+                if (begun is not null)
+                {
+                    return begun;
+                }
+
+                await Task.Delay(QuickRefresh, _time, cancellation);
+            }
+
+            throw ViewFamily.TookTooLong();
         }
 
         // The view may have been left or given up during the wait. To resolve it here would hold up all who join.
         ViewSubscription? BeginIfFollowed() => IsFollowed(key) ? Begin() : null;
 
-        ViewSubscription Begin() => Subscribe(connection, store, number, key, known.Version, instance);
+        ViewSubscription? Begin() =>
+            TrySubscribe(connection, store, number, key, known.Version, instance, mayWait: true);
     }
 
     /// <summary>Waits for one of the places. Long work gives way, as other calls do.</summary>
@@ -245,6 +265,17 @@ internal sealed class ConfigHub : IDisposable
         }
     }
 
+    /// <summary>True if the views are behind and slow, and the store is about to report the release.</summary>
+    private bool IsAwaitingRefresh(ViewKey key, ConfigState state)
+    {
+        lock (_lock)
+        {
+            return _families.GetValueOrDefault(key.With(Labels.Empty).Text) is { IsSlow: true } family
+                && Revision < state.LastRelease().Revision
+                && family.IsBehind(state);
+        }
+    }
+
     private bool IsFollowed(ViewKey key)
     {
         lock (_lock)
@@ -262,6 +293,17 @@ internal sealed class ConfigHub : IDisposable
         ViewKey key,
         string knownVersion,
         InstanceIdentity? instance
+    ) => TrySubscribe(connection, store, number, key, knownVersion, instance, mayWait: false)!;
+
+    /// <summary>Null if the caller should wait for a refresh.</summary>
+    private ViewSubscription? TrySubscribe(
+        WatchConnection connection,
+        ConfigStore store,
+        int number,
+        ViewKey key,
+        string knownVersion,
+        InstanceIdentity? instance,
+        bool mayWait
     )
     {
         List<ViewSubscription> behind = [];
@@ -278,8 +320,13 @@ internal sealed class ConfigHub : IDisposable
                     throw new OperationCanceledException("The connection has ended.");
                 }
 
-                // Everybody waits for the lock, so this work is repeated only after a release that may change it.
                 var now = store.State();
+                if (mayWait && IsAwaitingRefresh(key, now))
+                {
+                    return null;
+                }
+
+                // Everybody waits for the lock, so this work is repeated only after a release that may change it.
                 var scopes = ready?.Layers.Scopes ?? _families.GetValueOrDefault(key.With(Labels.Empty).Text)?.Scopes;
                 if (scopes is null || now.HasReleaseAfter(state.LastRelease(), scopes))
                 {
@@ -347,7 +394,7 @@ internal sealed class ConfigHub : IDisposable
         }
         else if (family.Failure is not null || family.IsBehind(state))
         {
-            behind.AddRange(family.Refresh(state, new(_time)));
+            behind.AddRange(RefreshFamily(family, state, new(_time)));
             if (family.IsEmpty)
             {
                 // All its views were given up, so it may not know the present layers.
@@ -427,48 +474,8 @@ internal sealed class ConfigHub : IDisposable
         }
     }
 
-    /// <summary>
-    /// The subscriptions of instances that have identified themselves. Null is any application or environment.
-    /// </summary>
-    /// <exception cref="ConfigException">There is none, and no such application or environment either.</exception>
-    public IReadOnlyList<ViewSubscription> Instances(ConfigStore store, string? application, string? environment)
-    {
-        var state = store.State();
-        if (application is not null)
-        {
-            environment = environment is null ? null : state.Spelled(application, environment);
-            state.Rights.RequireSome(application, environment);
-        }
-
-        var found = Connected(state, application, environment);
-        if (found.Count > 0 || application is null)
-        {
-            return found;
-        }
-
-        if (environment is null)
-        {
-            Known.RequireApplication(state, application, "");
-        }
-        else
-        {
-            Known.RequireServed(state, application, environment);
-        }
-
-        return found;
-    }
-
-    /// <summary>As <see cref="Instances"/>, without the check whether there is such an application.</summary>
-    public IReadOnlyList<ViewSubscription> Connected(ConfigState state, string? application, string? environment) =>
-        Find(application, environment)
-            .Where(one => state.Rights.MayReadSome(one.Entry.Key.Application, one.Entry.Key.Environment))
-            .OrderBy(static one => one.Entry.Key.Text, StringComparer.Ordinal)
-            .ThenBy(static one => one.Instance!.Id, StringComparer.Ordinal)
-            .ThenBy(static one => (one.ConnectedUnixMs, one.Number))
-            .ToList();
-
     /// <summary>It does not sort, because all followers wait for the lock.</summary>
-    private List<ViewSubscription> Find(string? application, string? environment)
+    public List<ViewSubscription> Find(string? application, string? environment)
     {
         lock (_lock)
         {
@@ -580,7 +587,7 @@ internal sealed class ConfigHub : IDisposable
             )
         )
         {
-            behind.AddRange(family.Refresh(state, time));
+            behind.AddRange(RefreshFamily(family, state, time));
             if (family.Failure is { } reason)
             {
                 failed.Add((family.Key, reason));
@@ -591,6 +598,14 @@ internal sealed class ConfigHub : IDisposable
                 _families.Remove(family.Key.Text);
             }
         }
+    }
+
+    private List<ViewSubscription> RefreshFamily(ViewFamily family, ConfigState state, RefreshTime time)
+    {
+        var began = _time.GetTimestamp();
+        var behind = family.Refresh(state, time);
+        family.IsSlow |= _time.GetElapsedTime(began) > QuickRefresh;
+        return behind;
     }
 
     private void SignalAll(List<ViewSubscription> behind)

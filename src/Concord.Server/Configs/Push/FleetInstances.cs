@@ -61,7 +61,7 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
         return new ListInstancesResponse { Entries = { own } }.ToByteArray();
     }
 
-    /// <summary>As <see cref="ConfigHub.Instances"/>, but for all members.</summary>
+    /// <summary>As <see cref="LocalInstances.Instances"/>, but for all members.</summary>
     /// <param name="asker">The store with the rights of the caller.</param>
     /// <exception cref="ConfigException">There is none, and no such application or environment either.</exception>
     public async Task<(IReadOnlyList<ConnectedInstance> Instances, IReadOnlyList<string> Silent)> ListAsync(

@@ -6,7 +6,7 @@ namespace Concord.Server.Configs.Push;
 /// </summary>
 internal sealed class RefreshGate(TimeProvider time)
 {
-    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(2);
 
     private volatile TaskCompletionSource? _opened;
     private volatile bool _hasWaiting;

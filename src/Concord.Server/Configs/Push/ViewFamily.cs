@@ -38,6 +38,9 @@ internal sealed class ViewFamily
     /// <summary>The reason if the last change could not be applied to the views; otherwise null.</summary>
     public Exception? Failure { get; private set; }
 
+    /// <summary>A refresh has taken so long that new subscribers must not repeat it.</summary>
+    public bool IsSlow { get; set; }
+
     public int ViewCount => _entries.Count;
 
     internal int ViewCapacity => _entries.Capacity;
@@ -149,7 +152,7 @@ internal sealed class ViewFamily
         return behind;
     }
 
-    private static StoreException TookTooLong() =>
+    public static StoreException TookTooLong() =>
         new(StoreFailure.TooManyRequests, "The view has just changed, and it takes too long to resolve it again.");
 
     private void GiveUp(ViewEntry entry)
