@@ -47,8 +47,11 @@ public static unsafe partial class CostlyCertificates
         && CRYPTO_get_ex_new_index(ContextClass, default, 0, &OnNewContext, 0, 0) >= 0;
 
     [UnmanagedCallersOnly]
-    private static void OnNewContext(nint context, nint data, nint allData, int index, CLong number, nint argument) =>
+    private static void OnNewContext(nint context, nint data, nint allData, int index, CLong number, nint argument)
+    {
         SSL_CTX_set_cert_verify_callback(context, &Verify, 0);
+        HandshakeLists.EmptyIn(context);
+    }
 
     [UnmanagedCallersOnly]
     private static int Verify(nint check, nint argument)
