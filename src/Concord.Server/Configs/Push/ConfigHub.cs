@@ -4,7 +4,6 @@ using Concord.Checks;
 using Concord.Limits;
 using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Views;
 using Concord.Server.Settings;
 using Concord.Store;

@@ -1,5 +1,4 @@
 using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Views;
 
 namespace Concord.Server.Configs.Push;
