@@ -62,7 +62,7 @@ internal sealed class ChannelSet : IDisposable
     private GrpcChannelOptions ChannelOptions(ConcordClientOptions options) =>
         new()
         {
-            HttpHandler = options.WrapHandler?.Invoke(_handler) ?? _handler,
+            HttpHandler = new ConnectTimeouts(options.WrapHandler?.Invoke(_handler) ?? _handler),
             DisposeHttpClient = false,
             MaxReceiveMessageSize = options.MaxReceiveBytes,
             MaxSendMessageSize = null,
@@ -74,6 +74,7 @@ internal sealed class ChannelSet : IDisposable
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken stop)
     {
+        ConnectTimeouts.Begin(context.InitialRequestMessage, stop);
         var socket = await Dialer.ConnectAsync(context.DnsEndPoint, stop).ConfigureAwait(false);
         try
         {
