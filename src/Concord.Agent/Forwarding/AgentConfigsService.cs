@@ -37,6 +37,8 @@ internal sealed class AgentConfigsService(
 
     private readonly Configs.ConfigsClient _servers = new(upstream.Invoker);
     private readonly Registry.RegistryClient _registry = new(upstream.Invoker);
+    private readonly Lock _probeLock = new();
+    private Task<bool>? _probe;
 
     public override Task<ListApplicationsResponse> ListApplications(
         ListApplicationsRequest request,
@@ -390,11 +392,21 @@ internal sealed class AgentConfigsService(
             },
         };
 
+    /// <summary>Streams share a probe. Thousands of failing calls would keep the agent busy during an outage.</summary>
+    private Task<bool> AreThereAsync(CancellationToken stop)
+    {
+        lock (_probeLock)
+        {
+            _probe = _probe is { IsCompleted: false } ? _probe : ProbeAsync(lifetime.ApplicationStopping);
+            return _probe.WaitAsync(stop);
+        }
+    }
+
     /// <summary>
-    /// Whether a server answers at all; the answer does not matter. Each stream of each host asks, so the call must be
+    /// Whether a server answers at all; the answer does not matter. All hosts ask again and again, so the call must be
     /// cheap. A call for configurations would wait for a place, and a busy server would then seem to be away.
     /// </summary>
-    private async Task<bool> AreThereAsync(CancellationToken stop)
+    private async Task<bool> ProbeAsync(CancellationToken stop)
     {
         try
         {
