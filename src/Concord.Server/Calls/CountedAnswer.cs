@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Concord.Server.Http.Grpc;
+using Grpc.AspNetCore.Server;
+using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Concord.Server.Calls;
@@ -23,6 +25,7 @@ internal sealed class CountedAnswer(
     private LongAnswer? _rest;
     private long _unflushed;
     private long _flushed;
+    private bool _isRefused;
 
     /// <summary>The bytes that were counted for the next flush.</summary>
     private long _held;
@@ -168,8 +171,18 @@ internal sealed class CountedAnswer(
     private async ValueTask<FlushResult> FlushAsync(long bytes, long held, CancellationToken cancellation)
     {
         var rest = Interlocked.Exchange(ref _rest, null);
+        if (_isRefused)
+        {
+            // The cancellation waits in the thread pool. Until it runs, the call would make the rest of its answer.
+            // The gRPC library would log any other exception as a bug.
+            throw http.Features.Get<IServerCallContextFeature>() is null
+                ? new OperationCanceledException(CallGate.Message)
+                : new RpcException(new(StatusCode.ResourceExhausted, CallGate.Message));
+        }
+
         if (!share.TryHoldAnswer(bytes, held))
         {
+            _isRefused = true;
             refused();
             http.Abort();
             return new(isCanceled: false, isCompleted: true);
