@@ -12,6 +12,7 @@ internal sealed class InstanceSockets(int most)
 {
     private readonly AsyncLocal<Work?> _request = new();
     private readonly ConcurrentDictionary<Use, bool> _open = new();
+    private readonly SilentInstances _silent = new();
     private int _count;
 
     /// <summary>What the calling method sends from now on belongs to this request.</summary>
@@ -19,6 +20,7 @@ internal sealed class InstanceSockets(int most)
 
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
+        _silent.BeginAttempt(context.DnsEndPoint, context.InitialRequestMessage, cancellation);
         if (Volatile.Read(ref _count) >= most)
         {
             foreach (var (unused, _) in _open.Where(static one => one.Key.Last is { HasEnded: true }))
@@ -33,6 +35,14 @@ internal sealed class InstanceSockets(int most)
         try
         {
             KeepAlive.Set(use.Socket);
+            if (
+                context.InitialRequestMessage is
+                { Version.Major: 2, VersionPolicy: HttpVersionPolicy.RequestVersionExact }
+            )
+            {
+                KeepAlive.LimitUnacknowledged(use.Socket);
+            }
+
             await use.Socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
             return new UsedStream(this, use);
         }

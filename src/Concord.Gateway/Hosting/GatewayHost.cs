@@ -192,6 +192,11 @@ internal static class GatewayHost
             .AddTransforms(static transforms =>
             {
                 transforms.RequestTransforms.Add(ForwardedPath.Of(transforms.Route));
+                transforms.AddRequestTransform(static request =>
+                {
+                    SilentInstances.Stamp(request.ProxyRequest);
+                    return default;
+                });
                 transforms.AddResponseTransform(static response =>
                 {
                     if (
