@@ -31,7 +31,12 @@ internal sealed class ChannelSet : IDisposable
         {
             ConnectTimeout = options.ConnectTimeout,
             // With a connect callback the gRPC library leaves connecting to the handler and adds no state of its own.
-            ConnectCallback = ConnectAsync,
+            ConnectCallback = (context, stop) =>
+                ConnectAttempts.RunAsync(
+                    context.InitialRequestMessage,
+                    streamOf => ConnectAsync(context, streamOf, stop),
+                    stop
+                ),
             KeepAlivePingDelay = options.KeepAliveInterval,
             KeepAlivePingTimeout = options.KeepAliveTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
@@ -40,6 +45,7 @@ internal sealed class ChannelSet : IDisposable
             UseProxy = false,
         };
         options.ConfigureHandler?.Invoke(_handler);
+        ConnectAttempts.Observe(_handler);
         _channels =
         [
             .. options.Endpoints.Select(endpoint => GrpcChannel.ForAddress(endpoint, ChannelOptions(options))),
@@ -62,7 +68,7 @@ internal sealed class ChannelSet : IDisposable
     private GrpcChannelOptions ChannelOptions(ConcordClientOptions options) =>
         new()
         {
-            HttpHandler = new ConnectTimeouts(options.WrapHandler?.Invoke(_handler) ?? _handler),
+            HttpHandler = new ConnectAttempts(options.WrapHandler?.Invoke(_handler) ?? _handler),
             DisposeHttpClient = false,
             MaxReceiveMessageSize = options.MaxReceiveBytes,
             MaxSendMessageSize = null,
@@ -72,13 +78,16 @@ internal sealed class ChannelSet : IDisposable
             // "information". The client logs the important part itself, in one line.
         };
 
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken stop)
+    private async Task<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context,
+        Func<Socket, Stream> streamOf,
+        CancellationToken stop
+    )
     {
-        ConnectTimeouts.Begin(context.InitialRequestMessage, stop);
         var socket = await Dialer.ConnectAsync(context.DnsEndPoint, stop).ConfigureAwait(false);
         try
         {
-            var stream = new NetworkStream(socket, ownsSocket: true);
+            var stream = streamOf(socket);
 
             // The handler does not secure a stream again that is already secured.
             return _tls is not null && context.InitialRequestMessage.RequestUri?.Scheme == Uri.UriSchemeHttps

@@ -51,6 +51,23 @@ public sealed class LongAnswerTests
     }
 
     [Fact]
+    public async Task A_call_that_was_ended_cannot_go_on_with_its_answer()
+    {
+        var memory = new CallMemory(1 << 20);
+        using var share = new CallReservation(memory, "here");
+        var (http, refusals) = (new DefaultHttpContext(), 0);
+        http.Features.Set<IHttpResponseBodyFeature>(new Output(memory));
+        var answer = CountedAnswer.Begin(http, share, () => refusals++);
+        answer.Write(Bytes());
+        await answer.EndAsync();
+
+        answer.Write(Bytes());
+
+        await Assert.ThrowsAsync<OperationCanceledException>(() => answer.EndAsync().AsTask());
+        Assert.Equal(1, refusals);
+    }
+
+    [Fact]
     public async Task A_short_answer_in_a_large_buffer_is_sent()
     {
         var memory = new CallMemory(64 << 20);
