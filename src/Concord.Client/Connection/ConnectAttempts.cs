@@ -13,8 +13,8 @@ internal sealed class ConnectAttempts(HttpMessageHandler inner) : DelegatingHand
 
     private static readonly HttpRequestOptionsKey<Ticket> Key = new("Concord.ConnectAttempts");
 
-    /// <summary>The newest attempt. Its result is null if it has succeeded.</summary>
-    private volatile Task<HttpRequestException?>? _attempt;
+    /// <summary>The newest attempt. Its result is null if it has succeeded, or if another connection works.</summary>
+    private volatile TaskCompletionSource<HttpRequestException?>? _attempt;
     private volatile HttpRequestException? _lastFailure;
 
     /// <summary>Call this after the handler has got its callbacks.</summary>
@@ -53,7 +53,7 @@ internal sealed class ConnectAttempts(HttpMessageHandler inner) : DelegatingHand
         }
 
         var attempt = ticket.Attempt = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        owner._attempt = attempt.Task;
+        owner._attempt = attempt;
         try
         {
             return await connect(socket => new AttemptStream(socket, () => _ = ClosedAsync())).ConfigureAwait(false);
@@ -85,7 +85,7 @@ internal sealed class ConnectAttempts(HttpMessageHandler inner) : DelegatingHand
     )
     {
         if (
-            _attempt is { IsCompleted: false } pending
+            _attempt?.Task is { IsCompleted: false } pending
             && await pending.WaitAsync(cancellationToken).ConfigureAwait(false) is { } failure
         )
         {
@@ -96,7 +96,11 @@ internal sealed class ConnectAttempts(HttpMessageHandler inner) : DelegatingHand
         request.Options.Set(Key, ticket);
         try
         {
-            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+
+            // The handler opens a further connection when a burst takes all streams. That one may hang or fail.
+            _attempt?.TrySetResult(null);
+            return response;
         }
         catch (HttpRequestException error)
             when (error.HttpRequestError == HttpRequestError.SecureConnectionError && ticket.Attempt is { } own)

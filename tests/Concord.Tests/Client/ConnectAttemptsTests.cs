@@ -58,4 +58,42 @@ public sealed class ConnectAttemptsTests
             return outcome.Task;
         }
     }
+
+    [Fact]
+    public async Task Requests_do_not_share_the_failure_of_an_attempt_while_another_connection_answers()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        using var connected = new ConnectedHandler();
+        using var http = new HttpClient(new ConnectAttempts(connected));
+        var first = http.GetAsync(new Uri("http://server.test"), cancellation);
+        var outcome = new TaskCompletionSource<Stream>();
+        var attempt = ConnectAttempts.RunAsync(await connected.First.Task, _ => outcome.Task, cancellation).AsTask();
+        var second = http.GetAsync(new Uri("http://server.test"), cancellation);
+
+        connected.HasStreams.SetResult();
+        (await first).Dispose();
+        outcome.SetException(new SocketException((int)SocketError.TimedOut));
+
+        await Assert.ThrowsAsync<SocketException>(() => attempt);
+        using var answer = await second;
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+    }
+
+    /// <summary>It has a working connection whose streams are all in use at first.</summary>
+    private sealed class ConnectedHandler : HttpMessageHandler
+    {
+        public TaskCompletionSource<HttpRequestMessage> First { get; } = new();
+
+        public TaskCompletionSource HasStreams { get; } = new();
+
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request,
+            CancellationToken cancellationToken
+        )
+        {
+            First.TrySetResult(request);
+            await HasStreams.Task;
+            return new(HttpStatusCode.OK);
+        }
+    }
 }
