@@ -12,15 +12,21 @@ internal sealed class InstanceSockets(int most)
 {
     private readonly AsyncLocal<Work?> _request = new();
     private readonly ConcurrentDictionary<Use, bool> _open = new();
-    private readonly SilentInstances _silent = new();
+    private readonly ConnectFailures _failures = new();
     private int _count;
 
     /// <summary>What the calling method sends from now on belongs to this request.</summary>
     public void UseFor(Work request) => _request.Value = request;
 
+    public void Serve(SocketsHttpHandler handler)
+    {
+        handler.ConnectCallback = ConnectAsync;
+        handler.PlaintextStreamFilter = ConnectFailures.NoteSuccess;
+    }
+
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
-        _silent.BeginAttempt(context.DnsEndPoint, context.InitialRequestMessage, cancellation);
+        var ended = _failures.BeginAttempt(context.DnsEndPoint, context.InitialRequestMessage);
         if (Volatile.Read(ref _count) >= most)
         {
             foreach (var (unused, _) in _open.Where(static one => one.Key.Last is { HasEnded: true }))
@@ -44,21 +50,23 @@ internal sealed class InstanceSockets(int most)
             }
 
             await use.Socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
-            return new UsedStream(this, use);
+            return new UsedStream(this, use, ended);
         }
         catch
         {
-            Close(use);
+            Close(use, ended);
             throw;
         }
     }
 
-    private void Close(Use use)
+    /// <param name="ended">Null if the socket is closed to make room, which is no failure of the instance.</param>
+    private void Close(Use use, Action? ended = null)
     {
         if (_open.TryRemove(use, out _))
         {
             Interlocked.Decrement(ref _count);
             use.Socket.Dispose();
+            ended?.Invoke();
         }
     }
 
@@ -70,7 +78,8 @@ internal sealed class InstanceSockets(int most)
         public Work? Last { get; set; }
     }
 
-    private sealed class UsedStream(InstanceSockets owner, Use use) : NetworkStream(use.Socket, ownsSocket: true)
+    private sealed class UsedStream(InstanceSockets owner, Use use, Action? ended)
+        : NetworkStream(use.Socket, ownsSocket: true)
     {
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
@@ -81,7 +90,7 @@ internal sealed class InstanceSockets(int most)
         protected override void Dispose(bool disposing)
         {
             base.Dispose(disposing);
-            owner.Close(use);
+            owner.Close(use, ended);
         }
     }
 }

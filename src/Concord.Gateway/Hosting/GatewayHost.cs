@@ -183,7 +183,7 @@ internal static class GatewayHost
                 (_, handler) =>
                 {
                     handler.ConnectTimeout = ConnectTimeout;
-                    handler.ConnectCallback = instances.ConnectAsync;
+                    instances.Serve(handler);
                     // Cookies and file names are not always ASCII. The server has read the request's headers as UTF-8.
                     handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
                     handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1;
@@ -194,7 +194,7 @@ internal static class GatewayHost
                 transforms.RequestTransforms.Add(ForwardedPath.Of(transforms.Route));
                 transforms.AddRequestTransform(static request =>
                 {
-                    SilentInstances.Stamp(request.ProxyRequest);
+                    ConnectFailures.Stamp(request.ProxyRequest);
                     return default;
                 });
                 transforms.AddResponseTransform(static response =>

@@ -1,0 +1,80 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net;
+
+namespace Concord.Gateway.Admission;
+
+/// <summary>
+/// Fails all HTTP/2 requests that have waited for a connection that failed, so that they can go to another instance.
+/// The HTTP client would fail one with each attempt, and would keep all cancelled requests behind those that wait.
+/// </summary>
+/// <remarks>
+/// Unlike the client's <c>ConnectAttempts</c>, it lets no request wait for the attempt of another one. An instance may
+/// choose HTTP/1 in its handshake, and then each request needs its own connection.
+/// </remarks>
+internal sealed class ConnectFailures
+{
+    /// <summary>By then, all requests from before a failure have ended.</summary>
+    private static readonly TimeSpan Kept = TimeSpan.FromMinutes(1);
+
+    private static readonly HttpRequestOptionsKey<Ticket> Key = new("Concord.ConnectFailures");
+
+    private readonly ConcurrentDictionary<DnsEndPoint, long> _failedAt = new();
+
+    /// <summary>Each request of HTTP/1 has its own attempt, so it needs no time.</summary>
+    public static void Stamp(HttpRequestMessage request)
+    {
+        if (request.Version >= HttpVersion.Version20)
+        {
+            request.Options.Set(Key, new(Stopwatch.GetTimestamp()));
+        }
+    }
+
+    /// <summary>The HTTP client calls this filter when an attempt has succeeded, including its TLS.</summary>
+    public static ValueTask<Stream> NoteSuccess(SocketsHttpPlaintextStreamFilterContext context, CancellationToken _)
+    {
+        if (context.InitialRequestMessage.Options.TryGetValue(Key, out var ticket))
+        {
+            ticket.HasConnected = true;
+        }
+
+        return new(context.PlaintextStream);
+    }
+
+    /// <returns>The action for the end of the socket. The HTTP client has no other sign of failed TLS.</returns>
+    /// <exception cref="IOException">An attempt has failed while the request waited.</exception>
+    public Action? BeginAttempt(DnsEndPoint instance, HttpRequestMessage request)
+    {
+        if (!request.Options.TryGetValue(Key, out var ticket))
+        {
+            return null;
+        }
+
+        if (ticket.SentAt < _failedAt.GetValueOrDefault(instance))
+        {
+            throw new IOException("The connection that the request waited for has failed.");
+        }
+
+        return () =>
+        {
+            if (!ticket.HasConnected)
+            {
+                Failed(instance);
+            }
+        };
+    }
+
+    private void Failed(DnsEndPoint instance)
+    {
+        _failedAt[instance] = Stopwatch.GetTimestamp();
+        foreach (var old in _failedAt.Where(static one => Stopwatch.GetElapsedTime(one.Value) > Kept))
+        {
+            _failedAt.TryRemove(old);
+        }
+    }
+
+    private sealed record Ticket(long SentAt)
+    {
+        public bool HasConnected { get; set; }
+    }
+}

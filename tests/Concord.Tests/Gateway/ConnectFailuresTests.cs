@@ -1,0 +1,87 @@
+using System.Net;
+using System.Net.Sockets;
+using Concord.Gateway.Admission;
+
+namespace Concord.Tests.Gateway;
+
+public sealed class ConnectFailuresTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public void A_failure_concerns_only_the_earlier_requests_to_that_instance()
+    {
+        var (failures, instance) = (new ConnectFailures(), new DnsEndPoint("a.test", 80));
+        using var request = Stamped(new("http://a.test"));
+
+        failures.BeginAttempt(instance, request)!();
+
+        Assert.IsType<IOException>(ErrorOf(instance));
+        Assert.Null(ErrorOf(new("b.test", 80)));
+        ConnectFailures.Stamp(request);
+        Assert.Null(ErrorOf(instance));
+
+        Exception? ErrorOf(DnsEndPoint target) => Record.Exception(() => failures.BeginAttempt(target, request));
+    }
+
+    [Fact]
+    public async Task All_waiting_requests_fail_with_one_handshake()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var http = ClientOf(new(10));
+        var waiting = Task.WhenAll(Enumerable.Range(0, 5).Select(_ => FailAsync()).ToList());
+
+        var handshakes = 0;
+        while (await Task.WhenAny(waiting, listener.AcceptSocketAsync(Cancellation).AsTask()) is Task<Socket> accepted)
+        {
+            handshakes++;
+            (await accepted).Dispose();
+        }
+
+        await waiting;
+        Assert.Equal(1, handshakes);
+
+        async Task FailAsync()
+        {
+            using var request = Stamped(new($"https://{listener.LocalEndpoint}"));
+            var error = await Assert.ThrowsAsync<HttpRequestException>(() => http.SendAsync(request, Cancellation));
+
+            // The gateway repeats every kind of request after these errors.
+            Assert.True(
+                error.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError
+            );
+        }
+    }
+
+    [Fact]
+    public async Task The_end_of_a_working_connection_is_no_failure()
+    {
+        await using var backend = await TestBackend.StartAsync("a");
+        var sockets = new InstanceSockets(10);
+        using var first = Stamped(backend.Url);
+        using var second = Stamped(backend.Url);
+        using (var closing = ClientOf(sockets))
+        {
+            (await closing.SendAsync(first, Cancellation)).Dispose();
+        }
+
+        using var http = ClientOf(sockets);
+        using var answer = await http.SendAsync(second, Cancellation);
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+    }
+
+    private static HttpClient ClientOf(InstanceSockets sockets)
+    {
+        var handler = new SocketsHttpHandler { UseProxy = false };
+        sockets.Serve(handler);
+        return new(handler);
+    }
+
+    private static HttpRequestMessage Stamped(Uri address)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Get, address) { Version = HttpVersion.Version20 };
+        ConnectFailures.Stamp(request);
+        return request;
+    }
+}
