@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
@@ -36,6 +37,9 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
     /// second, also if they are not trusted. One processor stays free.
     /// </summary>
     public FairPlaces HandshakeTurns { get; init; } = new(Math.Max(1, Environment.ProcessorCount - 1));
+
+    /// <summary>Null: the authorities of the system decide. Tests replace it.</summary>
+    internal RemoteCertificateValidationCallback? Trusts { get; init; }
 
     /// <summary>No check can begin afterwards. Running checks close their connections themselves.</summary>
     public void Dispose() => _isDisposed = true;
@@ -88,7 +92,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
         }
     }
 
-    private static SocketsHttpHandler Handler(CheckConnections connections) =>
+    private SocketsHttpHandler Handler(CheckConnections connections) =>
         new()
         {
             AllowAutoRedirect = false,
@@ -108,6 +112,10 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
 
                 // .NET would keep a session with all certificates for each of hundreds of names, even untrusted ones.
                 AllowTlsResume = false,
+
+                // The certificates of a second handshake would take no place, and their signatures no turn.
+                AllowRenegotiation = false,
+                RemoteCertificateValidationCallback = Trusts,
             },
 
             // The check must show whether a new caller can connect.
@@ -193,7 +201,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
         return ProbeResult.Passing;
     }
 
-    private static async Task<ProbeResult> GrpcAsync(
+    private async Task<ProbeResult> GrpcAsync(
         CheckConnections connections,
         Uri url,
         string service,

@@ -1,5 +1,8 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using Concord.Checks;
 using Concord.Tests.Tls;
 
@@ -52,6 +55,39 @@ public sealed class HandshakeStreamTests
         );
 
         Assert.Equal(ProbeResult.Passing, result);
+    }
+
+    [Fact]
+    public async Task A_check_refuses_a_second_handshake()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The target needs OpenSSL.");
+        var patience = TlsServer.Patience;
+        using var authority = new TestAuthority();
+        var issued = authority.Issue("target");
+        using var own = X509Certificate2.CreateFromPemFile(issued.File, issued.KeyFile);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var probes = new HealthProbes(new([IPNetwork.Parse("127.0.0.0/8")], []))
+        {
+            Trusts = (_, shown, _, _) => own.Equals(shown),
+        };
+        var check = new CheckSpec(CheckKind.Http, $"https://{listener.LocalEndpoint}", "", 1000, 60_000, 1, 1);
+        var checking = probes.RunAsync(check, patience);
+        using var socket = await listener.AcceptTcpClientAsync(patience);
+        await using var target = new SslStream(socket.GetStream(), false, static (_, shown, _, _) => shown is null);
+        await target.AuthenticateAsServerAsync(
+            new()
+            {
+                ServerCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true),
+                EnabledSslProtocols = SslProtocols.Tls12,
+            },
+            patience
+        );
+        Assert.NotEqual(0, await target.ReadAsync(new byte[4096], patience));
+
+        await Assert.ThrowsAnyAsync<IOException>(() => target.NegotiateClientCertificateAsync(patience));
+
+        Assert.Contains("renegotiation", (await checking).Reason, StringComparison.Ordinal);
     }
 
     private static async Task<ProbeResult> CheckAsync(CheckKind kind, byte[] first, byte[] repeated)
