@@ -647,7 +647,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     public async Task Many_filtered_watches_do_not_block_a_watch_of_a_whole_service()
     {
         var parts = new List<InstancesSubscription>();
-        for (var tag = 0; tag < RegistryLimits.WatchedViews; tag++)
+        for (var tag = 0; tag < RegistryLimits.WatchedViews / 2; tag++)
         {
             parts.Add(await FollowAsync(RegistryCentre.Query("orders", tag: $"t{tag}")));
         }
@@ -665,6 +665,30 @@ public sealed class RegistryHubTests : IAsyncDisposable
         using var whole = await FollowAsync(RegistryCentre.Query("orders"));
         parts.ForEach(static part => part.Dispose());
         Assert.Equal(1, _centre.Hub.ViewCount);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void One_address_leaves_half_of_the_views_for_others(bool isWhole)
+    {
+        var memory = new CallMemory(1 << 30);
+        using CallReservation greedy = new(memory, "here"),
+            modest = new(memory, "there");
+        var signal = new FollowerSignal();
+        var half = isWhole ? RegistryLimits.WatchedViews : RegistryLimits.WatchedViews / 2;
+        var entries = Enumerable.Range(0, half).Select(number => Join(number, greedy)).ToList();
+        var taken = memory.Taken;
+
+        Assert.Equal(RegistryErrorCode.TooMany, Assert.Throws<RegistryException>(() => Join(half, greedy)).Error.Code);
+        Assert.Equal(taken, memory.Taken);
+        _centre.Hub.Leave(entries[0], signal);
+        Join(half, greedy);
+        _centre.Hub.Join(RegistryCentre.Query("orders"), signal, modest);
+        _centre.Hub.Join(RegistryCentre.Query("orders", tag: "blue"), signal, modest);
+
+        InstancesEntry Join(int number, CallReservation call) =>
+            _centre.Hub.Join(RegistryCentre.Query($"s{number}", tag: isWhole ? "" : "red"), signal, call);
     }
 
     private async Task UntilRefusedAsync(InstancesSubscription following)

@@ -65,8 +65,8 @@ internal static class RegistryLimits
     public const int InstancesPerStream = 1_000;
 
     /// <summary>
-    /// The number of different views that clients of one server can watch. Each view is resolved again after every
-    /// change that may affect it.
+    /// The number of different views with a filter or a prefix that clients of one server can watch. They can also
+    /// watch twice as many whole services. Each view is resolved again after every change that may affect it.
     /// </summary>
     public const int WatchedViews = 10_000;
 

@@ -37,6 +37,11 @@ internal sealed class RegistryHub : IDisposable
     /// <summary>The revision of the last refresh that is not remembered any more.</summary>
     private long _forgotten;
     private readonly Dictionary<InstanceQuery, InstancesEntry> _entries = [];
+
+    // These count views instead of bytes. Addresses share them like the memory of calls.
+    private readonly CallMemory _wholeViews = new(2 * RegistryLimits.WatchedViews);
+    private readonly CallMemory _partialViews = new(RegistryLimits.WatchedViews);
+
     private readonly CompletionPump<FollowerSignal> _pump = new(static signal => signal.Complete());
     private readonly List<FollowerSignal> _taken = [];
     private readonly CancellationTokenSource _stopping = new();
@@ -142,8 +147,7 @@ internal sealed class RegistryHub : IDisposable
             entry.Followers.Shrink();
             if (wasThere && entry.Followers.Count == 0 && _entries.GetValueOrDefault(entry.Query) == entry)
             {
-                _entries.Remove(entry.Query);
-                entry.End();
+                Remove(entry);
             }
         }
     }
@@ -280,7 +284,6 @@ internal sealed class RegistryHub : IDisposable
         {
             if (!_entries.TryGetValue(query, out var entry))
             {
-                RequirePlace(query);
                 if (ready is null)
                 {
                     return null;
@@ -292,6 +295,7 @@ internal sealed class RegistryHub : IDisposable
                 {
                     Missed = HasChanged(query, ready.Revision) ? _rounds.Last().Revision : 0,
                 };
+                TakePlace(entry);
                 _entries.Add(query, entry);
             }
 
@@ -310,20 +314,35 @@ internal sealed class RegistryHub : IDisposable
     }
 
     /// <summary>
-    /// Called under the lock. There is one view for each whole service, but any number of partial views. Clients that
-    /// follow many partial views must not keep others from following whole services.
+    /// There is one view for each whole service, but any number of partial views. Clients that follow many partial
+    /// views must not keep others from following whole services.
     /// </summary>
-    private void RequirePlace(InstanceQuery query)
+    private CallMemory PlacesFor(InstanceQuery query) => query.IsWholeService ? _wholeViews : _partialViews;
+
+    private void TakePlace(InstancesEntry entry)
     {
-        if (_entries.Count >= (query.IsWholeService ? 2 : 1) * RegistryLimits.WatchedViews)
+        var places = PlacesFor(entry.Query);
+        if (!places.TryTake(entry.Memory?.Address ?? "", 1))
         {
+            entry.End();
             throw new RegistryException(
                 RegistryErrorCode.TooMany,
-                $"{RegistryLimits.WatchedViews} different views are followed here; more are not allowed.",
+                $"{places.Taken} of at most {places.Most} different views of this kind are followed here. "
+                    + "A client address may follow only as many as stay free.",
                 "filter",
-                "Watch whole services, and filter their instances in the client."
+                entry.Query.IsWholeService
+                    ? "Follow the services by a prefix, or ask another member."
+                    : "Watch whole services, and filter their instances in the client."
             );
         }
+    }
+
+    /// <summary>Called under the lock.</summary>
+    private void Remove(InstancesEntry entry)
+    {
+        _entries.Remove(entry.Query);
+        PlacesFor(entry.Query).Give(entry.Memory?.Address ?? "", 1);
+        entry.End();
     }
 
     /// <summary>
@@ -362,8 +381,7 @@ internal sealed class RegistryHub : IDisposable
                 }
 
                 entry.Fail(e);
-                entry.End();
-                _entries.Remove(entry.Query);
+                Remove(entry);
                 Wake(entry.Followers);
                 return e;
             }
