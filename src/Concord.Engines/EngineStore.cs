@@ -13,7 +13,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
 {
     /// <summary>
     /// The timeout for one request. The servers elect a leader again after a second or two, and the next leader needs
-    /// the connection.
+    /// the connection. Large requests may get more time (<see cref="TransferLimit"/>).
     /// </summary>
     protected static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(3);
 
@@ -28,6 +28,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
 
     private readonly CancellationTokenSource _stop = new();
     private readonly CopyPace _pace = new(TimeProvider.System);
+    private readonly TransferLimit _transfers = new(TimeLimit, TimeProvider.System);
     private volatile bool _hasFailed;
 
     /// <summary>A full store still answers reads, but counts as unavailable.</summary>
@@ -39,6 +40,9 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     public virtual int PieceBytesMax => BlockBytesMax;
 
     public abstract int CommandBytesMax { get; }
+
+    /// <summary>The present timeout for a large request.</summary>
+    protected TimeSpan TransferTimeLimit => _transfers.Current;
 
     public void Ask(StoreRequest request, Action<StoreAnswer> answer)
     {
@@ -60,7 +64,8 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                         _ => throw new System.Diagnostics.UnreachableException(),
                     },
                 cancellation,
-                isWrite: request is StoreRequest.Write
+                isWrite: request is StoreRequest.Write,
+                isTransfer: IsTransfer(request)
             )
             .ConfigureAwait(false);
 
@@ -72,13 +77,16 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                     _pace.PieceSaved(piece.Length);
                     return true;
                 },
-                CancellationToken.None
+                CancellationToken.None,
+                isTransfer: piece.Length >= TransferLimit.BytesMin
             )
             .GetAwaiter()
             .GetResult();
 
     public byte[]? LoadPiece(string snapshot, int number) =>
-        RunAsync(stop => LoadPieceAsync(snapshot, number, stop), CancellationToken.None).GetAwaiter().GetResult();
+        RunAsync(stop => LoadPieceAsync(snapshot, number, stop), CancellationToken.None, isTransfer: true)
+            .GetAwaiter()
+            .GetResult();
 
     public int CountPieces(string snapshot) =>
         RunAsync(stop => CountPiecesAsync(snapshot, stop), CancellationToken.None).GetAwaiter().GetResult();
@@ -203,6 +211,20 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
             ),
         ]);
 
+    private static bool IsTransfer(StoreRequest request)
+    {
+        var bytes = 0L;
+        if (request is StoreRequest.Write { Block: { } block })
+        {
+            foreach (ref readonly var entry in block.Entries.Entries.Span)
+            {
+                bytes += entry.Data.Length;
+            }
+        }
+
+        return bytes >= TransferLimit.BytesMin || request is StoreRequest.ReadBlocks;
+    }
+
     private static byte[] Encode(RaftMessage message)
     {
         var output = new ArrayBufferWriter<byte>();
@@ -237,14 +259,19 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     private async Task<T> RunAsync<T>(
         Func<CancellationToken, Task<T>> step,
         CancellationToken cancellation,
-        bool isWrite = false
+        bool isWrite = false,
+        bool isTransfer = false
     )
     {
+        var (limit, started) = (isTransfer ? _transfers.Current : TimeLimit, Stopwatch.GetTimestamp());
+        var succeeded = false;
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeLimit.CancelAfter(TimeLimit);
+        timeLimit.CancelAfter(limit);
         try
         {
             var result = await step(timeLimit.Token).ConfigureAwait(false);
+            succeeded = true;
+            _transfers.Answered();
             if (
                 _hasFailed
                 && (isWrite || !_hasRefusedWrite || Stopwatch.GetElapsedTime(Volatile.Read(ref _failedAt)) > RefusedMax)
@@ -267,7 +294,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                     IsAway = known.InnerException is IOException or SocketException or OperationCanceledException,
                 },
                 OperationCanceledException => new(
-                    $"The store did not answer within {TimeLimit.TotalSeconds:0} seconds. "
+                    $"The store did not answer within {limit.TotalSeconds:0} seconds. "
                         + $"Check that it runs and is not overloaded."
                 )
                 {
@@ -280,6 +307,13 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
             Volatile.Write(ref _failedAt, Stopwatch.GetTimestamp());
             report(problem);
             throw problem;
+        }
+        finally
+        {
+            if (isTransfer)
+            {
+                _transfers.Ended(limit, Stopwatch.GetElapsedTime(started), succeeded);
+            }
         }
     }
 }

@@ -120,7 +120,12 @@ internal sealed class EtcdStore : EngineStore
             );
         }
 
-        var answer = await CallAsync((keys, options) => keys.TxnAsync(request, options), isRead: false, stop)
+        var answer = await CallAsync(
+                (keys, options) => keys.TxnAsync(request, options),
+                isRead: false,
+                stop,
+                TransferTimeLimit
+            )
             .ConfigureAwait(false);
         if (!answer.Succeeded)
         {
@@ -161,7 +166,12 @@ internal sealed class EtcdStore : EngineStore
             RangeEnd = BlockKey(end),
             Limit = BlocksPerRead,
         };
-        var answer = await CallAsync((keys, options) => keys.RangeAsync(request, options), isRead: true, stop)
+        var answer = await CallAsync(
+                (keys, options) => keys.RangeAsync(request, options),
+                isRead: true,
+                stop,
+                TransferTimeLimit
+            )
             .ConfigureAwait(false);
         return Blocks(answer.Kvs.Select(static pair => pair.Value.ToByteArray()));
     }
@@ -178,7 +188,12 @@ internal sealed class EtcdStore : EngineStore
             Key = PieceKey(snapshot, number),
             Value = UnsafeByteOperations.UnsafeWrap(piece),
         };
-        var answer = await CallAsync((keys, options) => keys.PutAsync(request, options), isRead: false, stop)
+        var answer = await CallAsync(
+                (keys, options) => keys.PutAsync(request, options),
+                isRead: false,
+                stop,
+                TransferTimeLimit
+            )
             .ConfigureAwait(false);
         _history.Written(piece.Length, answer.Header.Revision);
     }
@@ -188,7 +203,8 @@ internal sealed class EtcdStore : EngineStore
         var answer = await CallAsync(
                 (keys, options) => keys.RangeAsync(new() { Key = PieceKey(snapshot, number) }, options),
                 isRead: true,
-                stop
+                stop,
+                TransferTimeLimit
             )
             .ConfigureAwait(false);
         return answer.Kvs.Count == 0 ? null : answer.Kvs[0].Value.ToByteArray();
@@ -263,32 +279,34 @@ internal sealed class EtcdStore : EngineStore
     }
 
     /// <param name="isRead">See <see cref="EtcdMembers.RunAsync"/>.</param>
+    /// <param name="limit">For a call that may be large. <paramref name="stop"/> ends a small one earlier.</param>
     private async Task<T> CallAsync<T>(
         Func<KV.KVClient, CallOptions, AsyncUnaryCall<T>> call,
         bool isRead,
-        CancellationToken stop
+        CancellationToken stop,
+        TimeSpan? limit = null
     )
     {
         try
         {
             return await _members
-                .RunAsync(async (keys, options) => await call(keys, options), isRead, stop)
+                .RunAsync(async (keys, options) => await call(keys, options), isRead, stop, limit)
                 .ConfigureAwait(false);
         }
         catch (RpcException error)
         {
-            throw new VoterStoreException(Explain(error.Status), error)
+            throw new VoterStoreException(Explain(error.Status, limit ?? TimeLimit), error)
             {
                 IsAway = error.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded,
             };
         }
     }
 
-    private string Explain(Status status) =>
+    private string Explain(Status status, TimeSpan limit) =>
         status switch
         {
             { StatusCode: StatusCode.DeadlineExceeded } =>
-                $"{_address} did not answer within {TimeLimit.TotalSeconds:0} seconds. "
+                $"{_address} did not answer within {limit.TotalSeconds:0} seconds. "
                     + $"Check that it runs and is not overloaded.",
             { StatusCode: StatusCode.Unavailable } => $"{_address} cannot be reached or has no leader. "
                 + $"Check that it runs, and that this is its client port (2379); etcds:// is for TLS.",

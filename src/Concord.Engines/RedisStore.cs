@@ -67,8 +67,8 @@ internal sealed class RedisStore : EngineStore
         : base(report)
     {
         _address = address;
-        _connection = new("redis", address.ToString(), ConnectAsync, Explain);
-        _pieces = new("redis", address.ToString(), ConnectAsync, Explain);
+        _connection = new("redis", address.ToString(), ConnectAsync, Explain, TransferLimit.Longest);
+        _pieces = new("redis", address.ToString(), ConnectAsync, Explain, TransferLimit.Longest);
 
         // The braces keep all keys on one node of a Redis cluster, which a script needs.
         _record = Encoding.UTF8.GetBytes($"{{concord:{cluster}}}:record");

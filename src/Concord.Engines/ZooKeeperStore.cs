@@ -32,8 +32,8 @@ internal sealed class ZooKeeperStore : EngineStore
         _address = address;
         _root = $"{address.Path}/concord/{Uri.EscapeDataString(cluster)}";
         var login = new ZooKeeperLogin(address, _root, TimeLimit);
-        _connection = new("zookeeper", address.ToString(), login.ConnectAsync, login.Explain);
-        _pieces = new("zookeeper", address.ToString(), login.ConnectAsync, login.Explain);
+        _connection = new("zookeeper", address.ToString(), login.ConnectAsync, login.Explain, TransferLimit.Longest);
+        _pieces = new("zookeeper", address.ToString(), login.ConnectAsync, login.Explain, TransferLimit.Longest);
     }
 
     /// <summary>

@@ -51,14 +51,17 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
 
     /// <param name="isRead">The call may be repeated, so it goes to the next member if one does not answer. Only the
     /// caller can find out whether an unanswered write was applied.</param>
+    /// <param name="callLimit">Replaces the usual timeout.</param>
     /// <exception cref="RpcException">No member has answered, or one refuses.</exception>
     /// <exception cref="OperationCanceledException">The caller does not wait any longer.</exception>
     public async Task<T> RunAsync<T>(
         Func<KV.KVClient, CallOptions, Task<T>> call,
         bool isRead,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        TimeSpan? callLimit = null
     )
     {
+        var limit = callLimit ?? timeLimit;
         var failures = 0;
         while (true)
         {
@@ -67,7 +70,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
             var isSignedInBefore = headers is not null;
             try
             {
-                var deadline = DateTime.UtcNow + (isRead ? timeLimit / _channels.Length : timeLimit);
+                var deadline = DateTime.UtcNow + (isRead ? limit / _channels.Length : limit);
                 if (address.User.Length > 0 && headers is null)
                 {
                     var token = await new Auth.AuthClient(_channels[member]).AuthenticateAsync(

@@ -10,11 +10,13 @@ namespace Concord.Mirrors;
 /// <param name="scheme">The URL scheme of this kind of store, without the "s" for TLS.</param>
 /// <param name="address">The address for messages, without the password.</param>
 /// <param name="explain">Explains errors of this kind of store; null for all others.</param>
+/// <param name="stepLimit">Replaces <see cref="TimeLimit"/>.</param>
 internal sealed class StoreConnection<TClient>(
     string scheme,
     string address,
     Func<CancellationToken, Task<TClient>> connect,
-    Func<Exception, MirrorException?> explain
+    Func<Exception, MirrorException?> explain,
+    TimeSpan? stepLimit = null
 ) : IAsyncDisposable
     where TClient : class, IAsyncDisposable
 {
@@ -22,6 +24,7 @@ internal sealed class StoreConnection<TClient>(
     public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
     private readonly SemaphoreSlim _turn = new(1);
+    private readonly TimeSpan _stepLimit = stepLimit ?? TimeLimit;
     private TClient? _client;
 
     /// <summary>
@@ -51,7 +54,7 @@ internal sealed class StoreConnection<TClient>(
     {
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeLimit.CancelAfter(TimeLimit);
+        timeLimit.CancelAfter(_stepLimit);
         try
         {
             _client ??= await connect(timeLimit.Token).ConfigureAwait(false);
@@ -87,7 +90,7 @@ internal sealed class StoreConnection<TClient>(
         error switch
         {
             OperationCanceledException => new(
-                $"{address} did not answer within {TimeLimit.TotalSeconds:0} seconds.",
+                $"{address} did not answer within {_stepLimit.TotalSeconds:0} seconds.",
                 "Check that it runs, that the servers can reach it, and that the port is right.",
                 error
             ),

@@ -30,6 +30,12 @@ public sealed class StoreVoter
     /// </summary>
     private const int CommandHeaderBytesMax = 1024;
 
+    /// <summary>
+    /// The next leader may need this many times as long as a failed write: once for a try that times out, and twice for
+    /// the next one.
+    /// </summary>
+    private const int SlowWriteFactor = 3;
+
     private readonly StoreVoterOptions _options;
     private readonly StoreCatchUp _loan;
     private readonly List<RaftMessage.AppendEntries> _appends = [];
@@ -60,6 +66,9 @@ public sealed class StoreVoter
 
     /// <summary>The value of the liveness counter that was seen last, and the tick at which it was new.</summary>
     private (long Version, long Life, long Since)? _seen;
+
+    /// <summary>The store's last entry when a block of this server failed, and the ticks that this try took.</summary>
+    private (LogIndex Last, long Ticks) _failedBlock;
 
     /// <summary>True if the record was read after the candidate asked for the vote.</summary>
     private bool _isFresh;
@@ -375,6 +384,7 @@ public sealed class StoreVoter
         _lifeShown = _ticks;
         var before = _known!.Value.Record;
         var replacesOld = IsOld(before);
+        var started = _ticks;
         return Ask(new StoreRequest.Write(version, record, block), answer =>
         {
             var isTrusted = answer is StoreAnswer.Lost && _options.Broken.HasFlag(BrokenStoreRules.TrustsLostWrites);
@@ -382,6 +392,7 @@ public sealed class StoreVoter
             {
                 _known = null;
                 _heartbeat ??= heartbeat;
+                _failedBlock = block is null ? _failedBlock : (before.Last, _ticks - started);
                 failed();
                 return;
             }
@@ -664,5 +675,12 @@ public sealed class StoreVoter
         || record.Vote == _options.Server
         || (record.Vote == _options.Store && isUpToDate && !_loan.IsActive)
         || _gone.Contains(record.Vote)
-        || (_seen is var (_, _, since) && _ticks - since >= _options.SilenceTicks);
+        || (_seen is var (_, _, since) && _ticks - since >= SilenceTicks(record));
+
+    /// <summary>
+    /// A leader shows no sign of life while it writes a block. On a slow link, the servers would interrupt each other's
+    /// tries for ever. So a server that has failed with the next block leaves the others enough time for it.
+    /// </summary>
+    private long SilenceTicks(StoreRecord record) =>
+        Math.Max(_options.SilenceTicks, record.Last == _failedBlock.Last ? SlowWriteFactor * _failedBlock.Ticks : 0);
 }

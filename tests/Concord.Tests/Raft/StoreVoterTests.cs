@@ -348,6 +348,31 @@ public sealed class StoreVoterTests
         }
     }
 
+    /// <summary>The other server shows no sign of life while it sends the same block over a slow link.</summary>
+    [Theory]
+    [InlineData(3, 100, false)]
+    [InlineData(3, 150, true)]
+    [InlineData(4, 10, true)]
+    public void A_server_whose_block_took_long_leaves_the_next_leader_time_for_it(int last, int silence, bool isElected)
+    {
+        Lead();
+        LogEntry[] entries = [new(new(4), new(1), EntryKind.Empty, default)];
+        _voter.Receive(new RaftMessage.AppendEntries(Server, Store, new(1), new(3), new(1), entries, new(3)));
+        Assert.IsType<StoreRequest.Write>(_voter.Next());
+        Pause(50);
+        _voter.Answer(new StoreAnswer.Outdated());
+        var record = Log(last, Server, new(6)) with { Term = new(2), Vote = new(6) };
+        Assert.IsType<StoreRequest.Read>(_voter.Next());
+        _voter.Answer(new StoreAnswer.Found(2, record, 0));
+
+        Pause(silence);
+        _voter.Receive(new RaftMessage.RequestVote(Server, Store, new(3), new(4), new(1), Transfer: false));
+        Assert.IsType<StoreRequest.Read>(_voter.Next());
+        _voter.Answer(new StoreAnswer.Found(2, record, 0));
+
+        Assert.Equal(isElected, _voter.Next() is StoreRequest.Write);
+    }
+
     /// <summary>Entries of one term count as equal, so the servers would keep different data.</summary>
     [Fact]
     public void Two_servers_do_not_lead_in_one_term_if_the_store_forgets_the_first()

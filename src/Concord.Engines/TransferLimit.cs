@@ -1,0 +1,53 @@
+namespace Concord.Engines;
+
+/// <summary>
+/// The timeout for requests that carry much data. With a fixed one, a slow link would never complete such a request,
+/// and all later writes would wait for it. The sockets do not show progress, because proxies and the system buffer
+/// megabytes. So the timeout doubles when it was too short. Thread-safe.
+/// </summary>
+internal sealed class TransferLimit(TimeSpan usual, TimeProvider time)
+{
+    /// <summary>Shorter requests keep the usual timeout, so that they notice a dead connection early.</summary>
+    public const int BytesMin = 64 << 10;
+
+    /// <summary>This is enough for the largest write at 0.25 Mbit/s.</summary>
+    public static readonly TimeSpan Longest = TimeSpan.FromSeconds(48);
+
+    /// <summary>The usual timeout applies again if no transfer was slow for so long.</summary>
+    internal static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(10);
+
+    private readonly Lock _lock = new();
+    private TimeSpan? _raised;
+    private long _lastSlow;
+    private volatile bool _hasAnswered;
+
+    public TimeSpan Current
+    {
+        get
+        {
+            lock (_lock)
+            {
+                _raised = time.GetElapsedTime(_lastSlow) < KeptFor ? _raised : null;
+                return _raised ?? usual;
+            }
+        }
+    }
+
+    /// <summary>The store has answered a request of any size.</summary>
+    public void Answered() => _hasAnswered = true;
+
+    /// <param name="limit">The timeout that the transfer had.</param>
+    public void Ended(TimeSpan limit, TimeSpan duration, bool succeeded)
+    {
+        lock (_lock)
+        {
+            _lastSlow = duration > usual / 2 ? time.GetTimestamp() : _lastSlow;
+
+            // An early failure has another cause. More time does not help with a store that answers nothing either.
+            if (!succeeded && duration > limit / 2 && _hasAnswered)
+            {
+                (_raised, _hasAnswered) = (2 * limit < Longest ? 2 * limit : Longest, false);
+            }
+        }
+    }
+}
