@@ -125,6 +125,12 @@ public sealed class EtcdKeys : IMirrorStore
             cancellation
         );
 
+    public ValueTask ForgetAsync()
+    {
+        (_found, _read, _marked) = ([], 0, 0);
+        return default;
+    }
+
     public ValueTask DisposeAsync()
     {
         _members.Dispose();

@@ -18,4 +18,7 @@ public interface IMirrorStore : IAsyncDisposable
     /// <returns>False if it has changed since; then nothing was written.</returns>
     /// <exception cref="MirrorException">The store cannot be used.</exception>
     Task<bool> TryReplaceAsync(MirroredSettings settings, CancellationToken cancellation);
+
+    /// <summary>Frees the memory of the last read. A replacement needs a new read afterwards.</summary>
+    ValueTask ForgetAsync();
 }

@@ -117,6 +117,9 @@ public sealed class RedisHash : IMirrorStore
             cancellation
         );
 
+    /// <summary>The connection keeps a buffer as large as its last answer.</summary>
+    public ValueTask ForgetAsync() => _connection.DisposeAsync();
+
     public ValueTask DisposeAsync() => _connection.DisposeAsync();
 
     private async Task<RespClient> ConnectAsync(CancellationToken cancellation)

@@ -135,6 +135,12 @@ public sealed class ZooKeeperNodes : IMirrorStore
         );
     }
 
+    public ValueTask ForgetAsync()
+    {
+        (_found, _foundMark) = (new(StringComparer.Ordinal), null);
+        return default;
+    }
+
     public ValueTask DisposeAsync() => _connection.DisposeAsync();
 
     /// <summary>The nodes for the settings, and their parent nodes, which have no data.</summary>

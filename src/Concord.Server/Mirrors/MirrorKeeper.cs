@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Concord.Limits;
 using Concord.Mirrors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
@@ -45,6 +46,7 @@ internal sealed class MirrorKeeper(
 
     private readonly MirrorLog _log = new(logger);
     private readonly Dictionary<string, Kept> _kept = new(StringComparer.Ordinal);
+    private readonly MirrorPlaces _places = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
     private TaskCompletionSource _changed = New();
 
     /// <param name="Revision">The revision of the request for the mirror. When somebody adds the mirror again, the work
@@ -147,7 +149,7 @@ internal sealed class MirrorKeeper(
                 RequireOriginal(original);
                 RequirePlace(state);
                 MirrorTargets.Require(options, record.Url, keys.View.Auth.IsEnabled);
-                writer ??= new(store, await IdentifyAsync(cancellation).ConfigureAwait(false), record, mirror);
+                writer ??= new(store, await IdentifyAsync(cancellation).ConfigureAwait(false), record, mirror, _places);
                 var (revision, isMended) = await writer
                     .WriteAsync(hasWritten: now.Revision > 0, cancellation)
                     .ConfigureAwait(false);

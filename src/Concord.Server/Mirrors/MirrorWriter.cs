@@ -1,5 +1,6 @@
 using System.Globalization;
 using Concord.Mirrors;
+using Concord.Server.Calls;
 using Concord.Server.Configs;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Views;
@@ -13,13 +14,23 @@ internal readonly record struct MirrorOutcome(long Revision, bool IsMended);
 
 /// <summary>Brings one mirror to the newest release, in one step and never to an older one.</summary>
 /// <param name="identity">Distinguishes the mirrors of this cluster from those of others.</param>
-internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRecord record, IMirrorStore mirror)
+internal sealed class MirrorWriter(
+    ConfigStore store,
+    string identity,
+    MirrorRecord record,
+    IMirrorStore mirror,
+    MirrorPlaces places
+)
 {
     /// <summary>If another program writes there all the time, a person has to decide.</summary>
     private const int AttemptsMax = 8;
 
     /// <summary>Each name repeats the separator, so a long one would multiply the size of the settings.</summary>
     private const int SeparatorCharactersMax = 16;
+
+    /// <summary>Whether the settings here or in the store were large when they were last seen.</summary>
+    private bool? _isLarge;
+    private bool _hasFailed;
 
     /// <summary>A write was refused because the place in the store belongs to another Concord.</summary>
     public bool HasYielded { get; private set; }
@@ -29,13 +40,49 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
     /// <exception cref="Concord.Store.StoreException">This member does not know the newest state.</exception>
     public async Task<MirrorOutcome> WriteAsync(bool hasWritten, CancellationToken cancellation)
     {
+        var turns = _hasFailed ? places.Retrying : places.Large;
+        _hasFailed = true;
+        _isLarge ??= MirrorPlaces.IsLarge(await ResolveAsync(cancellation).ConfigureAwait(false));
+        var outcome = _isLarge.Value
+            ? null
+            : await CompareAsync(hasWritten, hasPlace: false, cancellation).ConfigureAwait(false);
+        outcome ??= await turns.RunAsync(record.Url, CompareLargeAsync, cancellation).ConfigureAwait(false);
+        _hasFailed = false;
+        return outcome!.Value;
+
+        async ValueTask<MirrorOutcome?> CompareLargeAsync()
+        {
+            try
+            {
+                return await CompareAsync(hasWritten, hasPlace: true, cancellation).ConfigureAwait(false);
+            }
+            finally
+            {
+                await mirror.ForgetAsync().ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>The view that a mirror holds.</summary>
+    public static ViewKey KeyOf(MirrorRecord record) =>
+        ViewKey.From(record.Application, record.Environment, [], [], "mirror");
+
+    /// <returns>Null if the settings are large and need a place. Nothing was written then.</returns>
+    private async Task<MirrorOutcome?> CompareAsync(bool hasWritten, bool hasPlace, CancellationToken cancellation)
+    {
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
             // The mirror is read first. The state that is read after it is at least as new as any that a member has
             // written there. If the store still names a later release, somebody else has changed it, or this cluster
             // was restored from a backup. In both cases, what is published now is right.
             var found = await mirror.ReadAsync(cancellation).ConfigureAwait(false);
-            var wanted = Settings(await store.ReadAsync(cancellation).ConfigureAwait(false));
+            var wanted = await ResolveAsync(cancellation).ConfigureAwait(false);
+            _isLarge = MirrorPlaces.IsLarge(found) || MirrorPlaces.IsLarge(wanted);
+            if (_isLarge.Value && !hasPlace)
+            {
+                return null;
+            }
+
             if (found is not null && found.Source != wanted.Source)
             {
                 RequireConsent(found, wanted, hasWritten);
@@ -57,9 +104,12 @@ internal sealed class MirrorWriter(ConfigStore store, string identity, MirrorRec
         );
     }
 
-    /// <summary>The view that a mirror holds.</summary>
-    public static ViewKey KeyOf(MirrorRecord record) =>
-        ViewKey.From(record.Application, record.Environment, [], [], "mirror");
+    private ValueTask<MirroredSettings> ResolveAsync(CancellationToken cancellation) =>
+        places.Resolving.RunAsync(
+            record.Application,
+            async () => Settings(await store.ReadAsync(cancellation).ConfigureAwait(false)),
+            cancellation
+        );
 
     private MirroredSettings Settings(ConfigState state)
     {

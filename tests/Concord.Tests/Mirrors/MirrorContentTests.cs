@@ -27,7 +27,8 @@ public sealed class MirrorContentTests
             centre.Store,
             "here",
             new(redis.Url, "orders", "prod", "orders", new string('_', separatorLength), Replaces: false),
-            mirror
+            mirror,
+            new(1)
         );
 
         var error = await Assert.ThrowsAsync<MirrorException>(() => writer.WriteAsync(false, default));
