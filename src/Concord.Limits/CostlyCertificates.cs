@@ -34,10 +34,19 @@ public static unsafe partial class CostlyCertificates
     /// <summary>X509_V_ERR_CERT_REJECTED.</summary>
     private const int Rejected = 28;
 
+    /// <summary>
+    /// SSL_OP_NO_RX_CERTIFICATE_COMPRESSION. The limits of a handshake count the bytes that arrive, and compressed
+    /// certificates (RFC 8879) would pass them. Versions before 3.2 have no such compression and ignore this bit.
+    /// </summary>
+    private const ulong NoCompressedCertificates = 1UL << 33;
+
     private static readonly Lazy<bool> IsRefusing = new(Install);
 
     /// <summary>Call this before the first connection. It does nothing where .NET does not use OpenSSL 3.</summary>
     public static void Refuse() => _ = IsRefusing.Value;
+
+    internal static bool RefusesCompression(nint connection) =>
+        (SSL_get_options(connection) & NoCompressedCertificates) != 0;
 
     // The version is read first, so that .NET initialises the library in its own way.
     private static bool Install() =>
@@ -50,6 +59,7 @@ public static unsafe partial class CostlyCertificates
     private static void OnNewContext(nint context, nint data, nint allData, int index, CLong number, nint argument)
     {
         SSL_CTX_set_cert_verify_callback(context, &Verify, 0);
+        _ = SSL_CTX_set_options(context, NoCompressedCertificates);
         HandshakeLists.EmptyIn(context);
     }
 
@@ -112,6 +122,12 @@ public static unsafe partial class CostlyCertificates
         delegate* unmanaged<nint, nint, int> verify,
         nint argument
     );
+
+    [LibraryImport(Library)]
+    private static partial ulong SSL_CTX_set_options(nint context, ulong options);
+
+    [LibraryImport(Library)]
+    private static partial ulong SSL_get_options(nint connection);
 
     [LibraryImport(Library)]
     private static partial void SSL_set_verify(nint connection, int mode, nint callback);

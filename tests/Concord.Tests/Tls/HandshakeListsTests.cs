@@ -12,7 +12,21 @@ namespace Concord.Tests.Tls;
 public sealed class HandshakeListsTests
 {
     [Fact]
-    public async Task The_authorities_of_the_other_side_are_dropped_after_a_certificate_was_chosen()
+    public Task The_authorities_of_the_other_side_are_dropped_after_a_certificate_was_chosen() =>
+        ConnectAsync(static (_, client) => Assert.Equal(0, HandshakeLists.AuthorityCount(client)));
+
+    [Fact]
+    public Task Neither_side_accepts_compressed_certificates() =>
+        ConnectAsync(
+            static (server, client) =>
+            {
+                Assert.True(CostlyCertificates.RefusesCompression(server));
+                Assert.True(CostlyCertificates.RefusesCompression(client));
+            }
+        );
+
+    /// <param name="check">Gets OpenSSL's connections of the server and the client after their handshake.</param>
+    private static async Task ConnectAsync(Action<nint, nint> check)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems do not use OpenSSL.");
         var cancellation = TestContext.Current.CancellationToken;
@@ -53,6 +67,8 @@ public sealed class HandshakeListsTests
 
         var handle = typeof(SslStream).GetField("_securityContext", BindingFlags.Instance | BindingFlags.NonPublic)!;
         Assert.True(server.IsMutuallyAuthenticated);
-        Assert.Equal(0, HandshakeLists.AuthorityCount(((SafeHandle)handle.GetValue(client)!).DangerousGetHandle()));
+        check(Native(server), Native(client));
+
+        nint Native(SslStream stream) => ((SafeHandle)handle.GetValue(stream)!).DangerousGetHandle();
     }
 }
