@@ -14,7 +14,9 @@ public sealed class EtcdKeys : IMirrorStore
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
     private readonly EtcdAddress _address;
-    private readonly EtcdMembers _members;
+
+    /// <summary>The limit for answers belongs to a channel, so each limit has its own channels.</summary>
+    private readonly Dictionary<ReadLimit, EtcdMembers> _members = [];
     private readonly ByteString _prefix;
     private readonly ByteString _end;
     private readonly ByteString _mark;
@@ -34,7 +36,6 @@ public sealed class EtcdKeys : IMirrorStore
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         var whole = prefix.EndsWith('/') ? prefix : prefix + "/";
         _address = address;
-        _members = new(address, TimeLimit, MirrorStores.ReadBytesMax);
         _prefix = ByteString.CopyFromUtf8(whole);
 
         // The first key after all keys with this prefix: '0' follows '/'.
@@ -42,11 +43,13 @@ public sealed class EtcdKeys : IMirrorStore
         _mark = ByteString.CopyFromUtf8("concord/mirrors/" + whole);
     }
 
+    public ReadLimit Limit { get; set; } = ReadLimit.Full;
+
     public Task<IReadOnlyDictionary<string, string>> ReadValuesAsync(CancellationToken cancellation) =>
         RunAsync<IReadOnlyDictionary<string, string>>(
             async (keys, options) =>
             {
-                var found = await keys.RangeAsync(new() { Key = _prefix, RangeEnd = _end }, options);
+                var found = await ListAsync(keys, options).ConfigureAwait(false);
                 if (found.Kvs.Count > 0)
                 {
                     return Values(found.Kvs);
@@ -66,7 +69,7 @@ public sealed class EtcdKeys : IMirrorStore
             {
                 // Both reads use the same revision. A single transaction would be simpler, but a full etcd 3.4 refuses
                 // every transaction.
-                var settings = await keys.RangeAsync(new() { Key = _prefix, RangeEnd = _end }, options);
+                var settings = await ListAsync(keys, options).ConfigureAwait(false);
                 var mark = (
                     await keys.RangeAsync(new() { Key = _mark, Revision = settings.Header.Revision }, options)
                 ).Kvs;
@@ -133,8 +136,24 @@ public sealed class EtcdKeys : IMirrorStore
 
     public ValueTask DisposeAsync()
     {
-        _members.Dispose();
+        foreach (var members in _members.Values)
+        {
+            members.Dispose();
+        }
+
         return default;
+    }
+
+    private async Task<RangeResponse> ListAsync(KV.KVClient keys, CallOptions options)
+    {
+        var request = new RangeRequest
+        {
+            Key = _prefix,
+            RangeEnd = _end,
+            Limit = Limit.Settings,
+        };
+        var found = await keys.RangeAsync(request, options);
+        return found.More ? throw Limit.Exceeded(_prefix.ToStringUtf8()) : found;
     }
 
     private Dictionary<string, string> Values(IEnumerable<KeyValue> pairs)
@@ -163,9 +182,14 @@ public sealed class EtcdKeys : IMirrorStore
         CancellationToken cancellation
     )
     {
+        if (!_members.TryGetValue(Limit, out var members))
+        {
+            _members.Add(Limit, members = new(_address, TimeLimit, Limit.Bytes));
+        }
+
         try
         {
-            return await _members.RunAsync(step, isRead, cancellation).ConfigureAwait(false);
+            return await members.RunAsync(step, isRead, cancellation).ConfigureAwait(false);
         }
         catch (RpcException error)
         {
@@ -191,8 +215,14 @@ public sealed class EtcdKeys : IMirrorStore
                 "Check that it runs, and that this is its client port (2379); etcds:// is for TLS.",
                 error
             ),
-            var status => new($"{_address} refuses: {status.Detail}", RemedyOf(status), error),
+            var status => new($"{_address} refuses: {status.Detail}", RemedyOf(status), error)
+            {
+                IsTooLarge = IsAnswerTooLarge(status),
+            },
         };
+
+    private static bool IsAnswerTooLarge(Status status) =>
+        status.Detail.Contains("maximum configured message size", StringComparison.Ordinal);
 
     private static string RemedyOf(Status status) =>
         status switch
@@ -202,7 +232,7 @@ public sealed class EtcdKeys : IMirrorStore
             { Detail: var text } when text.Contains("too many operations", StringComparison.Ordinal) =>
                 "A release changes more keys than one transaction allows: "
                     + "raise --max-txn-ops of etcd above the number of settings.",
-            { Detail: var text } when text.Contains("maximum configured message size", StringComparison.Ordinal) =>
+            _ when IsAnswerTooLarge(status) =>
                 "There is far more under this prefix than one configuration. Choose another --key.",
             { Detail: var text }
                 when text.Contains("request is too large", StringComparison.Ordinal)

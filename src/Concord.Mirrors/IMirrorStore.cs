@@ -3,6 +3,9 @@ namespace Concord.Mirrors;
 /// <summary>A place in another store that services read their settings from.</summary>
 public interface IMirrorStore : IAsyncDisposable
 {
+    /// <summary>The limit for the next reads. It is <see cref="ReadLimit.Full"/> at first.</summary>
+    ReadLimit Limit { get; set; }
+
     /// <summary>
     /// Reads the settings as services do, with no more permissions than they need. Empty if nothing is there.
     /// </summary>

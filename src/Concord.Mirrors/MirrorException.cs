@@ -6,4 +6,7 @@ namespace Concord.Mirrors;
 public sealed class MirrorException(string message, string remedy, Exception? inner = null) : Exception(message, inner)
 {
     public string Remedy { get; } = remedy;
+
+    /// <summary>The place holds more than <see cref="IMirrorStore.Limit"/> allows.</summary>
+    public bool IsTooLarge { get; init; }
 }

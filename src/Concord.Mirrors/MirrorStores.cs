@@ -73,12 +73,6 @@ public static class MirrorStores
     /// <summary>Whether one mirror would replace or delete what the other one writes.</summary>
     public static bool Overlap(MirrorRecord one, MirrorRecord other) => Contains(one, other) || Contains(other, one);
 
-    internal static MirrorException TooLarge(string key) =>
-        new(
-            $"'{key}' holds more than {ReadBytesMax} bytes.",
-            "There is far more under this key than one configuration. Choose another --key."
-        );
-
     /// <summary>In etcd and ZooKeeper, a mirror owns everything below its key.</summary>
     private static bool Contains(MirrorRecord outer, MirrorRecord inner) =>
         KindOf(outer.Url) is var kind

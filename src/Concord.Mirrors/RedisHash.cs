@@ -34,10 +34,13 @@ public sealed class RedisHash : IMirrorStore
         );
     }
 
+    public ReadLimit Limit { get; set; } = ReadLimit.Full;
+
     public Task<IReadOnlyDictionary<string, string>> ReadValuesAsync(CancellationToken cancellation) =>
         _connection.ReadAsync<IReadOnlyDictionary<string, string>>(
             async (client, stop) =>
             {
+                Restrict(client);
                 var found = await client.AskAsync(["HGETALL", _key], stop).ConfigureAwait(false);
                 if (!found.IsError || !found.Text.StartsWith("WRONGTYPE", StringComparison.Ordinal))
                 {
@@ -58,6 +61,8 @@ public sealed class RedisHash : IMirrorStore
         _connection.ReadAsync(
             async (client, stop) =>
             {
+                Restrict(client);
+
                 // The eviction policy is checked each time, because operators can change it while Redis runs.
                 await RedisLogin.RequireKeepingAsync(_address, client, stop).ConfigureAwait(false);
 
@@ -126,9 +131,15 @@ public sealed class RedisHash : IMirrorStore
     {
         _isWatching = false;
         var client = await RedisLogin.ConnectAsync(_address, cancellation).ConfigureAwait(false);
-        client.AnswerBytesMax = MirrorStores.ReadBytesMax;
-        client.TooLarge = () => MirrorStores.TooLarge(_key);
+        Restrict(client);
         return client;
+    }
+
+    private void Restrict(RespClient client)
+    {
+        client.AnswerBytesMax = Limit.Bytes;
+        client.ItemsMax = 2 * Limit.Settings;
+        client.TooLarge = () => Limit.Exceeded(_key);
     }
 
     private static Dictionary<string, string> Values(RespValue fields)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Text;
 using Concord.Resp;
 
 namespace Concord.Mirrors;
@@ -16,6 +17,9 @@ internal sealed class RespClient : IAsyncDisposable
 
     /// <summary>The limit for one answer.</summary>
     public int AnswerBytesMax { get; set; } = 64 * 1024 * 1024;
+
+    /// <summary>The longest list. Short values take ten times their size when they are decoded.</summary>
+    public int ItemsMax { get; set; } = int.MaxValue;
 
     /// <summary>Makes the error for a larger answer. Null if it is a fault of the protocol.</summary>
     public Func<Exception>? TooLarge { get; set; }
@@ -90,6 +94,11 @@ internal sealed class RespClient : IAsyncDisposable
 
             var count = await _stream.ReadAsync(_buffer.AsMemory(_length), cancellation).ConfigureAwait(false);
             _length += count > 0 ? count : throw new EndOfStreamException();
+        }
+
+        if (_buffer[0] == '*' && Utf8Parser.TryParse(_buffer.AsSpan(1), out int items, out _) && items > ItemsMax)
+        {
+            throw TooLarge?.Invoke() ?? new RespProtocolException($"the answer has more than {ItemsMax} values");
         }
 
         // The answer needs a copy, because the buffer is used for the next one.

@@ -34,6 +34,8 @@ public sealed class ZooKeeperNodes : IMirrorStore
         _mark = _root + ".concord";
     }
 
+    public ReadLimit Limit { get; set; } = ReadLimit.Full;
+
     public static string PathOf(ZooKeeperAddress address, string key) => $"{address.Path}/{key.Trim('/')}";
 
     public async Task<IReadOnlyDictionary<string, string>> ReadValuesAsync(CancellationToken cancellation) =>
@@ -212,7 +214,8 @@ public sealed class ZooKeeperNodes : IMirrorStore
     )
     {
         var nodes = new SortedDictionary<string, ZooKeeperNode>(StringComparer.Ordinal);
-        var bytes = 0L;
+        var (bytes, characters) = (0L, 0L);
+        var nodesMax = Math.Min(NodesMax, Limit.Settings);
         IEnumerable<string> level = [_root];
         while (await ReadLevelAsync(level, GetAsync).ConfigureAwait(false) is { Count: > 0 } found)
         {
@@ -222,31 +225,37 @@ public sealed class ZooKeeperNodes : IMirrorStore
             }
 
             var parents = found.Where(static one => one.Node.Stat.Children > 0).ToList();
-            if (nodes.Count + parents.Sum(static one => (long)one.Node.Stat.Children) > NodesMax)
+            if (nodes.Count + parents.Sum(static one => (long)one.Node.Stat.Children) > nodesMax)
             {
                 throw new MirrorException(
-                    $"'{_root}' holds more than {NodesMax} nodes.",
+                    $"'{_root}' holds more than {nodesMax} nodes.",
                     "Name a path that holds the settings of one application."
-                );
+                )
+                {
+                    IsTooLarge = true,
+                };
             }
 
-            var children = await Task.WhenAll(
-                    parents.Select(async one =>
-                        (await client.GetChildrenAsync(one.Path, cancellation).ConfigureAwait(false) ?? []).Select(
-                            name => $"{one.Path}/{name}"
-                        )
-                    )
-                )
-                .ConfigureAwait(false);
+            var children = await Task.WhenAll(parents.Select(one => ChildrenAsync(one.Path))).ConfigureAwait(false);
             level = children.SelectMany(static one => one);
         }
 
-        return bytes <= MirrorStores.ReadBytesMax ? nodes : throw MirrorStores.TooLarge(_root);
+        return bytes <= Limit.Bytes ? nodes : throw Limit.Exceeded(_root);
+
+        // Each path repeats the names of its parents. The limit is for those of settings, and again for the others.
+        async Task<IEnumerable<string>> ChildrenAsync(string path)
+        {
+            var names = await client.GetChildrenAsync(path, cancellation).ConfigureAwait(false) ?? [];
+            var length = names.Sum(name => (long)path.Length - _root.Length + 1 + name.Length);
+            return Interlocked.Add(ref characters, length) <= 2L * Limit.Bytes
+                ? names.Select(name => $"{path}/{name}")
+                : throw Limit.Exceeded(_root);
+        }
 
         // A whole level is asked for at once. Answers beyond the limit are dropped as they arrive.
         async Task<ZooKeeperNode?> GetAsync(string path) =>
             await client.GetAsync(path, cancellation).ConfigureAwait(false) is { } node
-            && Interlocked.Add(ref bytes, node.Data?.Length ?? 0) <= MirrorStores.ReadBytesMax
+            && Interlocked.Add(ref bytes, node.Data?.Length ?? 0) <= Limit.Bytes
                 ? node
                 : null;
     }

@@ -75,7 +75,18 @@ internal sealed class MirrorWriter(
             // The mirror is read first. The state that is read after it is at least as new as any that a member has
             // written there. If the store still names a later release, somebody else has changed it, or this cluster
             // was restored from a backup. In both cases, what is published now is right.
-            var found = await mirror.ReadAsync(cancellation).ConfigureAwait(false);
+            MirroredSettings? found;
+            try
+            {
+                mirror.Limit = hasPlace ? ReadLimit.Full : ReadLimit.Small;
+                found = await mirror.ReadAsync(cancellation).ConfigureAwait(false);
+            }
+            catch (MirrorException error) when (error.IsTooLarge && !hasPlace)
+            {
+                _isLarge = true;
+                return null;
+            }
+
             var wanted = await ResolveAsync(cancellation).ConfigureAwait(false);
             _isLarge = MirrorPlaces.IsLarge(found) || MirrorPlaces.IsLarge(wanted);
             if (_isLarge.Value && !hasPlace)

@@ -55,6 +55,49 @@ public sealed class MirrorPlacesTests
         Assert.NotNull(store.Settings);
     }
 
+    [Theory]
+    [InlineData("redis", 4, 100_000)]
+    [InlineData("redis", 4000, 1)]
+    [InlineData("etcd", 4, 100_000)]
+    [InlineData("etcd", 4000, 1)]
+    [InlineData("zookeeper", 4, 100_000)]
+    [InlineData("zookeeper", 4000, 1)]
+    public async Task A_small_mirror_needs_a_place_to_read_a_store_that_holds_much(string kind, int count, int length)
+    {
+        await using var real = await RealStore.StartAsync(kind, kind == "etcd" ? ["--max-txn-ops", "5000"] : []);
+        await using var other = MirrorStores.Open(real.Url, "orders");
+        var much = Enumerable.Range(0, count).ToDictionary(static i => $"k{i}", _ => new string('x', length));
+        await other.ReplaceAsync(new(1, "here/orders/prod", much));
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/prod", "a=1");
+        await using var store = MirrorStores.Open(real.Url, "orders");
+        await _places.Large.EnterAsync("other", default);
+
+        var writing = Writer(centre, store).WriteAsync(true, default);
+        await Wait.UntilAsync(() => writing.IsCompleted || _places.Large.HasWaitingBesides("other"), "it waits");
+
+        // The read without a place had this limit, and the store is beyond it.
+        other.Limit = store.Limit;
+        Assert.True((await Assert.ThrowsAsync<MirrorException>(() => other.ReadAsync(default))).IsTooLarge);
+        _places.Large.Leave();
+        await writing.WaitAsync(Wait.Bound);
+        Assert.Equal("a", Assert.Single(await other.ReadValuesAsync(default)).Key);
+    }
+
+    [Fact]
+    public async Task The_paths_of_nodes_count_for_the_limit_of_a_read()
+    {
+        await using var real = await RealStore.StartAsync("zookeeper");
+        await using var store = MirrorStores.Open(real.Url, "orders");
+        var parent = new string('p', 6000);
+        var values = Enumerable.Range(0, 100).ToDictionary(i => $"{parent}/{i}", static _ => "1");
+        await store.ReplaceAsync(new(1, "here/orders/prod", values));
+
+        store.Limit = ReadLimit.Small;
+
+        Assert.True((await Assert.ThrowsAsync<MirrorException>(() => store.ReadAsync(default))).IsTooLarge);
+    }
+
     private MirrorWriter Writer(ConfigCentre centre, IMirrorStore store) =>
         new(
             centre.Store,
@@ -67,6 +110,8 @@ public sealed class MirrorPlacesTests
     private sealed class MemoryStore : IMirrorStore
     {
         public MirroredSettings? Settings { get; private set; }
+
+        public ReadLimit Limit { get; set; } = ReadLimit.Full;
 
         public bool KeepsRead { get; private set; }
 
