@@ -365,6 +365,8 @@ internal sealed class AgentPresence(
     private readonly Lock _lock = new();
     private readonly Dictionary<Agent, int> _looking = [];
     private readonly SemaphoreSlim _news = new(0, 1);
+
+    /// <summary>The keys that may be on the lease. A write that has failed may have been applied.</summary>
     private readonly HashSet<Agent> _written = [];
     private LeaseId _lease;
 
@@ -412,8 +414,6 @@ internal sealed class AgentPresence(
                     _log.ChecksFailed(e);
                 }
 
-                // It is unknown which keys were written, so the next round writes all of them again.
-                _written.Clear();
                 await Task.Delay(TimeSpan.FromSeconds(1), time, stoppingToken)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -444,6 +444,7 @@ internal sealed class AgentPresence(
             return;
         }
 
+        var renewed = time.GetTimestamp();
         if (_lease.IsNone || await store.KeepAlive(_lease, cancellation) == 0)
         {
             _written.Clear();
@@ -461,8 +462,8 @@ internal sealed class AgentPresence(
             }
 
             var plan = RegistryPlan.Of([], [new PutOperation(key, default) { Lease = _lease }], []);
-            await store.TryWriteAsync(plan with { IsAboutKnown = true }, cancellation);
             _written.Add(agent);
+            await WriteAndRenewAsync(plan with { IsAboutKnown = true });
         }
 
         foreach (var agent in _written.Where(agent => !looking.Contains(agent)).ToList())
@@ -476,10 +477,22 @@ internal sealed class AgentPresence(
                     [new DeleteOperation(KeyRange.Single(key))],
                     []
                 );
-                await store.TryWriteAsync(plan, cancellation);
+                await WriteAndRenewAsync(plan);
             }
 
             _written.Remove(agent);
+        }
+
+        // With many hosts or a slow disk, a round takes longer than the lease lasts. The pause after a round also
+        // comes without a renewal, so a renewal is due after half of the interval.
+        async Task WriteAndRenewAsync(RegistryPlan plan)
+        {
+            await store.TryWriteAsync(plan, cancellation);
+            if (time.GetElapsedTime(renewed) >= RenewalInterval / 2)
+            {
+                renewed = time.GetTimestamp();
+                await store.KeepAlive(_lease, cancellation);
+            }
         }
     }
 
