@@ -14,10 +14,14 @@ internal sealed class InstanceSockets(int most)
     private readonly AsyncLocal<Work?> _request = new();
     private readonly ConcurrentDictionary<Use, bool> _open = new();
     private readonly ConnectFailures _failures = new();
+    private readonly TlsNames _names = new();
     private int _count;
 
     /// <summary>What the calling method sends from now on belongs to this request.</summary>
     public void UseFor(Work request) => _request.Value = request;
+
+    /// <inheritdoc cref="TlsNames.Begin"/>
+    public IDisposable? BeginRequest(string instance, HttpRequestMessage request) => _names.Begin(instance, request);
 
     public void Serve(SocketsHttpHandler handler)
     {
@@ -44,13 +48,17 @@ internal sealed class InstanceSockets(int most)
         var ended = _failures.BeginAttempt(context.DnsEndPoint, context.InitialRequestMessage);
         if (Volatile.Read(ref _count) >= most)
         {
-            foreach (var (unused, _) in _open.Where(static one => one.Key.Last is { HasEnded: true }))
+            foreach (var (unused, _) in _open.Where(one => IsUnused(one.Key)))
             {
                 Close(unused);
             }
         }
 
-        var use = new Use(new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }) { Last = _request.Value };
+        var use = new Use(new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true })
+        {
+            Last = _request.Value,
+            TlsName = TlsNames.Of(context.InitialRequestMessage),
+        };
         _open[use] = true;
         Interlocked.Increment(ref _count);
         try
@@ -74,6 +82,9 @@ internal sealed class InstanceSockets(int most)
         }
     }
 
+    private bool IsUnused(Use use) =>
+        use.Last is { HasEnded: true } || (use.TlsName is { } name && !_names.IsInUse(name));
+
     /// <param name="ended">Null if the socket is closed to make room, which is no failure of the instance.</param>
     private void Close(Use use, Action? ended = null)
     {
@@ -91,6 +102,8 @@ internal sealed class InstanceSockets(int most)
 
         /// <summary>The request that wrote last. Null with HTTP/2, where a loop writes for all requests.</summary>
         public Work? Last { get; set; }
+
+        public string? TlsName { get; init; }
     }
 
     private sealed class UsedStream(InstanceSockets owner, Use use, Action? ended)

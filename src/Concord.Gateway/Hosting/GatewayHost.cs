@@ -189,12 +189,17 @@ internal static class GatewayHost
                     handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1;
                 }
             )
-            .AddTransforms(static transforms =>
+            .AddTransforms(transforms =>
             {
                 transforms.RequestTransforms.Add(ForwardedPath.Of(transforms.Route));
-                transforms.AddRequestTransform(static request =>
+                transforms.AddRequestTransform(request =>
                 {
                     ConnectFailures.Stamp(request.ProxyRequest);
+                    if (instances.BeginRequest(request.DestinationPrefix, request.ProxyRequest) is { } use)
+                    {
+                        request.HttpContext.Response.RegisterForDispose(use);
+                    }
+
                     return default;
                 });
                 transforms.AddResponseTransform(static response =>

@@ -18,6 +18,9 @@ internal sealed class BalancingMiddleware(
     ILogger<BalancingMiddleware> log
 )
 {
+    /// <summary>The longest name of DNS with a port. The HTTP client keeps each name that TLS has used.</summary>
+    private const int HostCharactersMax = 260;
+
     /// <summary>How long a request waits if its route is so new that the instances are not known yet.</summary>
     private static readonly TimeSpan ReadyTimeLimit = TimeSpan.FromSeconds(2);
 
@@ -25,6 +28,15 @@ internal sealed class BalancingMiddleware(
     {
         var started = time.GetTimestamp();
         var entry = routes.Find(context.GetRouteModel().Config);
+        if (entry.Route.PreserveHost && context.Request.Headers.Host.ToString().Length > HostCharactersMax)
+        {
+            await Problem
+                .WriteAsync(context, StatusCodes.Status400BadRequest, "The host name is too long.")
+                .ConfigureAwait(false);
+            telemetry.Ended(entry, context, time.GetElapsedTime(started));
+            return;
+        }
+
         if (entry.Rate?.TryTake(time) == false)
         {
             context.Response.Headers.RetryAfter =

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.AspNetCore.Http.Features;
 using Yarp.ReverseProxy.Configuration;
 using Yarp.ReverseProxy.Transforms;
@@ -37,10 +38,8 @@ internal sealed class ForwardedPath(string stripPrefix, string addPrefix) : Requ
                 _strippedParts > 0 && request.Path.StartsWithSegments(_strip)
                     ? WithoutParts(path, _strippedParts)
                     : path;
-            var address =
-                $"{context.DestinationPrefix.TrimEnd('/')}{_add}"
-                + $"{(kept.Length > 0 || _add.Length > 0 ? kept : "/")}{request.QueryString}";
-            if (Uri.TryCreate(address, AsWritten, out var uri))
+            var target = Printable($"{_add}{(kept.Length > 0 || _add.Length > 0 ? kept : "/")}{request.QueryString}");
+            if (Uri.TryCreate(context.DestinationPrefix.TrimEnd('/') + target, AsWritten, out var uri))
             {
                 context.ProxyRequest.RequestUri = uri;
             }
@@ -71,6 +70,33 @@ internal sealed class ForwardedPath(string stripPrefix, string addPrefix) : Requ
 
         var end = target.IndexOf('?', StringComparison.Ordinal);
         return WithoutSteps(end < 0 ? target : target[..end]);
+    }
+
+    /// <summary>
+    /// Encodes the characters that a request line must not have. The web server accepts some, and the HTTP client does
+    /// not check them. From the first one beyond ASCII on, it would send what an earlier request left in its buffer.
+    /// </summary>
+    private static string Printable(string target)
+    {
+        if (!target.AsSpan().ContainsAnyExceptInRange('!', '~'))
+        {
+            return target;
+        }
+
+        var encoded = new StringBuilder();
+        foreach (var octet in Encoding.UTF8.GetBytes(target))
+        {
+            if ((char)octet is >= '!' and <= '~')
+            {
+                encoded.Append((char)octet);
+            }
+            else
+            {
+                encoded.Append(Uri.HexEscape((char)octet));
+            }
+        }
+
+        return encoded.ToString();
     }
 
     /// <summary>

@@ -69,6 +69,59 @@ public sealed class ForwardingTests(RestServer server) : IClassFixture<RestServe
     }
 
     [Fact]
+    public async Task Characters_that_a_request_line_must_not_have_arrive_encoded()
+    {
+        await using var backend = await TestBackend.StartAsync(context =>
+            context.Response.WriteAsync(context.Features.Get<IHttpRequestFeature>()!.RawTarget)
+        );
+        await using var gateway = await TestGateway.StartAsync(server, "encoded");
+        await gateway.RegisterAsync("encoded", "a", backend.Url);
+        await gateway.RouteAsync("""routes: { all: { service: encoded, match: { path: "/{**rest}" } } }""");
+
+        Assert.Equal("/a%0Db?%09%7F", await GetAsync(gateway, "/a\rb?\t\u007f"));
+
+        // Only HTTP/2 can bring the others. They once made the gateway send parts of an earlier request.
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, gateway.Http2Url.Port, Patience);
+        var stream = client.GetStream();
+        var target = "/a b?é c"u8.ToArray();
+        // HPACK: GET, http, the authority and the path.
+        byte[] headers = [0x82, 0x86, 1, 1, (byte)'h', 4, (byte)target.Length, .. target];
+        byte[] settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+        byte[] head = [0, 0, (byte)headers.Length, 1, 5, 0, 0, 0, 1];
+        await stream.WriteAsync(
+            (byte[])[.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. settings, .. head, .. headers],
+            Patience
+        );
+        byte[] content;
+        do
+        {
+            await stream.ReadExactlyAsync(head, Patience);
+            content = new byte[(head[1] << 8) + head[2]];
+            await stream.ReadExactlyAsync(content, Patience);
+        } while (head[3] is not (0 or 3) && (head[3], head[4] & 1) != (1, 1));
+
+        Assert.Equal("/a%20b?%C3%A9%20c", Encoding.UTF8.GetString(content));
+    }
+
+    [Fact]
+    public async Task A_host_that_is_longer_than_any_name_is_not_passed_on()
+    {
+        await using var backend = await TestBackend.StartAsync("a");
+        await using var gateway = await TestGateway.StartAsync(server, "hosts");
+        await gateway.RegisterAsync("hosts", "a", backend.Url);
+        await gateway.RouteAsync("routes: { all: { service: hosts, match: { path: / }, preserveHost: true } }");
+
+        foreach (var (labels, status) in new[] { (50, HttpStatusCode.OK), (60, HttpStatusCode.BadRequest) })
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, "/");
+            request.Headers.Host = string.Join('.', Enumerable.Repeat("shop", labels));
+            using var answer = await gateway.Http.SendAsync(request, Patience);
+            Assert.Equal(status, answer.StatusCode);
+        }
+    }
+
+    [Fact]
     public async Task Headers_with_letters_beyond_ascii_pass_in_both_directions()
     {
         await using var backend = await TestBackend.StartAsync(context =>

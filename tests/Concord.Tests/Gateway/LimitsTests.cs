@@ -226,6 +226,41 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         Assert.Equal(stays, !streams[0].Socket.SafeHandle.IsClosed);
     }
 
+    [Theory]
+    [InlineData("a.example:8443", true)]
+    [InlineData("b.example", false)]
+    public async Task A_connection_for_a_name_of_TLS_is_replaced_when_no_request_has_that_name(string host, bool stays)
+    {
+        await using var backend = await TestBackend.StartAsync("a");
+        var (sockets, streams) = (new InstanceSockets(1), new List<NetworkStream>());
+        using var http = new HttpClient(
+            new SocketsHttpHandler
+            {
+                ConnectCallback = async (context, cancellation) =>
+                {
+                    streams.Add((NetworkStream)await sockets.ConnectAsync(context, cancellation));
+                    return streams[^1];
+                },
+            }
+        );
+        using var ended = new HttpRequestMessage(HttpMethod.Get, new Uri(server.Url, "/livez"))
+        {
+            Headers = { Host = "a.example" },
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        using (sockets.BeginRequest("https://instance", ended))
+        {
+            (await http.SendAsync(ended, Patience)).Dispose();
+        }
+
+        using var open = new HttpRequestMessage { Headers = { Host = host } };
+        using var use = sockets.BeginRequest("https://instance", open);
+        await http.GetStringAsync(backend.Url, Patience);
+
+        Assert.Equal(stays, !streams[0].Socket.SafeHandle.IsClosed);
+    }
+
     private static async Task RouteAllAsync(TestGateway gateway, TestBackend backend)
     {
         var service = gateway.Environment;
