@@ -4,12 +4,15 @@ namespace Concord.Storage;
 internal sealed class LogSegment(IDiskFile file, SegmentHeader header, uint salt, int end) : IDisposable
 {
     /// <summary>
-    /// How many bytes of zeros are written ahead at a time. They last for several flushes under load, and hardly
+    /// How many bytes of zeros are written ahead at a time. They last for many flushes of a single client, and hardly
     /// lengthen the one flush that writes them.
     /// </summary>
     private const int AheadBytes = 64 << 10;
 
-    private static readonly byte[] Zeros = new byte[AheadBytes];
+    /// <summary>The same for the batches of many clients, which would use up the short step in a few flushes.</summary>
+    private const int FarAheadBytes = 1 << 20;
+
+    private static readonly byte[] Zeros = new byte[FarAheadBytes];
 
     private int _dirtyEnd = end;
     private int _writtenEnd = end;
@@ -94,8 +97,10 @@ internal sealed class LogSegment(IDiskFile file, SegmentHeader header, uint salt
             return;
         }
 
-        const int Step = AheadBytes / Sector.Size;
-        int ahead = Math.Min(header.CapacitySectors, (batchEnd / Step + 1) * Step);
+        // Larger batches would use up the long step quickly too, so its zeros would only be more to write.
+        bool isMedium = Sector.Offset(batchEnd - End) is > AheadBytes / 16 and <= FarAheadBytes / 8;
+        int step = (isMedium ? FarAheadBytes : AheadBytes) / Sector.Size;
+        int ahead = Math.Min(header.CapacitySectors, (batchEnd / step + 1) * step);
         file.Write(Zeros.AsSpan(0, (ahead - batchEnd) * Sector.Size), Sector.Offset(batchEnd));
         _writtenEnd = ahead;
     }

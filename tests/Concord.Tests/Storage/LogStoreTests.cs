@@ -74,16 +74,17 @@ public sealed class LogStoreTests
     }
 
     /// <summary>Zeros are written ahead of the batches, but never over data or after the end of the segment.</summary>
-    [Fact]
-    public void Zeros_ahead_stay_within_the_segment_and_end_no_batch()
+    [Theory]
+    [InlineData(256 << 10, 7)]
+    [InlineData(1500 << 10, 500)]
+    public void Zeros_ahead_stay_within_the_segment_and_end_no_batch(int segmentBytes, int growthBytes)
     {
-        const int Bytes = 256 << 10;
-        var options = new StorageOptions { SegmentBytes = Bytes };
+        var options = new StorageOptions { SegmentBytes = segmentBytes };
         using (ReplicaStorage storage = ReplicaStorage.Open(_disk, Sample.Identity, options, out _))
         {
             for (int i = 1; i <= 300; i++)
             {
-                storage.Log.Append(null, [Sample.Entry(i, bytes: i * 7)]);
+                storage.Log.Append(null, [Sample.Entry(i, bytes: i * growthBytes)]);
                 storage.Log.Flush();
             }
         }
@@ -91,7 +92,7 @@ public sealed class LogStoreTests
         foreach (string path in Sample.Segments(_disk))
         {
             using IDiskFile file = _disk.Open(path, writable: false);
-            Assert.Equal(Bytes, file.Length);
+            Assert.Equal(segmentBytes, file.Length);
         }
 
         StoredState recovered = Sample.Recover(_disk);
