@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Concord.Server.Hosting;
 
 /// <summary>
-/// Loads the types of logging and gRPC on a second processor. Most of a start is the loading of types, and that
-/// processor has no other work until the options are read.
+/// Loads the types of logging, gRPC and metrics on a second processor. Most of a start is the loading of types, and
+/// that processor has no other work until the options are read.
 /// </summary>
 internal static class Preloading
 {
@@ -19,7 +19,7 @@ internal static class Preloading
     private static void Load()
     {
         LoggerFactory.Create(static _ => { }).Dispose();
-        Type[] services =
+        Type[] types =
         [
             typeof(Protocol.V1.Cluster),
             typeof(Protocol.V1.Configs),
@@ -34,10 +34,12 @@ internal static class Preloading
             typeof(Protocol.Etcd.Auth),
             typeof(Protocol.Etcd.Election),
             typeof(Protocol.Etcd.Lock),
+            // It compiles regular expressions. The first flush of the log would wait for that.
+            typeof(Prometheus.Collector),
         ];
-        foreach (var service in services)
+        foreach (var type in types)
         {
-            RuntimeHelpers.RunClassConstructor(service.TypeHandle);
+            RuntimeHelpers.RunClassConstructor(type.TypeHandle);
         }
     }
 }

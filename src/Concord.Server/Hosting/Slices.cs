@@ -39,6 +39,7 @@ internal static class Slices
             grpc.MaxSendMessageSize = null;
         });
         services.AddGrpcReflection();
+        services.AddSingleton<MappedMethods>();
         services.AddSingleton(new CallMemory(MemoryShare.CallBytes(ProcessLimits.MemoryBytes)));
         services.AddSingleton<CallGate>();
         services.AddSingleton(GuardHeap);

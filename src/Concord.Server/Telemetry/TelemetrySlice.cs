@@ -68,9 +68,12 @@ internal static class TelemetrySlice
         app.Map("/metrics", HealthEndpoints.Get(context => AnswerMetricsAsync(context, telemetry.Text)))
             .WithMetadata(OperatorPort.Served);
 
-        var endpoints = ((IEndpointRouteBuilder)app).DataSources.SelectMany(static source => source.Endpoints);
         var isExtensive = options.Metrics == ServerOptions.ExtensiveMetrics;
-        var calls = new GrpcCallCounts(telemetry.Meter, endpoints, withTimes: isExtensive);
+        var calls = new GrpcCallCounts(
+            telemetry.Meter,
+            services.GetRequiredService<MappedMethods>(),
+            withTimes: isExtensive
+        );
         app.Use(calls.Count);
         if (!isExtensive && !OtlpExport.IsWanted(options))
         {

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
@@ -44,7 +43,7 @@ internal sealed class GrpcCallCounts
     private const string StatusTrailer = "grpc-status";
 
     private readonly (string Service, string Method, string Type)[] _methods;
-    private readonly FrozenDictionary<IMethod, int> _indexes;
+    private readonly Dictionary<IMethod, int> _indexes = [];
     private readonly StripedCounters _started;
     private readonly StripedCounters _handled;
     private readonly Histogram<double>? _handling;
@@ -52,26 +51,15 @@ internal sealed class GrpcCallCounts
 
     /// <param name="withTimes">Measure the duration of each call too (<c>--metrics extensive</c>). This allocates a few
     /// labels for each call.</param>
-    public GrpcCallCounts(Meter meter, IEnumerable<Endpoint> endpoints, bool withTimes)
+    public GrpcCallCounts(Meter meter, MappedMethods methods, bool withTimes)
     {
-        var methods = endpoints
-            .Select(static endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method)
-            .OfType<IMethod>()
-            .Distinct()
-            .ToArray();
+        _methods = new (string, string, string)[methods.Count];
+        foreach (var method in methods)
+        {
+            _methods[_indexes.Count] = (method.ServiceName, method.Name, TypeOf(method.Type));
+            _indexes.Add(method, _indexes.Count);
+        }
 
-        // If several endpoints have the same method, they share one count.
-        _methods =
-        [
-            .. methods
-                .Select(static method => (method.ServiceName, method.Name, TypeOf(method.Type)))
-                .Distinct()
-                .Order(),
-        ];
-        _indexes = methods.ToFrozenDictionary(
-            static method => method,
-            method => Array.IndexOf(_methods, (method.ServiceName, method.Name, TypeOf(method.Type)))
-        );
         _started = new(_methods.Length);
         _handled = new(_methods.Length * Codes.Length);
         _ended = Ended;
