@@ -32,7 +32,7 @@ internal sealed class EtcdStore : EngineStore
         : base(report)
     {
         _address = address;
-        _members = new(address, TimeLimit, answerBytesMax: null);
+        _members = new(address, TimeLimit, mirrorLimit: null);
         _history = new(historyBytes, CompactAsync);
         _prefix = $"concord/engine/{cluster}/";
         _record = Key("record");

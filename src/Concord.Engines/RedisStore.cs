@@ -14,6 +14,9 @@ namespace Concord.Engines;
 /// </summary>
 internal sealed class RedisStore : EngineStore
 {
+    /// <summary>A server that catches up reads many blocks at once.</summary>
+    private const int AnswerBytesMax = 64 << 20;
+
     /// <summary>
     /// Arguments: the expected version, the next one, the record, and if there is a block, its number and data, and the
     /// first number that is still needed. If there was no record, there may still be an old log, because somebody has
@@ -244,6 +247,7 @@ internal sealed class RedisStore : EngineStore
         var client = await RedisLogin.ConnectAsync(_address, cancellation).ConfigureAwait(false);
         try
         {
+            client.AnswerBytesMax = AnswerBytesMax;
             await RedisLogin.RequireKeepingAsync(_address, client, cancellation).ConfigureAwait(false);
             return client;
         }

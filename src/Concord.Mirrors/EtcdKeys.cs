@@ -184,7 +184,7 @@ public sealed class EtcdKeys : IMirrorStore
     {
         if (!_members.TryGetValue(Limit, out var members))
         {
-            _members.Add(Limit, members = new(_address, TimeLimit, Limit.Bytes));
+            _members.Add(Limit, members = new(_address, TimeLimit, Limit));
         }
 
         try

@@ -1,5 +1,6 @@
 using Concord.Protocol.Etcd;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 
 namespace Concord.Mirrors;
@@ -9,8 +10,8 @@ namespace Concord.Mirrors;
 /// if the address has a user.
 /// </summary>
 /// <param name="timeLimit">The timeout for one call.</param>
-/// <param name="answerBytesMax">The largest answer; null for no limit.</param>
-internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? answerBytesMax) : IDisposable
+/// <param name="mirrorLimit">The limit for the answers to a mirror. Null for an engine.</param>
+internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadLimit? mirrorLimit) : IDisposable
 {
     /// <summary>
     /// A member is pinged after it was silent for this many timeouts, and has one to answer. Otherwise a dead
@@ -26,11 +27,12 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
                 url,
                 new()
                 {
-                    MaxReceiveMessageSize = answerBytesMax,
+                    MaxReceiveMessageSize = mirrorLimit?.Bytes,
                     // Like the client, it ignores the host's web proxy, which cannot pass HTTP/2 without TLS.
                     HttpHandler = new SocketsHttpHandler
                     {
                         UseProxy = false,
+                        SslOptions = StoreSocket.TlsOptions(),
                         EnableMultipleHttp2Connections = true,
                         ConnectTimeout = 2 * timeLimit,
                         // With this callback, gRPC does not pause between attempts. The callers do that.
@@ -66,6 +68,8 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
         while (true)
         {
             var member = _member;
+            var calls = _channels[member].CreateCallInvoker();
+            calls = mirrorLimit is null ? calls : calls.Intercept(new EtcdAnswers(mirrorLimit.Settings));
             var headers = _headers;
             var isSignedInBefore = headers is not null;
             try
@@ -73,7 +77,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
                 var deadline = DateTime.UtcNow + (isRead ? limit / _channels.Length : limit);
                 if (address.User.Length > 0 && headers is null)
                 {
-                    var token = await new Auth.AuthClient(_channels[member]).AuthenticateAsync(
+                    var token = await new Auth.AuthClient(calls).AuthenticateAsync(
                         new() { Name = address.User, Password = address.Password },
                         deadline: deadline,
                         cancellationToken: cancellation
@@ -81,7 +85,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, int? 
                     _headers = headers = new() { { EtcdHeaders.Token, token.Token } };
                 }
 
-                return await call(new(_channels[member]), new(headers, deadline, cancellation)).ConfigureAwait(false);
+                return await call(new(calls), new(headers, deadline, cancellation)).ConfigureAwait(false);
             }
             catch (RpcException error)
             {

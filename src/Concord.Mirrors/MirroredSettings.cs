@@ -12,6 +12,9 @@ namespace Concord.Mirrors;
 /// <param name="Values">Names and texts, in the form that services of that store expect.</param>
 public sealed record MirroredSettings(long Revision, string Source, IReadOnlyDictionary<string, string> Values)
 {
+    /// <summary>A marker has only a few names. Other programs can write any amount in its place.</summary>
+    private const int MarkCharactersMax = 4096;
+
     /// <summary>A marker that is stored with the settings and names their release.</summary>
     internal string Mark => string.Create(CultureInfo.InvariantCulture, $"{Revision} {Source}");
 
@@ -19,7 +22,8 @@ public sealed record MirroredSettings(long Revision, string Source, IReadOnlyDic
     /// The marker from the store. Any other text means that Concord did not write the settings.
     /// </param>
     internal static MirroredSettings Of(string mark, IReadOnlyDictionary<string, string> values) =>
-        mark.Split(' ') is [var number, var source]
+        mark.Length <= MarkCharactersMax
+        && mark.Split(' ') is [var number, var source]
         && long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var revision)
             ? new(revision, source, values)
             : new(0, "", values);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Concord.Resp;
 
 namespace Concord.Mirrors;
@@ -111,8 +112,13 @@ internal static class RedisLogin
         );
     }
 
-    private static string PolicyOf(RespValue info) =>
-        info.Text.Split("\nmaxmemory_policy:") is [_, var rest] ? rest.Split('\r')[0] : "";
+    private static string PolicyOf(RespValue info)
+    {
+        var text = info.Bytes.Span;
+        var name = "\nmaxmemory_policy:"u8;
+        var rest = text.IndexOf(name) is >= 0 and var start ? text[(start + name.Length)..] : default;
+        return Encoding.UTF8.GetString(rest.IndexOf((byte)'\r') is >= 0 and var end ? rest[..end] : rest);
+    }
 
     private static void Require(RedisAddress address, RespValue answer)
     {

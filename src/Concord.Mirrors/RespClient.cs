@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Text;
 using Concord.Resp;
 
 namespace Concord.Mirrors;
@@ -9,17 +8,20 @@ internal sealed class RespClient : IAsyncDisposable
 {
     private const int BufferBytesMin = 16 << 10;
 
+    /// <summary>An error is copied several times for its explanation. Those of Redis are far shorter.</summary>
+    private const int ErrorBytesMax = 16 << 10;
+
     private readonly Stream _stream;
     private byte[] _buffer = new byte[BufferBytesMin];
     private int _length;
 
     public RespClient(Stream stream) => _stream = stream;
 
-    /// <summary>The limit for one answer.</summary>
-    public int AnswerBytesMax { get; set; } = 64 * 1024 * 1024;
+    /// <summary>The limit for one answer. At first it is only enough for signing in.</summary>
+    public int AnswerBytesMax { get; set; } = BufferBytesMin;
 
-    /// <summary>The longest list. Short values take ten times their size when they are decoded.</summary>
-    public int ItemsMax { get; set; } = int.MaxValue;
+    /// <summary>The most values in one answer. Short ones take twenty times their size when they are decoded.</summary>
+    public int ItemsMax { get; set; } = 1024;
 
     /// <summary>Makes the error for a larger answer. Null if it is a fault of the protocol.</summary>
     public Func<Exception>? TooLarge { get; set; }
@@ -79,7 +81,8 @@ internal sealed class RespClient : IAsyncDisposable
     private async Task<RespValue> ReadAsync(CancellationToken cancellation)
     {
         int taken;
-        while ((taken = ReplyReader.Measure(_buffer.AsSpan(0, _length))) == 0)
+        long items;
+        while ((taken = ReplyReader.Measure(_buffer.AsSpan(0, _length), out items)) == 0)
         {
             if (_length == _buffer.Length)
             {
@@ -96,7 +99,7 @@ internal sealed class RespClient : IAsyncDisposable
             _length += count > 0 ? count : throw new EndOfStreamException();
         }
 
-        if (_buffer[0] == '*' && Utf8Parser.TryParse(_buffer.AsSpan(1), out int items, out _) && items > ItemsMax)
+        if (items > ItemsMax)
         {
             throw TooLarge?.Invoke() ?? new RespProtocolException($"the answer has more than {ItemsMax} values");
         }
@@ -111,6 +114,8 @@ internal sealed class RespClient : IAsyncDisposable
             Array.Resize(ref _buffer, BufferBytesMin);
         }
 
-        return answer;
+        return answer is { IsError: true, Bytes.Length: > ErrorBytesMax }
+            ? throw new RespProtocolException($"an error has more than {ErrorBytesMax} bytes")
+            : answer;
     }
 }

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Concord.Protocol;
 
 namespace Concord.Mirrors;
@@ -11,6 +12,23 @@ namespace Concord.Mirrors;
 public static class StoreSocket
 {
     private const int KeepAliveSeconds = 30;
+
+    /// <summary>
+    /// Whoever answers at the address chooses the certificates. Before it trusts them, .NET would load up to 100 MB
+    /// from any address that they name for their issuer. A second handshake could bring new ones at any time.
+    /// </summary>
+    /// <param name="host">Null for an HTTP handler, which sets it itself.</param>
+    public static SslClientAuthenticationOptions TlsOptions(string? host = null) =>
+        new()
+        {
+            TargetHost = host,
+            AllowRenegotiation = false,
+            CertificateChainPolicy = new()
+            {
+                RevocationMode = X509RevocationMode.NoCheck,
+                DisableCertificateDownloads = true,
+            },
+        };
 
     /// <summary>
     /// Connects for gRPC, which keeps using a connection after a call has timed out. So the system must end it when the
@@ -76,9 +94,7 @@ public static class StoreSocket
             }
 
             var secure = new SslStream(stream);
-            await secure
-                .AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = host }, cancellation)
-                .ConfigureAwait(false);
+            await secure.AuthenticateAsClientAsync(TlsOptions(host), cancellation).ConfigureAwait(false);
             return secure;
         }
         catch (CryptographicException error)

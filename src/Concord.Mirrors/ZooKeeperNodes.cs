@@ -13,6 +13,9 @@ public sealed class ZooKeeperNodes : IMirrorStore
     /// <summary>A view has at most 20,000 settings. The rest of this limit is for their parent nodes.</summary>
     private const int NodesMax = 40_000;
 
+    /// <summary>Besides the data of the nodes, the answers have their names and metadata.</summary>
+    private const int AnswerFactor = 4;
+
     private readonly ZooKeeperAddress _address;
     private readonly StoreConnection<ZooKeeperClient> _connection;
     private readonly string _root;
@@ -30,7 +33,9 @@ public sealed class ZooKeeperNodes : IMirrorStore
         _address = address;
         _root = PathOf(address, key);
         var login = new ZooKeeperLogin(address, _root, StoreConnection<ZooKeeperClient>.TimeLimit);
-        _connection = new("zookeeper", address.ToString(), login.ConnectAsync, login.Explain);
+        _connection = new("zookeeper", address.ToString(), login.ConnectAsync, error =>
+            error is ZooKeeperLimitException ? Limit.Exceeded(_root) : login.Explain(error)
+        );
         _mark = _root + ".concord";
     }
 
@@ -45,6 +50,8 @@ public sealed class ZooKeeperNodes : IMirrorStore
         _connection.ReadAsync(
             async (client, stop) =>
             {
+                Restrict(client);
+
                 // Each server answers with what it has, which may be older than what this mirror has written through
                 // another one.
                 await client.SyncAsync(_root, stop).ConfigureAwait(false);
@@ -54,6 +61,7 @@ public sealed class ZooKeeperNodes : IMirrorStore
                 NodeStat? after;
                 do
                 {
+                    Restrict(client);
                     _foundMark = await client.GetAsync(_mark, stop).ConfigureAwait(false);
                     _found = await ReadNodesAsync(client, stop).ConfigureAwait(false);
                     after = await client.ExistsAsync(_mark, stop).ConfigureAwait(false);
@@ -76,6 +84,7 @@ public sealed class ZooKeeperNodes : IMirrorStore
         return _connection.RunAsync(
             async (client, stop) =>
             {
+                Restrict(client);
                 var mark = Encoding.UTF8.GetBytes(settings.Mark);
                 List<NodeChange> changes =
                 [
@@ -121,6 +130,7 @@ public sealed class ZooKeeperNodes : IMirrorStore
                     changes.Add(new SetNode(_mark, mark, _foundMark.Stat.Version));
                 }
 
+                RequireShortRules(changes);
                 return await client.CommitAsync(changes, stop).ConfigureAwait(false) switch
                 {
                     null => true,
@@ -144,6 +154,29 @@ public sealed class ZooKeeperNodes : IMirrorStore
     }
 
     public ValueTask DisposeAsync() => _connection.DisposeAsync();
+
+    private void Restrict(ZooKeeperClient client) => client.LimitAnswers((long)AnswerFactor * Limit.Bytes);
+
+    /// <summary>The request repeats the ACL for each new node, and other programs can make an ACL long.</summary>
+    private void RequireShortRules(List<NodeChange> changes)
+    {
+        var bytes = 0L;
+        foreach (var rule in changes.OfType<CreateNode>().SelectMany(static node => node.Rules))
+        {
+            bytes += (3 * sizeof(int)) + Encoding.UTF8.GetByteCount(rule.Scheme) + Encoding.UTF8.GetByteCount(rule.Id);
+            if (bytes > Limit.Bytes)
+            {
+                throw new MirrorException(
+                    $"The ACLs of the new nodes below '{_root}' would have more than {Limit.Bytes} bytes together; "
+                        + "the mirror is not changed.",
+                    "Give their parents a shorter ACL ('setAcl' in zkCli.sh)."
+                )
+                {
+                    IsTooLarge = true,
+                };
+            }
+        }
+    }
 
     /// <summary>The nodes for the settings, and their parent nodes, which have no data.</summary>
     private SortedDictionary<string, byte[]?> Nodes(IReadOnlyDictionary<string, string> settings)
@@ -214,7 +247,7 @@ public sealed class ZooKeeperNodes : IMirrorStore
     )
     {
         var nodes = new SortedDictionary<string, ZooKeeperNode>(StringComparer.Ordinal);
-        var (bytes, characters) = (0L, 0L);
+        var (bytes, characters, listed) = (0L, 0L, 0L);
         var nodesMax = Math.Min(NodesMax, Limit.Settings);
         IEnumerable<string> level = [_root];
         while (await ReadLevelAsync(level, GetAsync).ConfigureAwait(false) is { Count: > 0 } found)
@@ -236,7 +269,8 @@ public sealed class ZooKeeperNodes : IMirrorStore
                 };
             }
 
-            var children = await Task.WhenAll(parents.Select(one => ChildrenAsync(one.Path))).ConfigureAwait(false);
+            var children = await AskAllAsync(parents.Select(static one => one.Path), ChildrenAsync)
+                .ConfigureAwait(false);
             level = children.SelectMany(static one => one);
         }
 
@@ -247,12 +281,14 @@ public sealed class ZooKeeperNodes : IMirrorStore
         {
             var names = await client.GetChildrenAsync(path, cancellation).ConfigureAwait(false) ?? [];
             var length = names.Sum(name => (long)path.Length - _root.Length + 1 + name.Length);
-            return Interlocked.Add(ref characters, length) <= 2L * Limit.Bytes
+            return
+                Interlocked.Add(ref characters, length) <= 2L * Limit.Bytes
+                && Interlocked.Add(ref listed, names.Count) <= nodesMax
                 ? names.Select(name => $"{path}/{name}")
                 : throw Limit.Exceeded(_root);
         }
 
-        // A whole level is asked for at once. Answers beyond the limit are dropped as they arrive.
+        // Answers beyond the limit are dropped as they arrive.
         async Task<ZooKeeperNode?> GetAsync(string path) =>
             await client.GetAsync(path, cancellation).ConfigureAwait(false) is { } node
             && Interlocked.Add(ref bytes, node.Data?.Length ?? 0) <= Limit.Bytes
@@ -265,11 +301,24 @@ public sealed class ZooKeeperNodes : IMirrorStore
         Func<string, Task<ZooKeeperNode?>> get
     )
     {
-        var nodes = await Task.WhenAll(
-                paths.Select(async path => (Path: path, Node: await get(path).ConfigureAwait(false)))
-            )
+        var nodes = await AskAllAsync(paths, async path => (Path: path, Node: await get(path).ConfigureAwait(false)))
             .ConfigureAwait(false);
         return [.. nodes.Where(static one => one.Node is not null).Select(static one => (one.Path, one.Node!))];
+    }
+
+    /// <summary>
+    /// Asks for many nodes at once, and stops at the first failure. After a lost connection, all calls would throw the
+    /// same exception, and each would keep a longer copy of its stack trace.
+    /// </summary>
+    internal static async Task<List<T>> AskAllAsync<T>(IEnumerable<string> paths, Func<string, Task<T>> ask)
+    {
+        var answers = new List<T>();
+        foreach (var some in paths.Chunk(ZooKeeperClient.CallsMax))
+        {
+            answers.AddRange(await Task.WhenAll(some.Select(ask)).ConfigureAwait(false));
+        }
+
+        return answers;
     }
 
     /// <summary>

@@ -13,9 +13,14 @@ public static class ReplyReader
 
     /// <summary>The length of the next answer in bytes. 0 if it is not complete.</summary>
     /// <exception cref="RespProtocolException">The bytes are not an answer.</exception>
-    public static int Measure(ReadOnlySpan<byte> bytes)
+    public static int Measure(ReadOnlySpan<byte> bytes) => Measure(bytes, out _);
+
+    /// <inheritdoc cref="Measure(ReadOnlySpan{byte})"/>
+    /// <param name="items">The values in all its lists, including nested ones.</param>
+    public static int Measure(ReadOnlySpan<byte> bytes, out long items)
     {
         var (position, due) = (0, 1L);
+        items = 0;
         while (due > 0)
         {
             if (!TryReadHead(bytes, ref position, out var head))
@@ -24,7 +29,8 @@ public static class ReplyReader
             }
 
             due += head.Items - 1;
-            if (due > ItemsMax)
+            items += head.Items;
+            if (items > ItemsMax)
             {
                 throw new RespProtocolException($"the answer has more than {ItemsMax} values");
             }
@@ -39,7 +45,7 @@ public static class ReplyReader
         return position;
     }
 
-    /// <param name="bytes">Complete, as <see cref="Measure"/> has found out.</param>
+    /// <param name="bytes">Complete, as <see cref="Measure(ReadOnlySpan{byte})"/> has found out.</param>
     /// <exception cref="RespProtocolException">The bytes are not a valid answer.</exception>
     public static RespValue Read(ReadOnlyMemory<byte> bytes)
     {
@@ -114,7 +120,7 @@ public static class ReplyReader
     }
 
     private static int Number(ReadOnlySpan<byte> text) =>
-        Utf8Parser.TryParse(text, out int number, out var used) && used == text.Length && number <= 1 << 30
+        Utf8Parser.TryParse(text, out int number, out var used) && used == text.Length && number < 1 << 30
             ? number
             : throw new RespProtocolException("a length is not a number");
 }

@@ -13,7 +13,10 @@ namespace Concord.ZooKeeper;
 public sealed class ZooKeeperClient : IAsyncDisposable
 {
     /// <summary>A server throttles clients that have more than a few hundred requests in flight.</summary>
-    private const int CallsMax = 128;
+    public const int CallsMax = 128;
+
+    /// <summary>The memory of a decoded text without its characters.</summary>
+    private const int TextBytes = 32;
 
     private readonly ZooKeeperSession _session;
     private readonly SemaphoreSlim _places = new(CallsMax);
@@ -43,6 +46,12 @@ public sealed class ZooKeeperClient : IAsyncDisposable
                 .ConfigureAwait(false)
         );
 
+    /// <summary>
+    /// Limits all further answers together, including the objects of their lists. Beyond that, calls fail with a
+    /// <see cref="ZooKeeperLimitException"/>.
+    /// </summary>
+    public void LimitAnswers(long bytes) => _session.LimitAnswers(bytes);
+
     /// <summary>Completes when this server has all earlier writes. Later reads then see them.</summary>
     public async Task SyncAsync(string path, CancellationToken cancellation)
     {
@@ -69,9 +78,9 @@ public sealed class ZooKeeperClient : IAsyncDisposable
         ReadAsync<IReadOnlyList<string>?>(
             RequestType.GetChildren2,
             path,
-            static reader =>
+            reader =>
             {
-                var names = new string[reader.Count(sizeof(int))];
+                var names = NewList<string>(reader.Count(sizeof(int)), TextBytes);
                 for (var i = 0; i < names.Length; i++)
                 {
                     names[i] = reader.Text();
@@ -87,9 +96,9 @@ public sealed class ZooKeeperClient : IAsyncDisposable
         ReadAsync<IReadOnlyList<AccessRule>?>(
             RequestType.GetAcl,
             path,
-            static reader =>
+            reader =>
             {
-                var rules = new AccessRule[reader.Count(3 * sizeof(int))];
+                var rules = NewList<AccessRule>(reader.Count(3 * sizeof(int)), 3 * TextBytes);
                 for (var i = 0; i < rules.Length; i++)
                 {
                     rules[i] = new(reader.Int(), reader.Text(), reader.Text());
@@ -133,6 +142,12 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     {
         await _session.DisposeAsync().ConfigureAwait(false);
         _places.Dispose();
+    }
+
+    private T[] NewList<T>(int count, long bytesEach)
+    {
+        _session.Count(count * bytesEach);
+        return new T[count];
     }
 
     private static void WritePart(JuteWriter writer, RequestType type)

@@ -12,6 +12,9 @@ public sealed class ZooKeeperException(ZooKeeperError error, string path)
 /// <summary>The received data is not a valid ZooKeeper answer.</summary>
 public sealed class ZooKeeperProtocolException(string message) : Exception(message);
 
+/// <summary>The answers are beyond <see cref="ZooKeeperClient.LimitAnswers"/>.</summary>
+public sealed class ZooKeeperLimitException() : Exception("The answers are too large.");
+
 /// <summary>The server has closed the connection after a request that exceeds its usual size limit.</summary>
 public sealed class ZooKeeperSizeException(int size, Exception inner)
     : Exception($"A request of {size} bytes was not accepted.", inner)

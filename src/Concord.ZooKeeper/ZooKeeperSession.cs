@@ -13,6 +13,9 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
     /// </summary>
     private const int AnswerBytesMax = 16 * 1024 * 1024;
 
+    /// <summary>The limit while no caller waits. It is enough for signing in and for pings.</summary>
+    private const int ShortAnswerBytesMax = 1024;
+
     /// <summary>Number, transaction and error.</summary>
     private const int HeaderBytes = 16;
 
@@ -31,6 +34,7 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
     private readonly Queue<(int Id, TaskCompletionSource<ZooKeeperAnswer> Waiting)> _asked = new();
     private Task _work = Task.CompletedTask;
     private int _lastId;
+    private long _bytesLeft = long.MaxValue;
     private Exception? _end;
 
     /// <param name="timeout">The session timeout that the server has granted.</param>
@@ -49,12 +53,12 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
             await stream.WriteAsync(Connect(timeout), cancellation).ConfigureAwait(false);
             var session = new ZooKeeperSession(
                 stream,
-                Granted(await ReadFrameAsync(stream, cancellation).ConfigureAwait(false))
+                Granted(await ReadFrameAsync(stream, null, cancellation).ConfigureAwait(false))
             );
             if (digest is not null)
             {
                 await stream.WriteAsync(Auth(digest), cancellation).ConfigureAwait(false);
-                var (_, answer) = Header(await ReadFrameAsync(stream, cancellation).ConfigureAwait(false));
+                var (_, answer) = Header(await ReadFrameAsync(stream, null, cancellation).ConfigureAwait(false));
                 if (answer.Error != ZooKeeperError.None)
                 {
                     throw new ZooKeeperException(answer.Error, "/");
@@ -111,6 +115,19 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
         }
     }
 
+    /// <inheritdoc cref="ZooKeeperClient.LimitAnswers"/>
+    public void LimitAnswers(long bytes) => Volatile.Write(ref _bytesLeft, bytes);
+
+    /// <summary>Counts memory that an answer is about to take.</summary>
+    /// <exception cref="ZooKeeperLimitException">There is no room for it.</exception>
+    public void Count(long bytes)
+    {
+        if (Interlocked.Add(ref _bytesLeft, -bytes) < 0)
+        {
+            throw new ZooKeeperLimitException();
+        }
+    }
+
     /// <summary>Closes the session, so that the server does not wait for its time-out.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -142,7 +159,7 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
         {
             while (true)
             {
-                var (id, answer) = Header(await ReadFrameAsync(_stream, _ending.Token).ConfigureAwait(false));
+                var (id, answer) = Header(await ReadFrameAsync(_stream, this, _ending.Token).ConfigureAwait(false));
                 if (id is NoticeId or PingId)
                 {
                     continue;
@@ -270,16 +287,32 @@ internal sealed class ZooKeeperSession : IAsyncDisposable
         return (id, new((ZooKeeperError)reader.Int(), frame.AsMemory(HeaderBytes)));
     }
 
-    private static async Task<byte[]> ReadFrameAsync(Stream stream, CancellationToken cancellation)
+    private bool IsAsking()
+    {
+        lock (_asked)
+        {
+            return _asked.Count > 0;
+        }
+    }
+
+    /// <param name="session">Null while it is being opened.</param>
+    private static async Task<byte[]> ReadFrameAsync(
+        Stream stream,
+        ZooKeeperSession? session,
+        CancellationToken cancellation
+    )
     {
         var length = new byte[sizeof(int)];
         await stream.ReadExactlyAsync(length, cancellation).ConfigureAwait(false);
         var count = BinaryPrimitives.ReadInt32BigEndian(length);
-        if (count is < 0 or > AnswerBytesMax)
+        var asking = session?.IsAsking() == true ? session : null;
+        var most = asking is null ? ShortAnswerBytesMax : AnswerBytesMax;
+        if (count < 0 || count > most)
         {
-            throw new ZooKeeperProtocolException($"an answer of {(uint)count} bytes; the limit is {AnswerBytesMax}");
+            throw new ZooKeeperProtocolException($"an answer of {(uint)count} bytes; the limit is {most}");
         }
 
+        asking?.Count(count);
         var frame = new byte[count];
         await stream.ReadExactlyAsync(frame, cancellation).ConfigureAwait(false);
         return frame;

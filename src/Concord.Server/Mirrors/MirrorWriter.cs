@@ -43,12 +43,23 @@ internal sealed class MirrorWriter(
         var turns = _hasFailed ? places.Retrying : places.Large;
         _hasFailed = true;
         _isLarge ??= MirrorPlaces.IsLarge(await ResolveAsync(cancellation).ConfigureAwait(false));
-        var outcome = _isLarge.Value
-            ? null
-            : await CompareAsync(hasWritten, hasPlace: false, cancellation).ConfigureAwait(false);
+        var outcome = _isLarge.Value ? null : await CompareSmallAsync().ConfigureAwait(false);
         outcome ??= await turns.RunAsync(record.Url, CompareLargeAsync, cancellation).ConfigureAwait(false);
         _hasFailed = false;
         return outcome!.Value;
+
+        async ValueTask<MirrorOutcome?> CompareSmallAsync()
+        {
+            try
+            {
+                return await CompareAsync(hasWritten, hasPlace: false, cancellation).ConfigureAwait(false);
+            }
+            catch (MirrorException error) when (error.IsTooLarge)
+            {
+                _isLarge = true;
+                return null;
+            }
+        }
 
         async ValueTask<MirrorOutcome?> CompareLargeAsync()
         {
@@ -75,18 +86,8 @@ internal sealed class MirrorWriter(
             // The mirror is read first. The state that is read after it is at least as new as any that a member has
             // written there. If the store still names a later release, somebody else has changed it, or this cluster
             // was restored from a backup. In both cases, what is published now is right.
-            MirroredSettings? found;
-            try
-            {
-                mirror.Limit = hasPlace ? ReadLimit.Full : ReadLimit.Small;
-                found = await mirror.ReadAsync(cancellation).ConfigureAwait(false);
-            }
-            catch (MirrorException error) when (error.IsTooLarge && !hasPlace)
-            {
-                _isLarge = true;
-                return null;
-            }
-
+            mirror.Limit = hasPlace ? ReadLimit.Full : ReadLimit.Small;
+            var found = await mirror.ReadAsync(cancellation).ConfigureAwait(false);
             var wanted = await ResolveAsync(cancellation).ConfigureAwait(false);
             _isLarge = MirrorPlaces.IsLarge(found) || MirrorPlaces.IsLarge(wanted);
             if (_isLarge.Value && !hasPlace)

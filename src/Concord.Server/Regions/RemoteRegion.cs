@@ -63,6 +63,7 @@ internal sealed class RemoteRegion : IRegionStore
                         HttpHandler = new SocketsHttpHandler
                         {
                             UseProxy = false,
+                            SslOptions = StoreSocket.TlsOptions(),
                             EnableMultipleHttp2Connections = true,
                             ConnectTimeout = 2 * PingTimeLimit,
                             ConnectCallback = static (to, stop) =>

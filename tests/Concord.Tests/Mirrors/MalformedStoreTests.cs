@@ -5,6 +5,10 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Mirrors;
+using Concord.Protocol.Etcd;
+using Concord.Server.Regions;
+using Concord.Tests.Tls;
+using Google.Protobuf;
 
 namespace Concord.Tests.Mirrors;
 
@@ -31,5 +35,75 @@ public sealed class MalformedStoreTests
 
         await Assert.ThrowsAsync<AuthenticationException>(() => connecting);
         await Task.WhenAny(accepting);
+    }
+
+    [Theory]
+    [InlineData("rediss")]
+    [InlineData("etcds")]
+    [InlineData("zookeepers")]
+    [InlineData("https")]
+    public async Task No_issuer_is_loaded_for_the_certificate_of_a_store_or_a_region(string scheme)
+    {
+        using var issuer = new TcpListener(IPAddress.Loopback, 0);
+        issuer.Start();
+        using var authority = new TestAuthority();
+        var place = new X509AuthorityInformationAccessExtension(null, [$"http://{issuer.LocalEndpoint}/ca.cer"]);
+        var issued = authority.Issue("store", extension: place);
+        using var own = X509Certificate2.CreateFromPemFile(issued.File, issued.KeyFile);
+        var shown = SslStreamCertificateContext.Create(own, null, offline: true);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+
+        var reading = FailToReadAsync($"{scheme}://{listener.LocalEndpoint}");
+        using var client = await listener.AcceptTcpClientAsync();
+        listener.Stop();
+        await using var store = new SslStream(client.GetStream());
+        await Task.WhenAny(store.AuthenticateAsServerAsync(new() { ServerCertificateContext = shown }, default));
+        await reading;
+
+        Assert.False(issuer.Pending());
+    }
+
+    [Fact]
+    public void A_long_marker_names_no_release() =>
+        Assert.Equal("", MirroredSettings.Of($"1 {new string('s', 5000)}", new Dictionary<string, string>()).Source);
+
+    [Fact]
+    public void An_error_quotes_only_the_beginning_of_a_long_text() =>
+        Assert.InRange(new MirrorException(new string('e', 100_000), "").Message.Length, 1, 3000);
+
+    [Fact]
+    public void An_etcd_may_not_send_more_keys_than_were_asked_for()
+    {
+        var answer = new RangeResponse { Kvs = { Enumerable.Repeat(new KeyValue(), 100) } };
+
+        Assert.Equal(answer, new EtcdAnswers(100).Decode(typeof(RangeResponse), answer.ToByteArray()));
+        Assert.Throws<InvalidDataException>(() =>
+            new EtcdAnswers(50).Decode(typeof(RangeResponse), answer.ToByteArray())
+        );
+    }
+
+    [Fact]
+    public void Only_the_outcome_of_a_transaction_is_decoded()
+    {
+        var answer = new TxnResponse { Succeeded = true, Responses = { new ResponseOp() } };
+
+        Assert.Equal(
+            new TxnResponse { Succeeded = true },
+            new EtcdAnswers(1).Decode(typeof(TxnResponse), answer.ToByteArray())
+        );
+    }
+
+    private static async Task FailToReadAsync(string url)
+    {
+        if (url.StartsWith("https", StringComparison.Ordinal))
+        {
+            using var region = new RemoteRegion(new("other", [url]));
+            await Assert.ThrowsAsync<RegionException>(() => region.ListAsync("a/", 0, default));
+            return;
+        }
+
+        await using var mirror = MirrorStores.Open(url, "orders");
+        await Assert.ThrowsAsync<MirrorException>(() => mirror.ReadAsync(default));
     }
 }

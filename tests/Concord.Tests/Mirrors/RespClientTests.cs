@@ -1,5 +1,6 @@
 using System.Text;
 using Concord.Mirrors;
+using Concord.Resp;
 
 namespace Concord.Tests.Mirrors;
 
@@ -10,7 +11,7 @@ public sealed class RespClientTests
     {
         var value = new string('v', 1 << 20);
         using var redis = new Answers($"${value.Length}\r\n{value}\r\n", "+first\r\n+second\r\n", "+third\r\n");
-        await using var client = new RespClient(redis);
+        await using var client = new RespClient(redis) { AnswerBytesMax = 2 << 20 };
 
         foreach (var expected in (string[])[value, "first", "second", "third"])
         {
@@ -18,6 +19,37 @@ public sealed class RespClientTests
         }
 
         Assert.InRange(redis.LastBufferBytes, 1, 16 << 10);
+    }
+
+    [Theory]
+    [InlineData("*1\r\n*4\r\n+\r\n+\r\n+\r\n+\r\n")]
+    [InlineData("%2\r\n+\r\n+\r\n+\r\n+\r\n")]
+    [InlineData("~4\r\n+\r\n+\r\n+\r\n+\r\n")]
+    [InlineData("%1073741824\r\n")]
+    public async Task The_values_of_all_lists_count_for_the_limit(string answer)
+    {
+        using var redis = new Answers(answer);
+        await using var client = new RespClient(redis) { ItemsMax = 3 };
+
+        await Assert.ThrowsAsync<RespProtocolException>(() => client.AskAsync((string[])["GET", "k"], default));
+    }
+
+    [Fact]
+    public async Task A_new_connection_refuses_a_long_answer()
+    {
+        using var redis = new Answers($"+{new string('v', 20_000)}\r\n");
+        await using var client = new RespClient(redis);
+
+        await Assert.ThrowsAsync<RespProtocolException>(() => client.AskAsync((string[])["AUTH", "p"], default));
+    }
+
+    [Fact]
+    public async Task A_long_error_is_a_fault_of_the_protocol()
+    {
+        using var redis = new Answers($"-{new string('e', 20_000)}\r\n");
+        await using var client = new RespClient(redis) { AnswerBytesMax = 1 << 20 };
+
+        await Assert.ThrowsAsync<RespProtocolException>(() => client.AskAsync((string[])["GET", "k"], default));
     }
 
     /// <summary>Ignores the commands. A read returns bytes of only one part.</summary>

@@ -75,7 +75,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         using var frozen = new TcpListener(IPAddress.Loopback, 0);
         frozen.Start();
         var address = new EtcdAddress([("127.0.0.1", ((IPEndPoint)frozen.LocalEndpoint).Port)], false, "", "");
-        using var members = new EtcdMembers(address, TimeSpan.FromSeconds(1), answerBytesMax: null);
+        using var members = new EtcdMembers(address, TimeSpan.FromSeconds(1), mirrorLimit: null);
         var closed = ReadToEndAsync();
 
         await Wait.UntilAsync(

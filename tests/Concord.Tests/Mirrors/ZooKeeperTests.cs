@@ -226,6 +226,42 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         Assert.True((await settings.ReadAsync(default))!.HasValuesOf(Settings("a", "1")));
     }
 
+    [Fact]
+    public async Task A_long_ACL_counts_for_each_new_node()
+    {
+        var other = await shared.Store;
+        await using var client = await ConnectAsync(other, null);
+        AccessRule[] rules =
+        [
+            .. AccessRule.Open,
+            .. Enumerable.Range(0, 200).Select(static i => new AccessRule(1, "ip", $"10.0.0.{i}")),
+        ];
+        Assert.Null(await client.CommitAsync([new CreateNode("/long-acl", null, rules)], default));
+        var values = Enumerable.Range(0, 100).ToDictionary(static i => $"k{i}", static _ => "1");
+        await using var store = MirrorStores.Open(other.Url, "long-acl");
+
+        store.Limit = ReadLimit.Small;
+        var refused = await Assert.ThrowsAsync<MirrorException>(() => store.ReplaceAsync(new(1, "c", values)));
+
+        Assert.True(refused.IsTooLarge);
+        store.Limit = ReadLimit.Full;
+        Assert.True(await store.ReplaceAsync(new(1, "c", values)));
+    }
+
+    [Fact]
+    public async Task A_read_of_many_nodes_stops_after_a_failure()
+    {
+        var asked = 0;
+
+        await Assert.ThrowsAsync<IOException>(() =>
+            ZooKeeperNodes.AskAllAsync(Enumerable.Repeat("/a", 10_000), _ =>
+                Task.FromException<int>(new IOException($"call {++asked} has failed"))
+            )
+        );
+
+        Assert.Equal(ZooKeeperClient.CallsMax, asked);
+    }
+
     private static MirroredSettings Settings(string name, string value) =>
         new(1, "c", new Dictionary<string, string> { [name] = value });
 

@@ -42,6 +42,19 @@ public sealed class SessionTests
         await Assert.ThrowsAsync<ZooKeeperProtocolException>(() => asked);
     }
 
+    [Theory]
+    [InlineData(1000, 0)]
+    [InlineData(36, 4)]
+    public async Task Frames_and_the_objects_of_lists_count_for_the_limit(int length, int names)
+    {
+        await using var server = await FakeZooKeeper.StartAsync(timeoutMs: 60_000);
+        server.Client.LimitAnswers(100);
+        var asked = server.Client.GetChildrenAsync("/a", default);
+        var (id, _) = await server.TakeAsync();
+        await server.SendAsync(length, id, 0, 0, 0, names, 0, 0, 0, 0);
+        await Assert.ThrowsAsync<ZooKeeperLimitException>(() => asked);
+    }
+
     [Fact]
     public async Task An_answer_that_nobody_asked_for_ends_the_session()
     {
