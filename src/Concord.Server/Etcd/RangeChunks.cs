@@ -1,5 +1,6 @@
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
+using Concord.Server.Http.Grpc;
 
 namespace Concord.Server.Etcd;
 
@@ -37,7 +38,9 @@ internal static class RangeChunks
         for (var itemsMax = FirstChunkItems; next < items.Count; itemsMax = int.MaxValue)
         {
             var bytes = 0;
-            while (next < items.Count && chunk.Kvs.Count < itemsMax && bytes < chunkBytes)
+            while (
+                next < items.Count && chunk.Kvs.Count < itemsMax && bytes < chunkBytes && HasFewObjects(chunk, bytes)
+            )
             {
                 var pair = EtcdAnswers.ToPair(items[next++], keysOnly);
                 bytes += pair.CalculateSize();
@@ -56,4 +59,11 @@ internal static class RangeChunks
         chunk.Count = result.Count;
         yield return chunk;
     }
+
+    /// <summary>
+    /// A call keeps its chunk while the client reads, and only the encoded bytes count. The objects of short pairs take
+    /// ten times as much, so such pairs come in short chunks.
+    /// </summary>
+    private static bool HasFewObjects(RangeResponse chunk, int bytes) =>
+        TransactionCost.PairBytes * chunk.Kvs.Count < Math.Max(LeanCall.SmallBytes, bytes);
 }

@@ -229,6 +229,27 @@ public sealed class KvServiceTests(EtcdServer server) : IClassFixture<EtcdServer
         Assert.Equal(whole.Kvs, chunks.SelectMany(chunk => chunk.Kvs));
     }
 
+    [Theory]
+    [InlineData(0, 103)]
+    [InlineData(200, 290)]
+    public async Task Short_pairs_are_streamed_in_short_chunks(int valueBytes, int longestChunk)
+    {
+        const int Keys = 300;
+        var prefix = $"chunks/{valueBytes}";
+        await Task.WhenAll(
+            Enumerable.Range(0, Keys).Select(i => server.PutAsync($"{prefix}/{i}", new string('v', valueBytes)))
+        );
+
+        using var call = server.Kv.RangeStream(new() { Key = Bytes($"{prefix}/"), RangeEnd = Bytes($"{prefix}0") });
+        var counts = new List<int>();
+        await foreach (var chunk in call.ResponseStream.ReadAllAsync())
+        {
+            counts.Add(chunk.RangeResponse.Kvs.Count);
+        }
+
+        Assert.Equal((Keys, longestChunk), (counts.Sum(), counts.Max()));
+    }
+
     [Fact]
     public async Task A_streamed_range_in_another_order_is_not_offered()
     {
