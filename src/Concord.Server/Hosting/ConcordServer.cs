@@ -398,7 +398,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             OperatorPort.Listen(kestrel, url);
         }
 
-        kestrel.Listen(InProcessEndPoint.Instance, listen => listen.Protocols = HttpProtocols.Http2);
+        kestrel.Listen(InProcessEndPoint.Instance, InProcessListener.Configure);
     }
 
     private static void DeleteTemporary(string? directory)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Concord.Protocol.Etcd;
 using Concord.Server.Etcd.Json;
@@ -6,7 +7,9 @@ using Concord.Server.Http.InProcess;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Grpc.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace Concord.Tests.Etcd;
 
@@ -62,6 +65,35 @@ public sealed class GatewayChannelTests
 
         var put = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") };
         Assert.NotNull((await server.Kv(invoker).PutAsync(put, cancellationToken: ending.Token)).Header);
+    }
+
+    [Fact]
+    public async Task An_answer_that_is_not_read_does_not_end_the_shared_connection()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var server = await AuthServer.StartAsync();
+        var services = server.Server.Services;
+        var key = Google.Protobuf.ByteString.CopyFromUtf8("a");
+        var put = new PutRequest { Key = key, Value = Google.Protobuf.ByteString.CopyFrom(new byte[1 << 20]) };
+        await server.Kv(server.Anonymous).PutAsync(put, cancellationToken: cancellation);
+        var limits = services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits;
+        limits.MinResponseDataRate = new(bytesPerSecond: 1e9, TimeSpan.FromSeconds(1.1));
+        var kv = server.Kv(services.GetRequiredService<GatewayChannel>().Invoker);
+        using var unread = kv.RangeStream(new() { Key = key }, cancellationToken: cancellation);
+        await unread.ResponseHeadersAsync;
+
+        // The web server checks all time limits together. When it has given up these clients, the call is overdue too.
+        limits.RequestHeadersTimeout = limits.MinResponseDataRate.GracePeriod;
+        for (var i = 0; i < 2; i++)
+        {
+            using var slow = new TcpClient();
+            await slow.ConnectAsync(server.Server.ClientUrls[0].Host, server.Server.ClientUrls[0].Port, cancellation);
+            await slow.GetStream().WriteAsync("GET /"u8.ToArray(), cancellation);
+            await slow.GetStream().CopyToAsync(Stream.Null, cancellation);
+        }
+
+        Assert.True(await unread.ResponseStream.MoveNext(cancellation));
+        Assert.Equal(put.Value, unread.ResponseStream.Current.RangeResponse.Kvs[0].Value);
     }
 
     [Fact]

@@ -2,6 +2,8 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Concord.Server.Http.InProcess;
 
@@ -20,6 +22,23 @@ internal sealed class InProcessListener
     private readonly Channel<ConnectionContext> _accepted = Channel.CreateUnbounded<ConnectionContext>();
 
     public EndPoint EndPoint => InProcessEndPoint.Instance;
+
+    /// <summary>
+    /// The calls of all clients share a connection. Kestrel would close it if one of them is read too slowly. It has
+    /// no setting for a single address, but it checks its time limits at each heartbeat. So these connections get none.
+    /// The limits still apply to the connections of the clients.
+    /// </summary>
+    public static void Configure(ListenOptions listen)
+    {
+        listen.Protocols = HttpProtocols.Http2;
+        listen.Use(static next =>
+            connection =>
+            {
+                connection.Features.Set<IConnectionHeartbeatFeature>(new NoHeartbeat());
+                return next(connection);
+            }
+        );
+    }
 
     public bool CanBind(EndPoint endpoint) => endpoint is InProcessEndPoint;
 
@@ -58,4 +77,12 @@ internal sealed class InProcessListener
     }
 
     public ValueTask DisposeAsync() => UnbindAsync();
+
+    private sealed class NoHeartbeat : IConnectionHeartbeatFeature
+    {
+        public void OnHeartbeat(Action<object> action, object state)
+        {
+            // The action never runs.
+        }
+    }
 }
