@@ -122,7 +122,7 @@ internal static class EtcdErrors
     public static RpcException Unhealthy() => Error(StatusCode.Unavailable, "etcdserver: unhealthy cluster");
 
     public static RpcException InvalidChange(string reason) =>
-        Error(StatusCode.FailedPrecondition, $"etcdserver: {reason}");
+        Error(StatusCode.FailedPrecondition, $"etcdserver: {Problems.Shorten(reason)}");
 
     public static RpcException NotLeader() => Error(StatusCode.FailedPrecondition, "etcdserver: not leader");
 

@@ -40,6 +40,24 @@ internal static class Problems
             )
         );
 
-    /// <summary>Cuts the text of an error that is too long to be read.</summary>
-    public static string Shorten(string text) => text.Length <= CharactersMax ? text : text[..CharactersMax] + "...";
+    /// <summary>
+    /// Cuts the text of an error that is too long to be read. A character counts as it is written in a header of gRPC,
+    /// where it may take twelve. Headers above 64 KiB make .NET close the connection, with all its other calls.
+    /// </summary>
+    public static string Shorten(string text)
+    {
+        var (length, written) = (0, 0);
+        foreach (var one in text.EnumerateRunes())
+        {
+            written += one.Value is >= ' ' and <= '~' and not '%' ? 1 : "%XX".Length * one.Utf8SequenceLength;
+            if (written > CharactersMax)
+            {
+                return text[..length] + "...";
+            }
+
+            length += one.Utf16SequenceLength;
+        }
+
+        return text;
+    }
 }

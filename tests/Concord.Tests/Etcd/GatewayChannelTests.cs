@@ -152,6 +152,36 @@ public sealed class GatewayChannelTests
     }
 
     [Theory]
+    [InlineData("%")]
+    [InlineData("漢")]
+    [InlineData("😀")]
+    public async Task An_error_with_special_characters_fits_into_the_headers(string character)
+    {
+        await using var server = await AuthServer.StartAsync();
+        var configs = new Protocol.V1.Configs.ConfigsClient(
+            server.Server.Services.GetRequiredService<GatewayChannel>().Invoker
+        );
+        var text = string.Concat(Enumerable.Repeat(character, 20_000));
+        var request = new Protocol.V1.PutDraftRequest
+        {
+            Id = new()
+            {
+                Application = "orders",
+                Environment = "prod",
+                Name = "settings",
+            },
+            Document = new() { Format = Protocol.V1.Format.Json, Content = $"{{\"a\": t{text}}}" },
+        };
+
+        var error = await Assert.ThrowsAsync<RpcException>(() =>
+            configs.PutDraftAsync(request, cancellationToken: TestContext.Current.CancellationToken).ResponseAsync
+        );
+
+        Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
+        Assert.EndsWith($"{character}...", error.Status.Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("POST", "/v3/kv/put", """{"lease":"#"}""")]
     [InlineData("PUT", "/v1/services/a/instances/b", """{"#":1}""")]
     [InlineData("PUT", "/v1/services/a/instances/b", """{"metadata":{"#":null}}""")]

@@ -37,6 +37,8 @@ internal static class RpcErrors
     public static RpcException Make(StatusCode status, string message, ErrorDetail detail)
     {
         detail.Message = Problems.Shorten(detail.Message);
+        detail.Field = Problems.Shorten(detail.Field);
+        detail.Remedy = Problems.Shorten(detail.Remedy);
         return new(
             new Status(status, Problems.Shorten(message)),
             new Metadata { { ConcordHeaders.Error, detail.ToByteArray() } }
