@@ -31,6 +31,12 @@ public sealed record MemberMetadata(string Role)
     public bool Checks { get; init; }
 
     /// <summary>
+    /// The user of an agent that runs checks. Its rights decide which instances these are. Earlier versions do not
+    /// tell it.
+    /// </summary>
+    public string? User { get; init; }
+
+    /// <summary>
     /// When this run of the member began, in Unix milliseconds. If two runs have the same name, the later one keeps it.
     /// It is 0 for earlier versions, which do not tell it.
     /// </summary>
@@ -39,7 +45,7 @@ public sealed record MemberMetadata(string Role)
 
     /// <summary>
     /// Encodes the metadata. If it is too large for a member, addresses are left out, the last ones first, and then the
-    /// zone.
+    /// user and the zone.
     /// </summary>
     public byte[] Encode()
     {
@@ -54,6 +60,7 @@ public sealed record MemberMetadata(string Role)
 
             shown =
                 shown.Urls is { Count: > 0 } urls ? shown with { Urls = urls.Count > 1 ? [.. urls.SkipLast(1)] : null }
+                : shown.User is not null ? shown with { User = null }
                 : shown.Zone is not null ? shown with { Zone = null }
                 : new MemberMetadata(Role.Length <= MemberInfo.NameBytesMax ? Role : "")
                 {

@@ -91,7 +91,8 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
         catch (ConcordServerException refusal) when (refusal.Status == StatusCode.PermissionDenied)
         {
             List<Etcd.Permission> permissions = [];
-            var user = await _auth.UserGetAsync(new() { Name = UserName() }, cancellationToken: stop).ResponseAsync;
+            var own = UserName(client.Options.Credentials, client.Options.Tls) ?? "";
+            var user = await _auth.UserGetAsync(new() { Name = own }, cancellationToken: stop).ResponseAsync;
             foreach (var name in user.Roles)
             {
                 var role = await _auth.RoleGetAsync(new() { Role = name }, cancellationToken: stop).ResponseAsync;
@@ -103,11 +104,11 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
     }
 
     /// <summary>Without a password, the servers know the user by the common name of its certificate.</summary>
-    private string UserName()
+    public static string? UserName(ConcordCredentials? credentials, ConcordTlsOptions tls)
     {
-        if (client.Options is not { Credentials: null, Tls.CertificateFile: { } file })
+        if (credentials is not null || tls.CertificateFile is not { } file)
         {
-            return client.Options.Credentials?.User ?? "";
+            return credentials?.User;
         }
 
         using var certificate = X509Certificate2.CreateFromPem(File.ReadAllText(file));

@@ -198,7 +198,10 @@ internal sealed class HostChecks : BackgroundService
                 _log.TooManyChecks(_checker.Table.Count + _beyond, _checker.Table.Count);
             }
 
-            await _gossip.SayChecksAsync(true);
+            if (message.Full)
+            {
+                await _gossip.SayChecksAsync(true);
+            }
         }
         finally
         {

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using Concord.Agent.Cache;
 using Concord.Client;
 using Concord.Client.Members;
 using Concord.Gossip;
@@ -45,6 +47,7 @@ internal sealed class AgentGossip(
     private GossipMember? _member;
     private int _isDisposed;
     private volatile bool _checks;
+    private volatile string? _user;
 
     /// <summary>Null until it knows the group.</summary>
     public GossipMember? Member => Volatile.Read(ref _member);
@@ -57,12 +60,13 @@ internal sealed class AgentGossip(
     /// </summary>
     public async Task SayChecksAsync(bool checks)
     {
-        if (_checks == checks)
+        var user = checks ? User() : null;
+        if (_checks == checks && _user == user)
         {
             return;
         }
 
-        _checks = checks;
+        (_user, _checks) = (user, checks);
         try
         {
             await (Member?.UpdateAsync(Metadata()) ?? Task.CompletedTask);
@@ -195,7 +199,21 @@ internal sealed class AgentGossip(
             Zone = options.Zone.Length > 0 ? options.Zone : null,
             Version = Version,
             Checks = _checks,
+            User = _user,
         };
+
+    private string? User()
+    {
+        try
+        {
+            return RightsWatch.UserName(options.Credentials, options.Tls);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            // The certificate is being replaced. The client reports this when it needs a new connection.
+            return _user;
+        }
+    }
 
     private async Task<ulong> FindGroupAsync(CancellationToken stop)
     {

@@ -99,6 +99,7 @@ internal sealed class ServerGossip(
                     Version = _hosts.Version + 1,
                     IsCutOff = true,
                     Checking = _hosts.Checking,
+                    Users = _hosts.Users,
                 };
             }
 
@@ -115,6 +116,7 @@ internal sealed class ServerGossip(
                 checking = [],
                 lost = [];
             var runs = new Dictionary<string, long>();
+            var users = new Dictionary<string, string>();
             var (others, heard) = (0, 0);
             foreach (var one in member.Members)
             {
@@ -124,6 +126,11 @@ internal sealed class ServerGossip(
                     if (told.Started > 0)
                     {
                         runs.Add(one.Info.Name, told.Started);
+                    }
+
+                    if (told.User is { } user)
+                    {
+                        users.Add(one.Info.Name, user);
                     }
 
                     // A suspected agent is not dead, so its checks stay with it.
@@ -169,11 +176,14 @@ internal sealed class ServerGossip(
                 || isCutOff != _hosts.IsCutOff
                 || runs.Count != _hosts.Runs.Count
                 || runs.Any(run => _hosts.Runs.GetValueOrDefault(run.Key) != run.Value)
+                || users.Count != _hosts.Users.Count
+                || users.Any(user => _hosts.Users.GetValueOrDefault(user.Key) != user.Value)
             )
             {
                 _hosts = new(_hosts.Version + 1, dead, alive)
                 {
                     Checking = checking,
+                    Users = users,
                     Runs = runs,
                     IsCutOff = isCutOff,
                 };

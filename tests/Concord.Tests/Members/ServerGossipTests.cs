@@ -1,4 +1,6 @@
 using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Concord.Agent;
 using Concord.Agent.Gossip;
@@ -179,6 +181,50 @@ public sealed class ServerGossipTests : IDisposable
             () => gossip.Member is { Ended.IsCompleted: false, Members.Count: 2 },
             "a new member has found the server"
         );
+    }
+
+    [Theory]
+    [InlineData(null, "certified")]
+    [InlineData("named:secret", "named")]
+    public async Task An_agent_that_runs_checks_tells_its_user(string? credentials, string user)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var certificate = new CertificateRequest("CN=certified", key, HashAlgorithmName.SHA256).CreateSelfSigned(
+            DateTimeOffset.UnixEpoch,
+            DateTimeOffset.UnixEpoch.AddYears(200)
+        );
+        var file = Path.Combine(_folder.FullName, "agent.pem");
+        await File.WriteAllLinesAsync(file, [certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem()]);
+        await using var server = await ConcordServer.StartAsync(Options(), cancellation: Patience);
+        await using var client = Client(server);
+        var options = new AgentOptions
+        {
+            Name = "h1",
+            Endpoints = [server.ClientUrls[0]],
+            Listen = new(IPAddress.Loopback, 0),
+            GossipListen = new(IPAddress.Loopback, 0),
+            DataDir = _folder.FullName,
+            Credentials = ConcordCredentials.Parse(credentials),
+            Tls = new() { CertificateFile = file, KeyFile = file },
+        };
+        await using var agent = new AgentGossip(
+            options,
+            GossipPort.Bind(options.GossipListen),
+            client,
+            TimeProvider.System,
+            new(NullLogger<AgentLog>.Instance),
+            NullLoggerFactory.Instance
+        );
+        await agent.StartAsync(Patience);
+        await agent.Joined.WaitAsync(Patience);
+        var gossip = server.Services.GetRequiredService<ServerGossip>();
+
+        await agent.SayChecksAsync(true);
+        await Wait.UntilAsync(() => gossip.Hosts().Checking.Contains("h1"), "the server knows that the agent checks");
+        Assert.Equal(user, gossip.Hosts().Users["h1"]);
+
+        await agent.SayChecksAsync(false);
+        await Wait.UntilAsync(() => gossip.Hosts().Users.Count == 0, "the server has forgotten the user");
     }
 
     [Fact]

@@ -308,6 +308,36 @@ public sealed class AgentChecksTests : IAsyncDisposable
         Assert.Equal(InstanceState.Starting, _centre.Find("hers", "a")!.State);
     }
 
+    /// <summary>The agent gossips but reaches no server, so the only stream is that of the other user.</summary>
+    [Fact]
+    public async Task A_user_without_rights_cannot_take_checks_from_an_agent_that_has_no_stream()
+    {
+        _centre.Change(
+            new AddUser("root", "hash", HasNoPassword: false),
+            new GrantRole("root", "root"),
+            new AddUser("mallory", "hash", HasNoPassword: false),
+            new EnableAuth(new byte[32], 1)
+        );
+        using var presence = new AgentPresence(_centre.Store, _centre.Time, NullLogger<AgentPresence>.Instance);
+        await presence.StartAsync(default);
+        await RegisterAsync("a", "host-a");
+        using var stream = presence.Begin("host-a", "mallory");
+        stream.Looks(true);
+        await UntilAsync(() => _centre.Store.State().AgentsOf("host-a").Count == 1);
+        Say(checking: "host-a");
+        _centre.Hosts = _centre.Hosts with { Users = new Dictionary<string, string> { ["host-a"] = "root" } };
+        await StartAsync();
+        await RegisterAsync("own", null);
+        await UntilAsync(() => _centre.Find("web", "own")!.State == InstanceState.Passing);
+
+        await PassAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal((1, InstanceState.Starting), (_runner.RunningCount, _centre.Find("web", "a")!.State));
+
+        // The user alone does not count when its agent has left.
+        _centre.Hosts = _centre.Hosts with { Version = _centre.Hosts.Version + 1, Checking = new HashSet<string>() };
+        await UntilAsync(() => _centre.Find("web", "a")!.State == InstanceState.Passing);
+    }
+
     [Fact]
     public async Task Checks_by_the_servers_do_not_bring_back_the_instances_of_a_dead_host()
     {

@@ -38,7 +38,7 @@ internal sealed class CheckRunner(
 
     private readonly RegistryLog _log = new(logger);
     private readonly RegistryWriter _desk = new(store, time);
-    private readonly CheckOwnership _hosts = new(hosts, time, node => store.State().AgentsOf(node));
+    private readonly CheckOwnership _hosts = new(hosts, time, (node, user) => store.State().AgentsOf(node, user));
     private readonly CheckSchedule _pace = new(time, new RegistryLog(logger).ChecksFailed);
     private readonly Dictionary<
         (string Service, string Id),
@@ -274,16 +274,17 @@ internal sealed class CheckRunner(
 
 /// <summary>
 /// Decides whether the agent or the servers check an instance. The agent checks it if some server sends it the instance
-/// (<see cref="AgentPresence"/>), which depends on the rights of its user. If no server sends the agent anything, its
-/// gossip decides, because the agent keeps checking while it reaches no server. If the agent is missing, the servers
-/// wait for a while, because it may be restarting, and this server may have started a moment ago. Without gossip, they
-/// wait only for agents that were there before. Not thread-safe, except <see cref="IsDead"/>.
+/// (<see cref="AgentPresence"/>), which depends on the rights of its user. The user in its gossip counts in the same
+/// way, because the agent keeps checking while it reaches no server. Gossip without a user counts only if no server
+/// has a stream for the host. If the agent is missing, the servers wait for a while, because it may be restarting, and
+/// this server may have started a moment ago. Without gossip, they wait only for agents that were there before. Not
+/// thread-safe, except <see cref="IsDead"/>.
 /// </summary>
-/// <param name="agentsOf">Returns the rights of those agents of a host to which servers send their instances.</param>
+/// <param name="agentsOf">Returns the rights of the streams of a host, and of the user that its agent names.</param>
 internal sealed class CheckOwnership(
     HostWatch? hosts,
     TimeProvider time,
-    Func<string, IReadOnlyList<RegistryRights>> agentsOf
+    Func<string, string?, IReadOnlyList<RegistryRights>> agentsOf
 )
 {
     /// <summary>
@@ -348,7 +349,8 @@ internal sealed class CheckOwnership(
     {
         if (!_agents.TryGetValue(node, out var agents))
         {
-            _agents.Add(node, agents = agentsOf(node));
+            var announced = _view.Checking.Contains(node) ? _view.Users.GetValueOrDefault(node) : null;
+            _agents.Add(node, agents = agentsOf(node, announced));
         }
 
         return !_view.Dead.Contains(node)

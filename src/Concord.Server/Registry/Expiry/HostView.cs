@@ -7,6 +7,9 @@ internal sealed record HostView(long Version, IReadOnlySet<string> Dead, IReadOn
     /// <summary>Hosts whose agents say that they run the checks of their instances, and that are not dead.</summary>
     public IReadOnlySet<string> Checking { get; init; } = new HashSet<string>();
 
+    /// <summary>The users that agents name, by host. They count only for the hosts in <see cref="Checking"/>.</summary>
+    public IReadOnlyDictionary<string, string> Users { get; init; } = new Dictionary<string, string>();
+
     /// <summary>
     /// A number for each run of a host's agent. It distinguishes a restarted agent from one that was only cut off.
     /// </summary>

@@ -107,12 +107,14 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
     /// that it may register. Any client can claim to be the agent of a host, so it must not count as the agent of other
     /// instances. Empty if no server has the stream of an agent.
     /// </summary>
-    public IReadOnlyList<RegistryRights> AgentsOf(string node)
+    /// <param name="announced">The user that the agent names in its gossip. It counts even without a stream.</param>
+    public IReadOnlyList<RegistryRights> AgentsOf(string node, string? announced = null)
     {
         var agents = new List<RegistryRights>();
-        foreach (var item in Range(RegistryKeys.Agents(node)))
+        var users = Range(RegistryKeys.Agents(node))
+            .Select(static item => RegistryKeys.NameOf(item, RegistryKeys.AgentsPrefix).Id);
+        foreach (var user in announced is null ? users : users.Append(announced))
         {
-            var user = RegistryKeys.NameOf(item, RegistryKeys.AgentsPrefix).Id;
             if (store.Auth.Identify(new(user, long.MaxValue), out var may) == StoreError.None)
             {
                 agents.Add(new(may!, user));
