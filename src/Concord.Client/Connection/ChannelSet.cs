@@ -45,6 +45,8 @@ internal sealed class ChannelSet : IDisposable
             UseProxy = false,
         };
         options.ConfigureHandler?.Invoke(_handler);
+        var tls = _handler.SslOptions;
+        tls.CertificateChainPolicy ??= ClientTls.WithoutDownloads(tls.CertificateRevocationCheckMode);
         ConnectAttempts.Observe(_handler);
         _channels =
         [

@@ -13,6 +13,13 @@ namespace Concord.Client.Connection;
 /// </summary>
 internal sealed class ClientTls(ConcordTlsOptions options)
 {
+    /// <summary>
+    /// Whoever answers at an endpoint chooses its certificates. Before .NET refuses them, it would load up to 100 MB
+    /// from any address that they name for their issuer.
+    /// </summary>
+    public static X509ChainPolicy WithoutDownloads(X509RevocationMode revocation = X509RevocationMode.NoCheck) =>
+        new() { RevocationMode = revocation, DisableCertificateDownloads = true };
+
     /// <exception cref="AuthenticationException">The server is not trusted, or a file cannot be used. The message names
     /// the file.</exception>
     public async ValueTask<Stream> SecureAsync(Stream stream, string host, CancellationToken stop)
@@ -36,6 +43,7 @@ internal sealed class ClientTls(ConcordTlsOptions options)
         {
             TargetHost = host,
             ApplicationProtocols = [SslApplicationProtocol.Http2],
+            CertificateChainPolicy = WithoutDownloads(),
         };
         if (options.CertificateFile is { } file && options.KeyFile is { } keyFile)
         {
@@ -48,11 +56,7 @@ internal sealed class ClientTls(ConcordTlsOptions options)
 
         if (options.CaFile is { } authorities)
         {
-            handshake.CertificateChainPolicy = new()
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-            };
+            handshake.CertificateChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
             var trusted = Read(authorities, nameof(options.CaFile));
             handshake.CertificateChainPolicy.CustomTrustStore.AddRange(trusted);
             if (trusted.Any(static authority => !TrustedAuthorities.IsRoot(authority)))
