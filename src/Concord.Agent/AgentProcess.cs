@@ -84,7 +84,7 @@ internal sealed class AgentProcess : IAsyncDisposable
                 {
                     Endpoints = options.Endpoints,
                     Credentials = options.Credentials,
-                    Tls = options.Tls,
+                    Tls = options.Tls with { DownloadIssuers = false },
                     LoggerFactory = logging,
                     WrapHandler = provider.GetRequiredService<LongAnswers>().Wrap,
                 }

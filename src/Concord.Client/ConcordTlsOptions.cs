@@ -32,6 +32,13 @@ public sealed record ConcordTlsOptions
     /// <summary>Accept any certificate. For servers with self-signed certificates on a trusted network.</summary>
     public bool SkipVerification { get; init; }
 
+    /// <summary>
+    /// Download missing intermediate certificates from the address in the server's certificate, as .NET does by
+    /// default. That happens before the certificate is trusted, so whoever answers at an endpoint can make the client
+    /// load up to 100 MB. Switch it off if the servers send their intermediate certificates.
+    /// </summary>
+    public bool DownloadIssuers { get; init; } = true;
+
     internal bool IsSet => CaFile is not null || CertificateFile is not null || KeyFile is not null || SkipVerification;
 
     internal IEnumerable<string> Faults()

@@ -45,8 +45,12 @@ internal sealed class ChannelSet : IDisposable
             UseProxy = false,
         };
         options.ConfigureHandler?.Invoke(_handler);
-        var tls = _handler.SslOptions;
-        tls.CertificateChainPolicy ??= ClientTls.WithoutDownloads(tls.CertificateRevocationCheckMode);
+        if (!options.Tls.DownloadIssuers)
+        {
+            var tls = _handler.SslOptions;
+            tls.CertificateChainPolicy ??= ClientTls.PolicyOf(options.Tls, tls.CertificateRevocationCheckMode);
+        }
+
         ConnectAttempts.Observe(_handler);
         _channels =
         [

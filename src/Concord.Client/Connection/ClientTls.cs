@@ -13,12 +13,8 @@ namespace Concord.Client.Connection;
 /// </summary>
 internal sealed class ClientTls(ConcordTlsOptions options)
 {
-    /// <summary>
-    /// Whoever answers at an endpoint chooses its certificates. Before .NET refuses them, it would load up to 100 MB
-    /// from any address that they name for their issuer.
-    /// </summary>
-    public static X509ChainPolicy WithoutDownloads(X509RevocationMode revocation = X509RevocationMode.NoCheck) =>
-        new() { RevocationMode = revocation, DisableCertificateDownloads = true };
+    public static X509ChainPolicy PolicyOf(ConcordTlsOptions options, X509RevocationMode revocation) =>
+        new() { RevocationMode = revocation, DisableCertificateDownloads = !options.DownloadIssuers };
 
     /// <exception cref="AuthenticationException">The server is not trusted, or a file cannot be used. The message names
     /// the file.</exception>
@@ -43,7 +39,7 @@ internal sealed class ClientTls(ConcordTlsOptions options)
         {
             TargetHost = host,
             ApplicationProtocols = [SslApplicationProtocol.Http2],
-            CertificateChainPolicy = WithoutDownloads(),
+            CertificateChainPolicy = PolicyOf(options, X509RevocationMode.NoCheck),
         };
         if (options.CertificateFile is { } file && options.KeyFile is { } keyFile)
         {

@@ -139,7 +139,11 @@ internal static class GatewayHost
             // Without routes, the gateway starts and waits for them.
             options.Optional = true;
             options.Cache.Directory = settings.CacheDirectory;
-            options.ConfigureClient = settings.ConfigureClient;
+            options.ConfigureClient = client =>
+            {
+                client = settings.ConfigureClient?.Invoke(client) ?? client;
+                return client with { Tls = client.Tls with { DownloadIssuers = false } };
+            };
         });
         if (settings.Register.Length == 0)
         {

@@ -13,10 +13,12 @@ public sealed class IssuerDownloadTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("system")]
-    [InlineData("authority")]
-    [InlineData("any")]
-    public async Task The_client_loads_no_issuer_that_a_certificate_names(string trust)
+    [InlineData("system", false)]
+    [InlineData("authority", false)]
+    [InlineData("any", false)]
+    [InlineData("system", true)]
+    [InlineData("authority", true)]
+    public async Task The_client_downloads_an_issuer_unless_that_is_switched_off(string trust, bool downloads)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The server needs OpenSSL.");
         using var issuer = new TcpListener(IPAddress.Loopback, 0);
@@ -28,21 +30,23 @@ public sealed class IssuerDownloadTests
         using var own = X509Certificate2.CreateFromPemFile(issued.File, issued.KeyFile);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
+        var tls = new ConcordTlsOptions
+        {
+            CaFile = trust == "authority" ? other.Issue("other").File : null,
+            SkipVerification = trust == "any",
+        };
         await using var client = new ConcordClient(
             new ConcordClientOptions
             {
                 Endpoints = [new($"https://{listener.LocalEndpoint}")],
                 ConnectTimeout = Wait.Bound,
                 CallTimeout = Wait.Bound,
-                Tls = new()
-                {
-                    CaFile = trust == "authority" ? other.Issue("other").File : null,
-                    SkipVerification = trust == "any",
-                },
+                Tls = downloads ? tls : tls with { DownloadIssuers = false },
             }
         );
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
 
+        var asked = RefuseAsync(issuer, stop.Token);
         Task call = client.Members.ListAsync(stop.Token);
         using var socket = await listener.AcceptTcpClientAsync(Cancellation);
         await using var server = new SslStream(socket.GetStream());
@@ -61,10 +65,28 @@ public sealed class IssuerDownloadTests
             // The client has refused the certificate.
         }
 
-        Assert.False(issuer.Pending());
         await stop.CancelAsync();
+        Assert.Equal(downloads, await asked);
         await call.ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
         );
+    }
+
+    /// <summary>Closes each connection, so that a download fails at once. True if there was one.</summary>
+    private static async Task<bool> RefuseAsync(TcpListener issuer, CancellationToken stop)
+    {
+        var wasAsked = false;
+        try
+        {
+            while (true)
+            {
+                using var download = await issuer.AcceptSocketAsync(stop);
+                wasAsked = true;
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            return wasAsked;
+        }
     }
 }
