@@ -53,7 +53,11 @@ public sealed class IssuerDownloadTests
         try
         {
             await server.AuthenticateAsServerAsync(
-                new() { ServerCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true) },
+                new()
+                {
+                    ServerCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true),
+                    ApplicationProtocols = [SslApplicationProtocol.Http2],
+                },
                 Cancellation
             );
 

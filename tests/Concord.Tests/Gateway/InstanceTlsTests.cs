@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Runtime.Versioning;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Gateway.Admission;
@@ -13,6 +14,7 @@ public sealed class InstanceTlsTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [SupportedOSPlatform("linux")]
     public async Task The_gateway_loads_no_issuer_and_refuses_a_second_handshake()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The instance needs OpenSSL.");

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Runtime.Versioning;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Checks;
@@ -58,6 +59,7 @@ public sealed class HandshakeStreamTests
     }
 
     [Fact]
+    [SupportedOSPlatform("linux")]
     public async Task A_check_refuses_a_second_handshake()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The target needs OpenSSL.");
