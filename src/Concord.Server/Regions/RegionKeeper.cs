@@ -41,10 +41,14 @@ internal sealed class RegionKeeper(
     private readonly ConcurrentDictionary<string, (long Heard, string Problem)> _looks = new(StringComparer.Ordinal);
     private readonly Dictionary<string, SeenRegister> _registers = new(StringComparer.Ordinal);
     private RegionGroup? _group;
+    private RegionReads<Changes>? _reads;
     private long[] _revisions = [];
     private long _agreed;
     private long _moving;
     private bool _isCutOff;
+
+    /// <summary>What a region has accepted since it was last read.</summary>
+    private sealed record Changes(IReadOnlyList<(string Key, byte[] Value)> Items, long Revision);
 
     /// <summary>
     /// When a region last answered, in milliseconds since 1970, or 0. Also why it does not answer now.
@@ -60,10 +64,15 @@ internal sealed class RegionKeeper(
                 if (!store.Status.Leads)
                 {
                     _looks.Clear();
+                    _reads?.DropEnded();
                 }
                 else if (regions.Connected is { } group)
                 {
                     await StepAsync(group, stoppingToken).ConfigureAwait(false);
+                }
+                else
+                {
+                    _reads?.DropEnded();
                 }
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
@@ -93,26 +102,31 @@ internal sealed class RegionKeeper(
                 _looks.TryRemove(gone, out _);
             }
 
+            _reads = new(group.Stores.Count, Interval, store.Time);
             _revisions = new long[group.Stores.Count];
             _moving = 0;
         }
 
-        var began = store.Time.GetUtcNow();
-        var answers = await Task.WhenAll(group.Stores.Select((_, region) => ReadAsync(group, region, cancellation)))
+        var answered = await _reads!
+            .RoundAsync(
+                region => ReadAsync(group, region, _revisions[region], cancellation),
+                (region, changes) => Take(group, region, changes),
+                cancellation
+            )
             .ConfigureAwait(false);
         if (regions.Connected != group || await IsMovingAsync(group, cancellation).ConfigureAwait(false))
         {
             return;
         }
 
-        var isCutOff = answers.Count(static answers => answers) <= group.Stores.Count / 2;
+        var isCutOff = answered is null;
         if (isCutOff != _isCutOff)
         {
             _isCutOff = isCutOff;
             _log.Reach(isCutOff ? "no longer reaches" : "reaches");
         }
 
-        if (isCutOff)
+        if (answered is not { } began)
         {
             return;
         }
@@ -213,44 +227,50 @@ internal sealed class RegionKeeper(
         return group.List.Next is not null;
     }
 
-    private async Task<bool> ReadAsync(RegionGroup group, int region, CancellationToken cancellation)
+    /// <summary>This may go on after its step has ended. Null if the region gives no answer that counts.</summary>
+    private async Task<Changes?> ReadAsync(RegionGroup group, int region, long after, CancellationToken cancellation)
     {
         var name = group.List.Regions[region].Name;
         try
         {
             if (!await regions.CatchUpAsync(group, region, cancellation).ConfigureAwait(false))
             {
-                return false;
+                return null;
             }
 
-            var prefix = RegionKeys.Accepted(group.List.Number);
             var (items, revision) = await group
                 .Stores[region]
-                .ListAsync(prefix, _revisions[region], cancellation)
+                .ListAsync(RegionKeys.Accepted(group.List.Number), after, cancellation)
                 .ConfigureAwait(false);
-            lock (_registers)
-            {
-                foreach (var (key, stored) in items)
-                {
-                    var register = _registers.GetValueOrDefault(key[prefix.Length..]);
-                    if (register is null)
-                    {
-                        _registers.Add(key[prefix.Length..], register = new(group.Stores.Count));
-                    }
-
-                    var (ballot, value) = RegionAcceptor.Decode(stored);
-                    register.Take(region, ballot, value);
-                }
-            }
-
-            _revisions[region] = revision;
-            _looks[name] = (store.Time.GetUtcNow().ToUnixTimeMilliseconds(), "");
-            return true;
+            return new(items, revision);
         }
         catch (RegionException error)
         {
-            _looks[name] = (Look(name).Heard, error.Message);
-            return false;
+            if (group == _group)
+            {
+                _looks[name] = (Look(name).Heard, error.Message);
+            }
+
+            return null;
         }
+    }
+
+    private void Take(RegionGroup group, int region, Changes changes)
+    {
+        var prefix = RegionKeys.Accepted(group.List.Number);
+        foreach (var (key, stored) in changes.Items)
+        {
+            var register = _registers.GetValueOrDefault(key[prefix.Length..]);
+            if (register is null)
+            {
+                _registers.Add(key[prefix.Length..], register = new(group.Stores.Count));
+            }
+
+            var (ballot, value) = RegionAcceptor.Decode(stored);
+            register.Take(region, ballot, value);
+        }
+
+        _revisions[region] = changes.Revision;
+        _looks[group.List.Regions[region].Name] = (store.Time.GetUtcNow().ToUnixTimeMilliseconds(), "");
     }
 }
