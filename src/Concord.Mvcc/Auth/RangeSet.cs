@@ -47,6 +47,8 @@ internal sealed class RangeSet
             [new([], null)],
         ]);
 
+    public int Intervals => _intervals;
+
     /// <summary>Makes a set from ranges. Empty ranges are ignored.</summary>
     public static RangeSet Of(IEnumerable<KeyRange> ranges) =>
         new(Merge([.. ranges.Where(static range => !range.IsEmpty).Select(Interval.Of)]));

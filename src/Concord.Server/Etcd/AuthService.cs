@@ -183,8 +183,30 @@ internal sealed class AuthService(
 
     public override async Task<AuthRoleGetResponse> RoleGet(AuthRoleGetRequest request, ServerCallContext context)
     {
-        var (view, caller, rights) = await ReadAsCallerAsync(context).ConfigureAwait(false);
-        if (!rights.IsRoot && view.Auth.User(caller!.User)?.Roles.Contains(request.Role) != true)
+        var (_, caller, _) = await ReadAsCallerAsync(context).ConfigureAwait(false);
+        return await store
+            .LongReads.RunAsync(
+                () => MayRead(store.View, caller, request.Role) ? PermissionsOf(request.Role) : 0,
+                context.GetHttpContext(),
+                () => DescribeRole(request, caller, context),
+                context.CancellationToken
+            )
+            .ConfigureAwait(false);
+
+        int PermissionsOf(string role) => store.View.Auth.Role(role)?.Permissions.Count ?? 0;
+    }
+
+    private static bool MayRead(KeySpaceView view, Caller? caller, string role)
+    {
+        EtcdStore.Require(view.Auth.Identify(caller, out var rights));
+        return rights!.IsRoot || view.Auth.User(caller!.User)?.Roles.Contains(role) == true;
+    }
+
+    /// <summary>Reads the present state, so that a call keeps no old one while it waits for its place.</summary>
+    private AuthRoleGetResponse DescribeRole(AuthRoleGetRequest request, Caller? caller, ServerCallContext context)
+    {
+        var view = store.View;
+        if (!MayRead(view, caller, request.Role))
         {
             throw EtcdErrors.PermissionDenied();
         }

@@ -25,6 +25,7 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
     private readonly StripedCounters _reads = new(2);
     private readonly CommandPlaces _kept = new(store, KeptValues.AtOnceMax);
     private readonly CommandPlaces _authChanges = new(store, AuthChangesMax);
+    private readonly CommandPlaces _leaseChecks = new(store, LeaseChecks.AtOnceMax);
 
     /// <summary>The store itself. Its errors are not converted to those of etcd.</summary>
     public IStore Raw => store;
@@ -124,6 +125,13 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
         }
     }
 
+    /// <summary>Precedes a long check of permissions (<see cref="LeaseChecks"/>). Users take turns.</summary>
+    public async Task WaitToCheckAsync(Caller? caller, CancellationToken cancellation)
+    {
+        await LongReads.OfFewKeys.EnterToWorkAsync(caller?.User ?? "", cancellation).ConfigureAwait(false);
+        LongReads.OfFewKeys.Leave();
+    }
+
     public static bool RequiresLeader(ServerCallContext context) => RequiresLeader(context.GetHttpContext());
 
     private static bool RequiresLeader(HttpContext http) =>
@@ -158,6 +166,12 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
     /// <param name="isBrief">The caller only writes a short answer afterwards, so any thread may continue it.</param>
     public async ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation)
     {
+        var hasLongCheck = LeaseChecks.IsLong(store.View, command);
+        if (hasLongCheck)
+        {
+            await WaitToCheckAsync(command.Caller, cancellation).ConfigureAwait(false);
+        }
+
         if (store.View.CheckAccess(command) != StoreError.None)
         {
             var view = await ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
@@ -175,6 +189,7 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
             var proposal =
                 KeptValues.AreIn(command) ? _kept.ProposeAsync(command, cancellation)
                 : command is AuthCommand ? _authChanges.ProposeAsync(command, cancellation)
+                : hasLongCheck ? _leaseChecks.ProposeAsync(command, cancellation)
                 : store.ProposeAsync(command, isBrief, cancellation);
             result = await proposal.ConfigureAwait(false);
         }

@@ -325,6 +325,11 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         CancellationToken cancellation
     )
     {
+        if (LeaseChecks.IsLong(store.View, write))
+        {
+            await store.WaitToCheckAsync(write.Caller, cancellation).ConfigureAwait(false);
+        }
+
         await store
             .RequireAsync(view => view.CheckAccess(write.Caller, transaction), cancellation)
             .ConfigureAwait(false);

@@ -216,8 +216,17 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
     /// Renewing a lease keeps its keys alive, and listing them reveals their names. So both need permissions on the
     /// keys.
     /// </summary>
-    private ValueTask RequireAsync(Caller? caller, LeaseId lease, Access access, CancellationToken cancellation) =>
-        store.RequireAsync(view => view.CheckLeaseAccess(caller, lease, access), cancellation);
+    private async ValueTask RequireAsync(Caller? caller, LeaseId lease, Access access, CancellationToken cancellation)
+    {
+        if (access != Access.None && LeaseChecks.IsLong(store.View, caller, lease))
+        {
+            await store.WaitToCheckAsync(caller, cancellation).ConfigureAwait(false);
+        }
+
+        await store
+            .RequireAsync(view => view.CheckLeaseAccess(caller, lease, access), cancellation)
+            .ConfigureAwait(false);
+    }
 
     /// <summary>The id is positive, so that languages without unsigned numbers print the same number.</summary>
     private static LeaseId RandomId(Caller? caller)
