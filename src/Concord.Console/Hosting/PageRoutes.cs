@@ -63,7 +63,10 @@ public sealed class PageRoutes
         var session = Sessions.Of(http, host.Server);
         var visitor = await host.Server.RecogniseAsync(session, http.RequestAborted);
         Sessions.Renew(http, host.Server, visitor);
-        var visit = new Visit(host, http, visitor, visitor.Renewed ?? session);
+
+        // An unchecked cookie must not become a header. A line break in it would end the connection that the calls of
+        // all pages and of the JSON gateway share.
+        var visit = new Visit(host, http, visitor, visitor.User is null ? null : visitor.Renewed ?? session);
         try
         {
             await AnswerAsync(visit, answer);

@@ -1,7 +1,9 @@
 using System.Net;
 using AngleSharp.Html.Dom;
+using Concord.Server.WebConsole;
 using Concord.Tests.Auth;
 using Concord.Tests.Tls;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.WebConsole;
 
@@ -9,6 +11,32 @@ namespace Concord.Tests.WebConsole;
 public sealed class SignInTests
 {
     private readonly CancellationToken _cancellation = TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("a%0Ab")]
+    [InlineData("a%00b")]
+    [InlineData("%C3%A4")]
+    public async Task A_malformed_session_ends_no_watch_of_the_JSON_gateway(string session)
+    {
+        await using var server = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = server.Server.ClientUrls[0] };
+        using var watch = new HttpRequestMessage(HttpMethod.Post, "/v3/watch")
+        {
+            Content = new StringContent("""{"create_request":{"key":"YQ=="}}"""),
+        };
+        using var watching = await http.SendAsync(watch, HttpCompletionOption.ResponseHeadersRead, _cancellation);
+        using var lines = new StreamReader(await watching.Content.ReadAsStreamAsync(_cancellation));
+        await lines.ReadLineAsync(_cancellation);
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/console/keys");
+        var cluster = server.Server.Services.GetRequiredService<ConsoleServer>().ClusterId;
+        request.Headers.Add("Cookie", $"concord-session-{cluster}={session}");
+
+        using var page = await http.SendAsync(request, _cancellation);
+        await server.Kv(server.Anonymous).PutAsync(new() { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") });
+
+        Assert.Contains("\"events\"", await lines.ReadLineAsync(_cancellation), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.OK, page.StatusCode);
+    }
 
     [Fact]
     public async Task Signing_in_leads_to_the_requested_page()
