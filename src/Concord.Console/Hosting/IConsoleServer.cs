@@ -69,6 +69,12 @@ public interface IConsoleServer
     /// <summary>The OpenID Connect provider that people can sign in with; null if there is none.</summary>
     ProviderSettings? Provider { get; }
 
+    /// <summary>
+    /// Waits until a sign-in may ask the provider. Anybody can begin thousands, so client addresses take turns. The
+    /// place is taken until the result is disposed.
+    /// </summary>
+    Task<IDisposable> TakeProviderPlaceAsync(HttpContext http, CancellationToken cancellation);
+
     /// <summary>A new session for somebody who has signed in at the provider, with the roles of their groups.</summary>
     /// <exception cref="RpcException">They may not sign in, or that could not be checked.</exception>
     ValueTask<string> SignInAsync(ProvenPerson person, CancellationToken cancellation);

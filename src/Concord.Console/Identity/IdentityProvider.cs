@@ -21,11 +21,6 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
 
     private const string SchemeName = "provider";
 
-    /// <summary>
-    /// Anybody can make the server ask the provider, and each connection takes a file descriptor. The others wait.
-    /// </summary>
-    internal const int ConnectionsMax = 16;
-
     /// <summary>Somebody waits for the page, so a provider that needs longer counts as unavailable.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
@@ -75,11 +70,15 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
 
     /// <summary>Receives the provider's answer from the browser.</summary>
     /// <exception cref="ProviderException">It does not prove who the person is.</exception>
-    public async Task<(ProvenPerson Person, string Back)> ReceiveAsync(HttpContext http)
+    public async Task<(ProvenPerson Person, string Back)> ReceiveAsync(HttpContext http, IConsoleServer server)
     {
         var outcome = new Outcome();
         http.Features.Set(outcome);
-        await (await HandlerAsync(http)).HandleRequestAsync();
+        using (await TakePlaceAsync(http, server))
+        {
+            await (await HandlerAsync(http)).HandleRequestAsync();
+        }
+
         if (outcome.Principal is not { } principal)
         {
             throw new ProviderException(
@@ -127,7 +126,10 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
         options.ClaimActions.MapJsonKey(settings.NameClaim, settings.NameClaim);
         options.ClaimActions.MapJsonKey(settings.GroupsClaim, settings.GroupsClaim);
         options.BackchannelTimeout = TimeLimit;
-        options.BackchannelHttpHandler = new SocketsHttpHandler { MaxConnectionsPerServer = ConnectionsMax };
+        options.BackchannelHttpHandler = new SocketsHttpHandler
+        {
+            MaxConnectionsPerServer = ProviderSettings.ConnectionsMax,
+        };
 
         // The handler requires a scheme although it signs nobody in.
         options.SignInScheme = "none";
@@ -161,6 +163,20 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
             context.HandleResponse();
             return Task.CompletedTask;
         };
+    }
+
+    private async Task<IDisposable> TakePlaceAsync(HttpContext http, IConsoleServer server)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
+        waiting.CancelAfter(TimeLimit);
+        try
+        {
+            return await server.TakeProviderPlaceAsync(http, waiting.Token);
+        }
+        catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
+        {
+            throw new ProviderException($"Too many sign-ins wait for {settings.Name}. Try again after a pause.", null);
+        }
     }
 
     private async Task<OpenIdConnectHandler> HandlerAsync(HttpContext http)

@@ -45,7 +45,7 @@ internal static class ProviderPages
 
         try
         {
-            var (person, back) = await provider.ReceiveAsync(visit.Http);
+            var (person, back) = await provider.ReceiveAsync(visit.Http, visit.Server);
             Sessions.Begin(visit, await visit.Server.SignInAsync(person, visit.Aborted));
             await visit.GoTo(Places.Within(back));
         }

@@ -19,6 +19,11 @@ public sealed record ProviderSettings(
     Uri? Console
 )
 {
+    /// <summary>
+    /// Anybody can make the server ask the provider, and each connection takes a file descriptor. The others wait.
+    /// </summary>
+    public const int ConnectionsMax = 16;
+
     /// <summary>The name of the provider for people: its host.</summary>
     public string Name => Issuer.Host;
 }

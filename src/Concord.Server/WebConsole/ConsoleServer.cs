@@ -46,6 +46,8 @@ internal sealed class ConsoleServer(
     /// </summary>
     public CallMemory LivePlaces { get; } = new(2_000);
 
+    public FairPlaces ProviderPlaces { get; } = new(ProviderSettings.ConnectionsMax);
+
     public CallInvoker Api => channel.Invoker;
 
     public IXmlRepository KeyRing { get; } = new FormKeyRing(store);
@@ -156,10 +158,16 @@ internal sealed class ConsoleServer(
         }
     }
 
+    public async Task<IDisposable> TakeProviderPlaceAsync(HttpContext http, CancellationToken cancellation)
+    {
+        await ProviderPlaces.EnterAsync(ForwardedClient.AddressOf(http), cancellation);
+        return new Place(ProviderPlaces.Leave);
+    }
+
     public IDisposable? TakeLivePlace(HttpContext http, string? user)
     {
         var visitor = user ?? ForwardedClient.AddressOf(http);
-        return LivePlaces.TryTake(visitor, 1) ? new LivePlace(LivePlaces, visitor) : null;
+        return LivePlaces.TryTake(visitor, 1) ? new Place(() => LivePlaces.Give(visitor, 1)) : null;
     }
 
     public IAsyncEnumerable<bool> ChangesAsync(CancellationToken cancellation) => news.FollowAsync(cancellation);
@@ -169,8 +177,8 @@ internal sealed class ConsoleServer(
             ? [.. auth.Users.Values.Where(static user => user.IsRoot).Select(static user => user.Name)]
             : [];
 
-    private sealed class LivePlace(CallMemory places, string visitor) : IDisposable
+    private sealed class Place(Action leave) : IDisposable
     {
-        public void Dispose() => places.Give(visitor, 1);
+        public void Dispose() => leave();
     }
 }

@@ -2,7 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using AngleSharp.Html.Dom;
 using Concord.Protocol.Etcd;
+using Concord.Server.WebConsole;
 using Concord.Tests.Auth;
+using Concord.Tests.Client;
 using Concord.WebConsole.Identity;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.AspNetCore.DataProtection;
@@ -144,9 +146,32 @@ public sealed class ProviderTests : IAsyncLifetime
         var options = built.GetRequiredService<IOptionsMonitor<OpenIdConnectOptions>>().Get("provider");
 
         Assert.Equal(
-            IdentityProvider.ConnectionsMax,
+            ProviderSettings.ConnectionsMax,
             Assert.IsType<SocketsHttpHandler>(options.BackchannelHttpHandler).MaxConnectionsPerServer
         );
+    }
+
+    [Fact]
+    public async Task A_sign_in_asks_the_provider_before_the_waiting_ones_of_a_busy_address()
+    {
+        var places = _server.Server.Services.GetRequiredService<ConsoleServer>().ProviderPlaces;
+        for (var i = 0; i < ProviderSettings.ConnectionsMax; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        Task[] crowd = [.. Enumerable.Range(0, 100).Select(_ => places.EnterAsync("other", default))];
+        using var ann = new Visitor(_server.Server);
+        var signIn = ann.OpenAsync(Continue);
+        await Wait.UntilAsync(() => places.HasWaitingBesides("other") || signIn.IsCompleted, "the sign-in arrives");
+        Assert.False(signIn.IsCompleted);
+
+        places.Leave();
+        places.Leave();
+        await signIn;
+
+        Assert.Equal("/console/apps/shop/prod", ann.Place.AbsolutePath);
+        await crowd[1].WaitAsync(Wait.Bound);
     }
 
     /// <summary>Starts a server with a setting in shop/prod, which the role r may change.</summary>
