@@ -24,6 +24,9 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
     /// <summary>What the TLS library takes if a client announces the longest message.</summary>
     private const int HandshakeBytes = 256 << 10;
 
+    /// <summary>The most memory for building a router. The finished one takes less.</summary>
+    public long RouterBytes { get; init; } = long.MaxValue;
+
     /// <summary>Each request may need one. The others wait for later requests.</summary>
     public int InstanceConnections => Requests + (Requests / 4);
 
@@ -39,7 +42,10 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
             (int)Math.Clamp(memoryBytes / 2048, 128 << 10, 1 << 20),
             // All requests fit with 10 KB of cookies each.
             memoryBytes / 4
-        );
+        )
+        {
+            RouterBytes = memoryBytes / 2,
+        };
     }
 
     /// <summary>With fewer than 64, it is better to risk a shortage than to refuse a handful of users.</summary>

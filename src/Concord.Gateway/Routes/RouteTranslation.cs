@@ -28,6 +28,8 @@ internal static class RouteTranslation
     public static IReadOnlyList<ClusterConfig> ClustersOf(IEnumerable<GatewayRoute> routes) =>
         [.. routes.DistinctBy(ClusterIdOf).Select(ClusterOf)];
 
+    public static string PathOf(GatewayRoute route) => route.Match.Path.Length > 0 ? route.Match.Path : AnyPath;
+
     private static RouteConfig RouteOf(GatewayRoute route, int place) =>
         new()
         {
@@ -71,8 +73,6 @@ internal static class RouteTranslation
     /// timeouts share one.
     /// </summary>
     private static string ClusterIdOf(GatewayRoute route) => $"{BackendKey.Of(route).Id} {route.IdleTimeout}";
-
-    private static string PathOf(GatewayRoute route) => route.Match.Path.Length > 0 ? route.Match.Path : AnyPath;
 
     private static RouteHeader HeaderOf(KeyValuePair<string, IReadOnlyList<string>> header) =>
         header.Value.Contains("*")

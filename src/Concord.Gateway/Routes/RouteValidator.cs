@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Concord.Gateway.Admission;
 using Concord.Routing.Gateway;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Yarp.ReverseProxy.Configuration;
@@ -9,7 +10,7 @@ namespace Concord.Gateway.Routes;
 /// Tries the routes in a separate router first. The framework finds some errors only there, and a router that has
 /// failed once accepts no later routes either. So invalid routes must never reach the gateway's own router.
 /// </summary>
-internal sealed class RouteValidator(IConfigValidator validator)
+internal sealed class RouteValidator(IConfigValidator validator, Capacity capacity)
 {
     /// <returns>The reason why the routes cannot be used. Null if they can.</returns>
     public string? FaultOf(GatewayRoutes routes)
@@ -24,6 +25,12 @@ internal sealed class RouteValidator(IConfigValidator validator)
             if (faults.Count > 0)
             {
                 return string.Join(' ', faults.Select(fault => fault.Message));
+            }
+
+            if (!RouterSize.Fits(routes.Routes, capacity.RouterBytes))
+            {
+                return "They combine into too many cases for the memory of this gateway. Give each route both hosts "
+                    + "and a path, begin the paths with text instead of parameters, or give the gateway more memory.";
             }
 
             Match(configs);

@@ -1,3 +1,4 @@
+using Concord.Gateway.Admission;
 using Concord.Gateway.Proxying;
 using Concord.Gateway.Routes;
 using Concord.Routing.Gateway;
@@ -23,6 +24,24 @@ public sealed class RouteValidatorTests(RestServer server) : IClassFixture<RestS
 
         Assert.NotNull(trial.FaultOf(new([Route("bad", path, host)])));
         Assert.Null(trial.FaultOf(new([Route("good", "/x/{**rest}", "shop.example.com", "*.example.org:80", "*")])));
+    }
+
+    [Fact]
+    public async Task Routes_whose_router_would_not_fit_into_the_memory_are_refused()
+    {
+        await using var gateway = await TestGateway.StartAsync(server, "size", capacity: Capacity.Of(16 << 20, null));
+        var trial = gateway.Services.GetRequiredService<RouteValidator>();
+
+        Assert.NotNull(FaultOf(300, n => n % 2 == 0 ? Route($"r{n}", "", $"h{n}.test") : Route($"r{n}", $"/p{n}")));
+        Assert.NotNull(FaultOf(14, n => Route($"r{n}", WithTextAt(n))));
+        Assert.Null(FaultOf(1000, n => Route($"r{n}", $"/p{n}/{{id}}/{{**rest}}", $"h{n}.test")));
+        Assert.Null(FaultOf(1000, n => Route($"r{n}", "", $"*.h{n}.test")));
+
+        string? FaultOf(int count, Func<int, GatewayRoute> route) =>
+            trial.FaultOf(new([.. Enumerable.Range(0, count).Select(route)]));
+
+        static string WithTextAt(int place) =>
+            string.Concat(Enumerable.Range(0, 14).Select(n => n == place ? "/a" : $"/{{p{n}}}"));
     }
 
     [Fact]
