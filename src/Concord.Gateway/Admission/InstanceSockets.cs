@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Gateway.Hosting;
@@ -54,6 +55,11 @@ internal sealed class InstanceSockets(int most)
             }
         }
 
+        if (Volatile.Read(ref _count) >= most)
+        {
+            CloseSurplus();
+        }
+
         var use = new Use(new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true })
         {
             Last = _request.Value,
@@ -83,7 +89,24 @@ internal sealed class InstanceSockets(int most)
     }
 
     private bool IsUnused(Use use) =>
-        use.Last is { HasEnded: true } || (use.TlsName is { } name && !_names.IsInUse(name));
+        use.Last is { HasEnded: true } || (use.TlsName is { } name && _names.RequestsOf(name) == 0);
+
+    /// <summary>
+    /// An instance can allow no further streams on each of its connections, and keep them open. The HTTP client does
+    /// not tell which connections have requests. So the name with the largest surplus loses its quietest ones.
+    /// </summary>
+    private void CloseSurplus()
+    {
+        var largest = _open
+            .Keys.Where(static use => use.TlsName is not null)
+            .GroupBy(static use => use.TlsName!)
+            .Select(same => same.OrderByDescending(static use => use.WrittenAt).Skip(_names.RequestsOf(same.Key)))
+            .MaxBy(static surplus => surplus.Count());
+        foreach (var use in largest ?? [])
+        {
+            Close(use);
+        }
+    }
 
     /// <param name="ended">Null if the socket is closed to make room, which is no failure of the instance.</param>
     private void Close(Use use, Action? ended = null)
@@ -104,6 +127,8 @@ internal sealed class InstanceSockets(int most)
         public Work? Last { get; set; }
 
         public string? TlsName { get; init; }
+
+        public long WrittenAt { get; set; } = Stopwatch.GetTimestamp();
     }
 
     private sealed class UsedStream(InstanceSockets owner, Use use, Action? ended)
@@ -111,7 +136,7 @@ internal sealed class InstanceSockets(int most)
     {
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            use.Last = owner._request.Value;
+            (use.Last, use.WrittenAt) = (owner._request.Value, Stopwatch.GetTimestamp());
             return base.WriteAsync(buffer, cancellationToken);
         }
 

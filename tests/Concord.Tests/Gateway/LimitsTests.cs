@@ -261,6 +261,55 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         Assert.Equal(stays, !streams[0].Socket.SafeHandle.IsClosed);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task At_the_limit_an_instance_with_HTTP_2_keeps_one_connection_for_each_open_request(int requests)
+    {
+        await using var backend = await TestBackend.StartAsync("a");
+        var (sockets, streams, owned) = (new InstanceSockets(3), new List<NetworkStream>(), new List<IDisposable?>());
+        for (var i = 0; i < 3; i++)
+        {
+            using var message = new HttpRequestMessage(HttpMethod.Get, new Uri(server.Url, "/livez"))
+            {
+                Version = HttpVersion.Version20,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
+            var use = sockets.BeginRequest("http://instance", message);
+            (await NewClient().SendAsync(message, Patience)).Dispose();
+            if (i < requests)
+            {
+                owned.Add(use);
+            }
+            else
+            {
+                use?.Dispose();
+            }
+        }
+
+        await NewClient().GetStringAsync(backend.Url, Patience);
+
+        Assert.Equal(requests, streams.Take(3).Count(static one => !one.Socket.SafeHandle.IsClosed));
+        owned.ForEach(static one => one?.Dispose());
+
+        HttpClient NewClient()
+        {
+            var http = new HttpClient(
+                new SocketsHttpHandler
+                {
+                    ConnectCallback = async (context, cancellation) =>
+                    {
+                        streams.Add((NetworkStream)await sockets.ConnectAsync(context, cancellation));
+                        return streams[^1];
+                    },
+                }
+            );
+            owned.Add(http);
+            return http;
+        }
+    }
+
     private static async Task RouteAllAsync(TestGateway gateway, TestBackend backend)
     {
         var service = gateway.Environment;
