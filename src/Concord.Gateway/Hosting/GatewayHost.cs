@@ -179,6 +179,7 @@ internal static class GatewayHost
         services.AddSingleton<ActiveRoutes>();
         services.AddSingleton<IProxyConfigProvider>(static provider => provider.GetRequiredService<ActiveRoutes>());
         services.AddSingleton<IConfigChangeListener>(static provider => provider.GetRequiredService<ActiveRoutes>());
+        services.AddSingleton<StalledUploads>();
         services.AddSingleton<GatewayTelemetry>();
         services.AddSingleton<MetricsPage>();
         services

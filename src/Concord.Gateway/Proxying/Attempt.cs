@@ -15,7 +15,7 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
     /// <summary>
     /// The instance has answered. The user may decide how long the answer lasts, as with event streams.
     /// </summary>
-    private bool _hasAnswered;
+    public bool HasAnswered { get; private set; }
 
     public int Retries { get; private set; }
 
@@ -31,7 +31,7 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
     /// <param name="givenUp">This token is cancelled when the instance is given up.</param>
     public async Task WaitAsync(HttpContext context, RequestDelegate next, CancellationToken givenUp)
     {
-        (IsGivenUp, _hasAnswered) = (false, false);
+        (IsGivenUp, HasAnswered) = (false, false);
         if (retries == 0 || !replay.IsIdempotent)
         {
             await next(context).ConfigureAwait(false);
@@ -59,7 +59,7 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
     /// <summary>The headers of an answer have arrived.</summary>
     public void Answers()
     {
-        _hasAnswered = true;
+        HasAnswered = true;
         EndWait();
     }
 
@@ -133,7 +133,7 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
         {
             _ when IsGivenUp => CallOutcome.Failure,
             null => OutcomeOf(context.Response.StatusCode),
-            _ when IsClients(error.Error) || context.RequestAborted.IsCancellationRequested => _hasAnswered
+            _ when IsClients(error.Error) || context.RequestAborted.IsCancellationRequested => HasAnswered
                 ? OutcomeOf(context.Response.StatusCode)
                 : CallOutcome.Abandoned,
             _ when WasNothingSent(error)

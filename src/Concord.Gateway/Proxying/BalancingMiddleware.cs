@@ -14,6 +14,7 @@ internal sealed class BalancingMiddleware(
     RequestDelegate next,
     ActiveRoutes routes,
     GatewayTelemetry telemetry,
+    StalledUploads uploads,
     TimeProvider time,
     ILogger<BalancingMiddleware> log
 )
@@ -115,6 +116,7 @@ internal sealed class BalancingMiddleware(
             try
             {
                 context.GetReverseProxyFeature().AvailableDestinations = entry.Backend.DestinationOf(pick.Endpoint);
+                using var upload = uploads.Watch(context, attempt, pick.Endpoint);
                 await attempt.WaitAsync(context, next, pick.Endpoint.GivenUp).ConfigureAwait(false);
                 error = context.Features.Get<IForwarderErrorFeature>();
                 outcome = attempt.OutcomeOf(context, error);

@@ -1,11 +1,23 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+
 namespace Concord.Gateway.Proxying;
 
-/// <summary>A body that knows whether reading has begun.</summary>
+/// <summary>A body that knows whether reading has begun, and how far it has come.</summary>
 internal sealed class TrackedRequestBody(Stream inner) : Stream
 {
     private volatile bool _isTouched;
+    private long _readBytes;
+
+    /// <summary>When the last part was read. 0 if the proxy waits for the user, or if the body has ended.</summary>
+    private long _readAt;
 
     public bool IsTouched => _isTouched;
+
+    public long ReadBytes => Volatile.Read(ref _readBytes);
+
+    /// <summary>How long the last part has waited for the instance. The proxy reads on when it has sent it.</summary>
+    public TimeSpan Waited => Volatile.Read(ref _readAt) is not 0 and var at ? Stopwatch.GetElapsedTime(at) : default;
 
     public override bool CanRead => true;
 
@@ -21,10 +33,15 @@ internal sealed class TrackedRequestBody(Stream inner) : Stream
         set => throw new NotSupportedException();
     }
 
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         _isTouched = true;
-        return inner.ReadAsync(buffer, cancellationToken);
+        Volatile.Write(ref _readAt, 0);
+        var read = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        Interlocked.Add(ref _readBytes, read);
+        Volatile.Write(ref _readAt, read > 0 ? Stopwatch.GetTimestamp() : 0);
+        return read;
     }
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>

@@ -3,6 +3,7 @@ using Concord.Tests.Configs.Rest;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Tests.Gateway;
@@ -13,13 +14,16 @@ internal sealed class TestBackend : IAsyncDisposable
     private readonly WebApplication _app;
     private int _calls;
 
-    private TestBackend(RequestDelegate answer)
+    private TestBackend(RequestDelegate answer, HttpProtocols protocols)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.WebHost.ConfigureKestrel(static kestrel =>
             kestrel.ResponseHeaderEncodingSelector = static _ => Encoding.UTF8
+        );
+        builder.WebHost.ConfigureKestrel(kestrel =>
+            kestrel.ConfigureEndpointDefaults(listen => listen.Protocols = protocols)
         );
         _app = builder.Build();
         _app.UseWebSockets();
@@ -34,9 +38,12 @@ internal sealed class TestBackend : IAsyncDisposable
 
     public int Calls => Volatile.Read(ref _calls);
 
-    public static async Task<TestBackend> StartAsync(RequestDelegate answer)
+    public static async Task<TestBackend> StartAsync(
+        RequestDelegate answer,
+        HttpProtocols protocols = HttpProtocols.Http1AndHttp2
+    )
     {
-        var backend = new TestBackend(answer);
+        var backend = new TestBackend(answer, protocols);
         await backend._app.StartAsync(RestServer.Patience);
         return backend;
     }
