@@ -27,6 +27,12 @@ internal sealed class CallRoom(long bytesMax)
     /// <summary>A request is collected, parsed into strings, and encoded several times.</summary>
     internal const int RequestCopies = 8;
 
+    /// <summary>
+    /// The single reads of one connection that may be at the servers. A server works on the reads of the agent in their
+    /// order, so those of other processes wait behind them.
+    /// </summary>
+    internal const int ReadsMax = 16;
+
     private static readonly ErrorDetail Refusal = new()
     {
         Code = "too_many_requests",
@@ -159,6 +165,8 @@ internal sealed class CallRoom(long bytesMax)
 
         public LinkedList<Call> Calls { get; } = [];
 
+        public FairPlaces Reads => field ??= new(ReadsMax);
+
         /// <summary>The calls with a long single answer. They make room as soon as the process has read it.</summary>
         public HashSet<Call> Answering { get; } = [];
 
@@ -207,6 +215,18 @@ internal sealed class CallRoom(long bytesMax)
         public bool HasAnswer => _answerBytes > 0;
 
         public string Connection => _connection;
+
+        /// <summary>The places of its connection for single reads. The call must be open.</summary>
+        public FairPlaces Reads
+        {
+            get
+            {
+                lock (room._lock)
+                {
+                    return room._ofConnection[_connection].Reads;
+                }
+            }
+        }
 
         /// <summary>Precedes a long step. Thousands of them in the thread pool would delay all other calls.</summary>
         /// <remarks>The turn ends when the caller waits again, so a slow process cannot keep it.</remarks>

@@ -88,7 +88,8 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
 
         // The wait is part of the time limit.
         var soon = DateTime.UtcNow + ReadTimeout;
-        if (!await TryEnterAsync(context))
+        var own = CallRoom.Current?.Reads;
+        if (!await TryEnterAsync(own, context))
         {
             return await store.RecallAsync(kind, request, parser, context.CancellationToken)
                 ?? throw new RpcException(
@@ -118,6 +119,7 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         finally
         {
             _reading.Leave();
+            own?.Leave();
         }
 
         // The place is free again, so a hanging disk stops no reads when the servers are back.
@@ -201,14 +203,23 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
                 )
             );
 
-    private async Task<bool> TryEnterAsync(ServerCallContext context)
+    private async Task<bool> TryEnterAsync(FairPlaces? own, ServerCallContext context)
     {
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         timeLimit.CancelAfter(ReadTimeout);
         try
         {
-            await _reading.EnterToWorkAsync(context.Peer, timeLimit.Token);
-            return true;
+            await (own?.EnterAsync(context.Peer, timeLimit.Token) ?? Task.CompletedTask);
+            try
+            {
+                await _reading.EnterToWorkAsync(context.Peer, timeLimit.Token);
+                return true;
+            }
+            catch (OperationCanceledException)
+            {
+                own?.Leave();
+                throw;
+            }
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {

@@ -286,6 +286,38 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         }
     }
 
+    [Fact]
+    public async Task One_connection_has_only_a_few_single_reads_at_the_servers()
+    {
+        var upstream = new Upstream(_client, _options, _store, new(NullLogger.Instance)) { ReadTimeout = Wait.Bound };
+        var (room, answer) = (new CallRoom(1 << 30), new TaskCompletionSource<ViewId>());
+        var asked = Channel.CreateUnbounded<string>();
+        Concord.Checks.FairPlaces? places = null;
+        var reads = Enumerable.Range(0, CallRoom.ReadsMax + 1).Select(_ => ReadAsync("busy")).ToList();
+        Assert.True(places!.HasWaitingBesides(""));
+
+        reads.Add(ReadAsync("other"));
+        await asked.Reader.ReadAllAsync(Stop).FirstAsync(static peer => peer == "other", Stop);
+        answer.SetResult(new());
+        await Task.WhenAll(reads);
+
+        Task ReadAsync(string peer)
+        {
+            var http = new DefaultHttpContext { Connection = { Id = peer } };
+            return room.ServeAsync(http, _ =>
+            {
+                places = CallRoom.Current!.Reads;
+                return upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new Caller(peer));
+            });
+
+            AsyncUnaryCall<ViewId> Ask(CallOptions options)
+            {
+                asked.Writer.TryWrite(peer);
+                return new(answer.Task, Task.FromResult(Metadata.Empty), () => default, () => [], () => { });
+            }
+        }
+    }
+
     private async Task AnnounceAsync(int length)
     {
         var prefix = new byte[5];
