@@ -304,10 +304,10 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         Task ReadAsync(string peer)
         {
             var http = new DefaultHttpContext { Connection = { Id = peer } };
-            return room.ServeAsync(http, _ =>
+            return room.ServeAsync(http, async _ =>
             {
                 places = CallRoom.Current!.Reads;
-                return upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new Caller(peer));
+                await upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new Caller(peer));
             });
 
             AsyncUnaryCall<ViewId> Ask(CallOptions options)
