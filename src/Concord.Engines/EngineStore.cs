@@ -65,7 +65,8 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                     },
                 cancellation,
                 isWrite: request is StoreRequest.Write,
-                isTransfer: IsTransfer(request)
+                isLongRead: request is StoreRequest.ReadBlocks,
+                sentBytes: SentBytes(request)
             )
             .ConfigureAwait(false);
 
@@ -78,13 +79,13 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                     return true;
                 },
                 CancellationToken.None,
-                isTransfer: piece.Length >= TransferLimit.BytesMin
+                sentBytes: piece.Length
             )
             .GetAwaiter()
             .GetResult();
 
     public byte[]? LoadPiece(string snapshot, int number) =>
-        RunAsync(stop => LoadPieceAsync(snapshot, number, stop), CancellationToken.None, isTransfer: true)
+        RunAsync(stop => LoadPieceAsync(snapshot, number, stop), CancellationToken.None, isLongRead: true)
             .GetAwaiter()
             .GetResult();
 
@@ -211,7 +212,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
             ),
         ]);
 
-    private static bool IsTransfer(StoreRequest request)
+    private static long SentBytes(StoreRequest request)
     {
         var bytes = 0L;
         if (request is StoreRequest.Write { Block: { } block })
@@ -222,7 +223,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
             }
         }
 
-        return bytes >= TransferLimit.BytesMin || request is StoreRequest.ReadBlocks;
+        return bytes;
     }
 
     private static byte[] Encode(RaftMessage message)
@@ -260,9 +261,11 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
         Func<CancellationToken, Task<T>> step,
         CancellationToken cancellation,
         bool isWrite = false,
-        bool isTransfer = false
+        bool isLongRead = false,
+        long sentBytes = 0
     )
     {
+        var isTransfer = isLongRead || sentBytes >= TransferLimit.BytesMin;
         var (limit, started) = (isTransfer ? _transfers.Current : TimeLimit, Stopwatch.GetTimestamp());
         var succeeded = false;
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -312,7 +315,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
         {
             if (isTransfer)
             {
-                _transfers.Ended(limit, Stopwatch.GetElapsedTime(started), succeeded);
+                _transfers.Ended(limit, Stopwatch.GetElapsedTime(started), succeeded, isLongRead ? null : sentBytes);
             }
         }
     }

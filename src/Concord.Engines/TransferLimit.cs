@@ -19,6 +19,9 @@ internal sealed class TransferLimit(TimeSpan usual, TimeProvider time)
     private readonly Lock _lock = new();
     private TimeSpan? _raised;
     private long _lastSlow;
+
+    /// <summary>The size of the largest transfer that was slow.</summary>
+    private long _slowBytes;
     private volatile bool _hasAnswered;
 
     public TimeSpan Current
@@ -37,11 +40,21 @@ internal sealed class TransferLimit(TimeSpan usual, TimeProvider time)
     public void Answered() => _hasAnswered = true;
 
     /// <param name="limit">The timeout that the transfer had.</param>
-    public void Ended(TimeSpan limit, TimeSpan duration, bool succeeded)
+    /// <param name="bytes">The size of a write. Null for a read, whose size is not known before its answer.</param>
+    public void Ended(TimeSpan limit, TimeSpan duration, bool succeeded, long? bytes = null)
     {
         lock (_lock)
         {
-            _lastSlow = duration > usual / 2 ? time.GetTimestamp() : _lastSlow;
+            if (duration > usual / 2)
+            {
+                var before = time.GetElapsedTime(_lastSlow) < KeptFor ? _slowBytes : 0;
+                (_lastSlow, _slowBytes) = (time.GetTimestamp(), Math.Max(before, bytes ?? long.MaxValue));
+            }
+            else if (succeeded && duration < usual / 4 && bytes >= _slowBytes / 2)
+            {
+                // The link is fast, so the store had stalled. A long timeout would notice a dead connection late.
+                (_raised, _slowBytes) = (null, 0);
+            }
 
             // An early failure has another cause. More time does not help with a store that answers nothing either.
             if (!succeeded && duration > limit / 2 && _hasAnswered)

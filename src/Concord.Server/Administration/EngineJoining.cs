@@ -51,7 +51,9 @@ internal sealed class EngineJoining(LocalReplica replica, ServerOptions options,
         }
 
         ReportLeft();
-        if (engine.Store.LoadPiece(Place, 0) is not { } asked)
+
+        // Loading counts as a large transfer. A stall of the store during it would raise the timeout of all of them.
+        if (engine.Store.CountPieces(Place) == 0 || engine.Store.LoadPiece(Place, 0) is not { } asked)
         {
             return;
         }

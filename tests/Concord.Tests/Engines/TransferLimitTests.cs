@@ -50,5 +50,27 @@ public sealed class TransferLimitTests
         Assert.Equal(Usual, _limit.Current);
     }
 
+    [Theory]
+    [InlineData(1_000_000, 3)]
+    [InlineData(100_000, 6)]
+    public void A_quick_write_of_a_similar_size_shows_that_the_store_had_only_stalled(long bytes, int seconds)
+    {
+        _limit.Answered();
+        _limit.Ended(Usual, Usual, succeeded: false, 1_300_000);
+        _limit.Ended(_limit.Current, TimeSpan.Zero, succeeded: true, bytes);
+
+        Assert.Equal(seconds, _limit.Current.TotalSeconds);
+    }
+
+    [Fact]
+    public void A_quick_write_says_nothing_about_a_slow_read()
+    {
+        _limit.Answered();
+        TimeOut();
+        _limit.Ended(_limit.Current, TimeSpan.Zero, succeeded: true, 1_300_000);
+
+        Assert.Equal(2 * Usual, _limit.Current);
+    }
+
     private void TimeOut() => _limit.Ended(_limit.Current, _limit.Current, succeeded: false);
 }
