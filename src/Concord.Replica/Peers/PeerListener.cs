@@ -139,7 +139,7 @@ internal sealed class PeerListener : IDisposable
         {
             try
             {
-                Begin(listener.Accept());
+                Begin(listener.Accept(), listener);
             }
             catch (Exception error) when (error is SocketException or ObjectDisposedException)
             {
@@ -152,10 +152,10 @@ internal sealed class PeerListener : IDisposable
         }
     }
 
-    private void Begin(Socket socket)
+    private void Begin(Socket socket, Socket listener)
     {
         var from = (IPEndPoint)socket.RemoteEndPoint!;
-        MakeRoom();
+        MakeRoom(from.Address, listener);
         lock (_lock)
         {
             if (_stopped.IsSet)
@@ -195,7 +195,11 @@ internal sealed class PeerListener : IDisposable
     /// If all places are taken, this closes a connection that has not sent its hello. It is the oldest one of the host
     /// that has the most. Otherwise a host without a certificate could keep members out with unfinished handshakes.
     /// </summary>
-    private void MakeRoom()
+    /// <remarks>
+    /// That takes milliseconds, and thousands of connections can wait in the system's queue. A member behind them would
+    /// always time out. So while others wait, a host gets room only if it has less than half as many as that host.
+    /// </remarks>
+    private void MakeRoom(IPAddress host, Socket listener)
     {
         KeyValuePair<Thread, Accepted> displaced;
         lock (_lock)
@@ -205,17 +209,16 @@ internal sealed class PeerListener : IDisposable
                 return;
             }
 
-            var crowd = _connections
+            var hosts = _connections
                 .Where(one => !_members.ContainsKey(one.Key))
-                .OrderBy(static one => one.Value.Number)
-                .GroupBy(static one => one.Value.From.Address)
-                .MaxBy(static host => host.Count());
-            if (crowd is null)
+                .ToLookup(static one => one.Value.From.Address);
+            var crowd = hosts.MaxBy(static one => one.Count());
+            if (crowd is null || (2 * hosts[host].Count() >= crowd.Count() && AreOthersWaiting(listener)))
             {
                 return;
             }
 
-            displaced = crowd.First();
+            displaced = crowd.MinBy(static one => one.Value.Number);
             displaced.Value.Socket.Dispose();
         }
 
@@ -225,6 +228,8 @@ internal sealed class PeerListener : IDisposable
         _options.Tls?.DropClosed();
         displaced.Key.Join();
     }
+
+    private bool AreOthersWaiting(Socket listener) => !_stopped.IsSet && listener.Poll(0, SelectMode.SelectRead);
 
     private void Serve(Socket socket, string address)
     {

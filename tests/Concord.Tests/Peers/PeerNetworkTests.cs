@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica.Peers;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Peers;
 
@@ -158,7 +159,7 @@ public sealed class PeerNetworkTests
         List<Socket> silent = [];
         try
         {
-            while (silent.Count < PeerListener.ConnectionsMax)
+            while (silent.Count < PeerListener.ConnectionsMax - 1)
             {
                 silent.Add(new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
                 await silent[^1].ConnectAsync(IPAddress.Loopback, a.Port, Patience);
@@ -170,6 +171,36 @@ public sealed class PeerNetworkTests
             Assert.False(earlier.IsClosed);
             Assert.True(silent[0].Poll(TimeSpan.FromSeconds(30), SelectMode.SelectRead));
             Assert.False(silent[^1].Poll(0, SelectMode.SelectRead));
+        }
+        finally
+        {
+            silent.ForEach(static socket => socket.Dispose());
+        }
+    }
+
+    [Fact]
+    public async Task A_host_that_fills_the_port_is_refused_at_once_while_others_wait()
+    {
+        using PeerEnd a = new(1, handshakeTimeout: TimeSpan.FromHours(1));
+        using var listener = new PeerListener(a.Options, static (_, _) => { }, new(NullLogger.Instance));
+        List<Socket> silent = [];
+        try
+        {
+            // All wait in the system's queue: those that fill the port, one more, one of another host, and a last one.
+            foreach (var host in Enumerable.Repeat(2, PeerListener.ConnectionsMax + 1).Concat([1, 2]))
+            {
+                silent.Add(new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
+                silent[^1].Bind(new IPEndPoint(IPAddress.Parse($"127.0.0.{host}"), 0));
+                await silent[^1].ConnectAsync(listener.Endpoints[0], Patience);
+            }
+
+            listener.Start(a.Network);
+
+            Assert.True(silent[1].Poll(TimeSpan.FromSeconds(30), SelectMode.SelectRead));
+            Assert.Equal(
+                [0, 1, PeerListener.ConnectionsMax],
+                Enumerable.Range(0, silent.Count).Where(i => silent[i].Poll(0, SelectMode.SelectRead))
+            );
         }
         finally
         {
