@@ -9,10 +9,21 @@ namespace Concord.Limits;
 /// All other limits work with estimates, and each has its own share. This one measures the heap. So it also works if
 /// several shares are full at once, or if a call keeps more than it counts.
 /// </remarks>
-public sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedService, IDisposable
+public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? time = null)
+    : IHostedService,
+        IDisposable
 {
     /// <summary>The rest must last until the calls have ended, and the garbage collector needs room to work.</summary>
     private const double FullShare = 0.75;
+
+    /// <summary>
+    /// Just below <see cref="FullShare"/>, a little garbage causes each full collection, and the process hardly works.
+    /// So this share counts as full while the collections take more than half of the time.
+    /// </summary>
+    private const double CrowdedShare = 2.0 / 3;
+
+    /// <summary>Fewer full collections in a row can come from one large call.</summary>
+    private const int CrowdedCollections = 4;
 
     /// <summary>
     /// Above this share, pools keep no large arrays. They must be gone before a call needs their room, because one call
@@ -34,6 +45,7 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServic
 
     private readonly long _full = (long)(FullShare * heap.Most);
     private readonly long _step = (long)(StepShare * heap.Most);
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly ManualResetEventSlim _stop = new(false, spinCount: 0);
     private Thread? _thread;
 
@@ -42,6 +54,12 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServic
 
     /// <summary>What was alive when clients were last closed, or the smallest size since.</summary>
     private long _closedAt;
+
+    /// <summary>When the last full collection ended.</summary>
+    private long _collectedAt;
+
+    /// <summary>The full collections in a row that took longer than the time before them.</summary>
+    private int _inRow;
 
     private int _shortages;
 
@@ -71,8 +89,9 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServic
         // A full collection stops all threads, so it comes only if that of the young objects frees too little.
         if (used > Mark && (used = heap.Collect(isFull: false)) > Mark - (_step / 2))
         {
-            _alive = used = heap.Collect(isFull: true);
-            if (_alive >= Math.Max(_full, _closedAt + (_step / 2)))
+            _alive = used = CollectAll();
+            var full = _inRow >= CrowdedCollections ? (long)(CrowdedShare * heap.Most) : _full;
+            if (_alive >= Math.Max(full, _closedAt + (_step / 2)))
             {
                 _closedAt = _alive;
                 Interlocked.Increment(ref _shortages);
@@ -107,6 +126,16 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom) : IHostedServic
         _stop.Set();
         _thread?.Join();
         _stop.Dispose();
+    }
+
+    private long CollectAll()
+    {
+        var start = _time.GetTimestamp();
+        var alive = heap.Collect(isFull: true);
+        var end = _time.GetTimestamp();
+        _inRow = start - _collectedAt < end - start ? _inRow + 1 : 0;
+        _collectedAt = end;
+        return alive;
     }
 
     private void Run()

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Concord.Limits;
 using Concord.Server.Configs;
 using Concord.Store;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Hosting;
 
@@ -12,7 +13,7 @@ public sealed class HeapGuardTests : IDisposable
     private readonly List<long> _closedAt = [];
     private readonly HeapGuard _guard;
 
-    public HeapGuardTests() => _guard = new(_heap, alive => _closedAt.Add(alive / TestHeap.Percent));
+    public HeapGuardTests() => _guard = new(_heap, alive => _closedAt.Add(alive / TestHeap.Percent), _heap.Time);
 
     public void Dispose() => _guard.Dispose();
 
@@ -119,6 +120,27 @@ public sealed class HeapGuardTests : IDisposable
         Assert.Equal([80, 80, 80], _closedAt);
     }
 
+    [Theory]
+    [InlineData(73, 50, true)]
+    [InlineData(73, 150, false)]
+    [InlineData(60, 50, false)]
+    public void A_nearly_full_heap_closes_clients_once_if_collections_take_most_of_the_time(
+        int alive,
+        int pauseMilliseconds,
+        bool closes
+    )
+    {
+        _heap.FullDuration = TimeSpan.FromMilliseconds(100);
+        for (var i = 0; i < 10; i++)
+        {
+            _heap.Time.Advance(TimeSpan.FromMilliseconds(pauseMilliseconds));
+            Check(alive, old: 80 - alive);
+        }
+
+        Assert.Equal(10, _heap.FullCollections);
+        Assert.Equal(closes ? [alive] : [], _closedAt);
+    }
+
     /// <summary>The arrays are larger than any that another test takes from the pool.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference[] TwoReturned<T>()
@@ -139,6 +161,10 @@ public sealed class HeapGuardTests : IDisposable
     private sealed class TestHeap : IHeap
     {
         public const long Percent = 10 << 20;
+
+        public FakeTimeProvider Time { get; } = new();
+
+        public TimeSpan FullDuration { get; set; }
 
         public int Alive { get; set; }
 
@@ -164,6 +190,7 @@ public sealed class HeapGuardTests : IDisposable
             if (isFull)
             {
                 (OldGarbage, FullCollections) = (0, FullCollections + 1);
+                Time.Advance(FullDuration);
             }
             else
             {
