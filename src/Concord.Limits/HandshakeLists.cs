@@ -6,6 +6,7 @@ namespace Concord.Limits;
 /// Empties the lists that OpenSSL decodes from a handshake and would keep until the connection ends: the authorities
 /// that the other side trusts, and its wishes for OCSP. They take up to 50 times the bytes that were sent.
 /// </summary>
+/// <remarks>A context has only one callback for its steps, so it serves <see cref="UnsentAnswers"/> too.</remarks>
 internal static unsafe partial class HandshakeLists
 {
     private const string Library = "libssl.so.3";
@@ -15,6 +16,9 @@ internal static unsafe partial class HandshakeLists
 
     /// <summary>SSL_CB_HANDSHAKE_DONE. Until then, a client needs the authorities to choose its certificate.</summary>
     private const int Done = 0x20;
+
+    /// <summary>SSL_CB_LOOP: this bit is set before each message, on both sides.</summary>
+    private const int NextMessage = 0x01;
 
     /// <summary>SSL_CTRL_GET_TLSEXT_STATUS_REQ_EXTS.</summary>
     private const int OcspExtensions = 66;
@@ -34,6 +38,10 @@ internal static unsafe partial class HandshakeLists
             Empty(SSL_get0_peer_CA_list(connection), &X509_NAME_free);
             Empty(ListOf(connection, OcspExtensions), &X509_EXTENSION_free);
             Empty(ListOf(connection, OcspResponders), &OCSP_RESPID_free);
+        }
+        else if ((step & NextMessage) != 0)
+        {
+            UnsentAnswers.Limit(connection);
         }
     }
 
