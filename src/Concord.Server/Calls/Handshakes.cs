@@ -5,6 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using Concord.Checks;
 using Concord.Limits;
+using Concord.Limits.Streams;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -43,6 +44,7 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
     private const int UsualCertificateBytes = 64 << 10;
 
     private readonly ConnectionsLog _log = new(logger);
+    private readonly PoolTurns _turns = new();
 
     public CallMemory Memory => memory;
 
@@ -65,7 +67,8 @@ internal sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvid
     {
         var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         var most = demandsCertificate ? SentWithCertificatesMax : SentMax;
-        var handshake = new Handshake(connection.Transport, address, most, this)
+        var records = new RecordsInTurns(connection.Transport, () => _turns.WaitAsync(address));
+        var handshake = new Handshake(records, address, most, this)
         {
             Closed = connection.ConnectionClosed,
             Places = demandsCertificate ? Places : null,

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using Concord.Limits.Streams;
 using Concord.Server.Calls;
 using Concord.Server.Settings;
 using Concord.Server.Tls;
@@ -225,6 +226,27 @@ public sealed class HandshakeLimitTests
                 demandsCertificate: false
             );
         }
+    }
+
+    [Fact]
+    public async Task The_library_gets_only_a_few_records_at_once()
+    {
+        byte[] record = [23, 3, 3, 0, 1, 0];
+        var sent = Enumerable.Repeat(record, 500).SelectMany(static one => one).ToArray();
+        var handshakes = new Handshakes(new(0), new(0), TimeProvider.System, NullLogger<Handshakes>.Instance);
+        await using var connection = new DefaultConnectionContext
+        {
+            Transport = new Silent(PipeReader.Create(new MemoryStream(sent)), PipeWriter.Create(Stream.Null)),
+        };
+        var shown = 0L;
+
+        await handshakes.LimitAsync(
+            async one => shown = (await one.Transport.Input.ReadAsync(TlsServer.Patience)).Buffer.Length,
+            connection,
+            demandsCertificate: false
+        );
+
+        Assert.Equal(RecordsInTurns.RecordsPerTurn * record.Length, shown);
     }
 
     private static TlsOptions Demanding(TestAuthority authority)
