@@ -352,7 +352,7 @@ internal sealed class LeaderCalls
         var token = new RequestToken(number);
         switch (request.Kind)
         {
-            case RequestKind.Propose when _unapplied.IsOverloaded:
+            case RequestKind.Propose when _unapplied.IsOverloaded(request):
                 // Raft limits only the bytes of the entries, and not what they will store.
                 Refused(number, RequestOutcome.Overloaded);
                 break;

@@ -362,6 +362,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         // The largest transaction must still find room beside other calls.
         request.ExtraBytes = copied + Math.Min(CommandGrowth.VersionBytes(command), _options.PendingBytesMax / 2);
         request.IsBrief = isBrief;
+        request.User = command.Caller?.User ?? "";
         return Submit(request, cancellation);
     }
 

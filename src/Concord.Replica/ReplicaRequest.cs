@@ -47,6 +47,12 @@ internal abstract class ReplicaRequest
     /// <summary>What the call counts towards <see cref="ReplicaOptions.PendingBytesMax"/>.</summary>
     public long Bytes => Command.Length + ExtraBytes;
 
+    /// <summary>The user who sent the command. Empty for the server itself, and while access control is off.</summary>
+    public string User { get; set; } = "";
+
+    /// <summary>The command counts in the <see cref="SpareRoom"/> too.</summary>
+    public bool UsesSpareRoom { get; set; }
+
     public LeaseId Lease { get; protected set; }
 
     /// <summary>
@@ -200,6 +206,8 @@ internal sealed class ReplicaRequest<T> : ReplicaRequest, IValueTaskSource<T>
         _failure = null;
         Command = default;
         ExtraBytes = 0;
+        User = "";
+        UsesSpareRoom = false;
         IsBrief = false;
         lock (PoolLock)
         {

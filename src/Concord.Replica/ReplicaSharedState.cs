@@ -18,6 +18,7 @@ internal sealed class ReplicaSharedState(
     ReplicaSteps? steps = null
 )
 {
+    private readonly SpareRoom _spare = new();
     private volatile KeySpaceView _view = view;
     private volatile ReplicaStatus _facts = ReplicaStatus.None;
     private int _pending;
@@ -62,7 +63,10 @@ internal sealed class ReplicaSharedState(
         var count = Interlocked.Increment(ref _pending);
         var total = Interlocked.Add(ref _pendingBytes, request.Bytes);
         Interlocked.Add(ref _commandBytes, request.Command.Length);
-        if (count <= options.PendingMax && (total <= options.PendingBytesMax || count == 1))
+
+        // Reads and renewals of leases have no bytes, so large writes must not make them fail.
+        var fits = total <= options.PendingBytesMax || count == 1 || request.Bytes == 0;
+        if (count <= options.PendingMax && (fits || _spare.TryTake(request, options.PendingBytesMax)))
         {
             return true;
         }
@@ -76,6 +80,10 @@ internal sealed class ReplicaSharedState(
         Interlocked.Decrement(ref _pending);
         Interlocked.Add(ref _pendingBytes, -request.Bytes);
         Interlocked.Add(ref _commandBytes, -request.Command.Length);
+        if (request.UsesSpareRoom)
+        {
+            _spare.GiveBack(request);
+        }
     }
 
     public void Publish(KeySpaceView view)

@@ -17,11 +17,11 @@ internal sealed class UnappliedCommands(NodeCore node, long bytesMax)
     private readonly Queue<(LogIndex Index, Term Term, long Bytes)> _accepted = new();
     private long _bytes;
 
+    /// <summary>The part of the bytes by which single commands exceed the limit.</summary>
+    private long _excessBytes;
+
     /// <summary>True if further commands have to wait until this member has applied some of the earlier ones.</summary>
     public bool IsFull => Bytes > bytesMax;
-
-    /// <summary>True if there are far more than the calls in progress can have, so many have timed out.</summary>
-    public bool IsOverloaded => Bytes / 2 > bytesMax;
 
     private long Bytes
     {
@@ -30,12 +30,21 @@ internal sealed class UnappliedCommands(NodeCore node, long bytesMax)
             // The log of a later leader may never reach the index of an earlier leader's entry.
             while (_accepted.TryPeek(out var oldest) && (oldest.Index <= node.AppliedIndex || oldest.Term < node.Term))
             {
-                _bytes -= _accepted.Dequeue().Bytes;
+                _accepted.Dequeue();
+                _bytes -= oldest.Bytes;
+                _excessBytes -= Excess(oldest.Bytes);
             }
 
             return _bytes;
         }
     }
+
+    /// <summary>
+    /// True if there are far more than the calls in progress can have, so many have timed out. A single call may have
+    /// any size, and that does not concern a command in the <see cref="SpareRoom"/>.
+    /// </summary>
+    public bool IsOverloaded(ReplicaRequest request) =>
+        (Bytes - (request.UsesSpareRoom ? _excessBytes : 0)) / 2 > bytesMax;
 
     /// <summary>
     /// Adds a command whose call ended before the leader's reply. Its size is no longer known, so it takes the whole
@@ -47,5 +56,8 @@ internal sealed class UnappliedCommands(NodeCore node, long bytesMax)
     {
         _accepted.Enqueue((index, term, bytes + OverheadBytes));
         _bytes += bytes + OverheadBytes;
+        _excessBytes += Excess(bytes + OverheadBytes);
     }
+
+    private long Excess(long bytes) => Math.Max(0, bytes - bytesMax);
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Concord.Mvcc;
+using Concord.Mvcc.Auth;
 using Concord.Replica;
 using Concord.Simulator.Disk;
 using Concord.Storage;
@@ -340,6 +341,37 @@ public sealed class LocalReplicaTests
         Assert.Equal(StoreFailure.TooManyRequests, error.Failure);
         held.LetGo();
         Assert.True((await first).IsOk);
+    }
+
+    [Fact]
+    public async Task A_user_who_fills_the_limit_of_pending_bytes_leaves_room_for_other_users_and_for_renewals()
+    {
+        var disk = NewDisk();
+        await using var replica = await StartAsync(disk, Options with { PendingBytesMax = 100_000 });
+        await replica.ProposeAsync(new LeaseGrantCommand(new(7), 3600), Patience);
+        await replica.ProposeAsync(Put("a", new string('x', 500_000)), Patience);
+        var (busy, other) = (new Caller("busy", 1), new Caller("other", 1));
+        var value = new string('x', 10_000);
+        for (var round = 0; round < 2; round++)
+        {
+            using var held = disk.HoldFlushes();
+            List<Task<CommandResult>> taken =
+            [
+                replica.ProposeAsync(new WriteCommand(Keep("a")) { Caller = busy }, Patience).AsTask(),
+                replica.ProposeAsync(Put("b", value) with { Caller = busy }, Patience).AsTask(),
+                replica.ProposeAsync(Put("c", value) with { Caller = busy }, Patience).AsTask(),
+            ];
+
+            var error = await Assert.ThrowsAsync<StoreException>(async () =>
+                await replica.ProposeAsync(Put("d", value) with { Caller = busy }, Patience)
+            );
+            taken.Add(replica.ProposeAsync(Put("e", value) with { Caller = other }, Patience).AsTask());
+
+            Assert.Equal(StoreFailure.TooManyRequests, error.Failure);
+            Assert.Equal(3600, await replica.KeepAliveAsync(new(7), Patience));
+            held.LetGo();
+            await Task.WhenAll(taken);
+        }
     }
 
     [Fact]
