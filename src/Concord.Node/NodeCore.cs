@@ -447,6 +447,11 @@ public sealed class NodeCore
         FollowRole(effects);
         _state.Publish(effects);
         AnswerReads(effects);
+        if (_state.MayExpireMore)
+        {
+            ProposeExpiry();
+        }
+
         return effects;
     }
 

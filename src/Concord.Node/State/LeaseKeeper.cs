@@ -15,6 +15,12 @@ internal sealed class LeaseKeeper(NodeOptions options)
 
     public bool IsActive { get; private set; }
 
+    /// <summary>
+    /// The last expiry had as many leases as a command may have, so the next one should not wait for a tick. Otherwise
+    /// a client could grant leases faster than they end, and the locks of others would outlast their owners.
+    /// </summary>
+    public bool MayExpireMore { get; private set; }
+
     public void Tick() => _clock.Tick();
 
     /// <summary>This replica counts the lease down, and has not proposed its expiry.</summary>
@@ -81,6 +87,7 @@ internal sealed class LeaseKeeper(NodeOptions options)
     /// </remarks>
     public IReadOnlyList<LeaseId>? TakeExpired(Func<IReadOnlySet<LeaseId>> underWay)
     {
+        MayExpireMore = false;
         if (!IsActive || _isExpiryUnderWay)
         {
             return null;
@@ -127,6 +134,7 @@ internal sealed class LeaseKeeper(NodeOptions options)
                 }
 
                 _isExpiryUnderWay = false;
+                MayExpireMore = expire.Leases.Count >= options.ExpirePerCommandMax;
                 break;
         }
     }

@@ -42,6 +42,9 @@ public sealed class StateMachine
     /// <summary>This replica counts the leases down and answers calls about them. Only one replica does.</summary>
     public bool KeepsLeases => _leases.IsActive;
 
+    /// <inheritdoc cref="LeaseKeeper.MayExpireMore"/>
+    internal bool MayExpireMore => _leases.MayExpireMore;
+
     /// <summary>The whole state is being read, so nothing can be dropped.</summary>
     public bool HasReaders => _readers > 0;
 

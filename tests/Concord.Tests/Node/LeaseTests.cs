@@ -174,7 +174,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Many_leases_end_in_bounded_commands()
+    public void Many_leases_end_in_bounded_commands_that_do_not_wait_for_ticks()
     {
         var node = NodeDriver.Leading(new() { ExpirePerCommandMax = 10 });
         for (var i = 1; i <= 25; i++)
@@ -184,10 +184,14 @@ public sealed class LeaseTests
 
         node.Tick(10);
         Assert.Equal(25, node.Core.View.Leases().Count);
-        node.Tick(1);
-        Assert.Equal(15, node.Core.View.Leases().Count);
-        node.Tick(2);
-        Assert.Empty(node.Core.View.Leases());
+        node.Core.Tick();
+        node.Take();
+        foreach (var left in (int[])[15, 5, 0])
+        {
+            node.Flush();
+            node.Take();
+            Assert.Equal(left, node.Core.View.Leases().Count);
+        }
     }
 
     /// <summary>The lease expires while a flush delays its revocation and the new grant.</summary>
