@@ -13,6 +13,15 @@ public sealed class EtcdKeys : IMirrorStore
     /// <summary>The timeout of one step. A slower store counts as unavailable.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// The hash of a <see cref="ByteString"/> has no seed, so others could choose keys that take minutes to add. The
+    /// hash of a text has one.
+    /// </summary>
+    private static readonly EqualityComparer<ByteString> KeyComparer = EqualityComparer<ByteString>.Create(
+        static (one, other) => one == other,
+        static key => key.ToBase64().GetHashCode(StringComparison.Ordinal)
+    );
+
     private readonly EtcdAddress _address;
 
     /// <summary>The limit for answers belongs to a channel, so each limit has its own channels.</summary>
@@ -73,7 +82,7 @@ public sealed class EtcdKeys : IMirrorStore
                 var mark = (
                     await keys.RangeAsync(new() { Key = _mark, Revision = settings.Header.Revision }, options)
                 ).Kvs;
-                _found = settings.Kvs.ToDictionary(static pair => pair.Key, static pair => pair.Value);
+                _found = settings.Kvs.ToDictionary(static pair => pair.Key, static pair => pair.Value, KeyComparer);
                 (_read, _marked) = (settings.Header.Revision, mark.Count == 0 ? 0 : mark[0].ModRevision);
                 return _found.Count == 0 && mark.Count == 0
                     ? null
@@ -109,7 +118,8 @@ public sealed class EtcdKeys : IMirrorStore
                 );
                 var wanted = settings.Values.ToDictionary(
                     pair => ByteString.CopyFromUtf8(_prefix.ToStringUtf8() + pair.Key),
-                    static pair => ByteString.CopyFromUtf8(pair.Value)
+                    static pair => ByteString.CopyFromUtf8(pair.Value),
+                    KeyComparer
                 );
                 request.Success.Add(
                     wanted
