@@ -56,7 +56,7 @@ public sealed record NodeOptions
     /// <summary>
     /// How far the state may grow beyond the quota while it has compacted versions. It is more than the writes in
     /// progress, so only a replica that catches up reaches it. During a snapshot, the log may also grow by this much
-    /// more than the state.
+    /// more than the state. Short entries that take this much memory need not reach their share of the state.
     /// </summary>
     public long UntrimmedBytesMax { get; init; } = 16 << 20;
 

@@ -14,7 +14,8 @@ public sealed class SnapshotSchedule
     private readonly NodeOptions _options;
     private long _entriesAtBegin;
     private long _bytesAtBegin;
-    private long _bytesAtFirstTry;
+    private long _memoryAtBegin;
+    private long _memoryAtFirstTry;
 
     internal SnapshotSchedule(NodeOptions options, LogIndex last)
     {
@@ -33,24 +34,31 @@ public sealed class SnapshotSchedule
     /// <summary>Their bytes.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>Their memory: each has at least <see cref="LogEntry.MemoryBytesMin"/> bytes.</summary>
+    internal long MemoryBytes { get; private set; }
+
     /// <summary>The last snapshot has failed.</summary>
     internal bool IsFailing { get; set; }
 
     /// <summary>
-    /// The bytes of the entries that were applied since the running snapshot began, or the first of the failed ones.
+    /// The memory of the entries that were applied since the running snapshot began, or the first of the failed ones.
     /// </summary>
-    internal long BytesSinceFirstTry => Bytes - _bytesAtFirstTry;
+    internal long BytesSinceFirstTry => MemoryBytes - _memoryAtFirstTry;
 
     /// <param name="stateBytes">The size of the state that a snapshot would write.</param>
     public bool IsDue(long stateBytes) =>
         !IsRunning
         && (Entries >= _options.SnapshotEntries || Bytes >= _options.SnapshotLogBytes)
-        && Bytes >= Math.Min(stateBytes / _options.SnapshotStateShare, _options.SnapshotLogBytesMax);
+        && (
+            Bytes >= Math.Min(stateBytes / _options.SnapshotStateShare, _options.SnapshotLogBytesMax)
+            || Entries * LogEntry.MemoryBytesMin >= _options.UntrimmedBytesMax
+        );
 
     internal void Count(in LogEntry entry)
     {
         Entries++;
         Bytes += entry.Data.Length + EntryOverheadBytes;
+        MemoryBytes += Math.Max(entry.Data.Length + EntryOverheadBytes, LogEntry.MemoryBytesMin);
     }
 
     internal void Begin(LogIndex index)
@@ -58,8 +66,8 @@ public sealed class SnapshotSchedule
         Invariant.Check(!IsRunning, "a snapshot was begun while another one is written");
         IsRunning = true;
         LastIndex = index;
-        (_entriesAtBegin, _bytesAtBegin) = (Entries, Bytes);
-        _bytesAtFirstTry = IsFailing ? _bytesAtFirstTry : Bytes;
+        (_entriesAtBegin, _bytesAtBegin, _memoryAtBegin) = (Entries, Bytes, MemoryBytes);
+        _memoryAtFirstTry = IsFailing ? _memoryAtFirstTry : MemoryBytes;
     }
 
     internal void End(bool succeeded)
@@ -71,6 +79,7 @@ public sealed class SnapshotSchedule
         {
             Entries -= _entriesAtBegin;
             Bytes -= _bytesAtBegin;
+            MemoryBytes -= _memoryAtBegin;
         }
     }
 
@@ -79,7 +88,8 @@ public sealed class SnapshotSchedule
         LastIndex = index;
         Entries = 0;
         Bytes = 0;
+        MemoryBytes = 0;
         IsFailing = false;
-        (_entriesAtBegin, _bytesAtBegin, _bytesAtFirstTry) = (0, 0, 0);
+        (_entriesAtBegin, _bytesAtBegin, _memoryAtBegin, _memoryAtFirstTry) = (0, 0, 0, 0);
     }
 }

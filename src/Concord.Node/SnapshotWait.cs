@@ -60,12 +60,13 @@ internal sealed class SnapshotWait(
 
     private bool LacksRoom => snapshots.IsFailing && _failedForRoom;
 
-    private long ReserveBytesUsed => UsesReserve ? snapshots.Bytes - _reserveStart!.Value : 0;
+    private long ReserveBytesUsed => UsesReserve ? snapshots.MemoryBytes - _reserveStart!.Value : 0;
 
     public void SnapshotFailed(bool lacksRoom) => (snapshots.IsFailing, _failedForRoom) = (true, lacksRoom);
 
     /// <summary>Call it after entries were applied.</summary>
-    public void Update() => _reserveStart = LacksRoom ? _reserveStart ?? (IsLogTooLong ? snapshots.Bytes : null) : null;
+    public void Update() =>
+        _reserveStart = LacksRoom ? _reserveStart ?? (IsLogTooLong ? snapshots.MemoryBytes : null) : null;
 
     public void SnapshotBegins() =>
         _stateBytesAtFirstTry = snapshots.IsFailing ? _stateBytesAtFirstTry : state.SizeBytes;

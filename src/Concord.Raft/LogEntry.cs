@@ -13,7 +13,14 @@ public enum EntryKind : byte
 }
 
 /// <summary>One entry of the replicated log.</summary>
-public readonly record struct LogEntry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Data);
+public readonly record struct LogEntry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Data)
+{
+    /// <summary>
+    /// What a short entry counts towards a limit of memory. Its data is an object of its own. Its place in the log
+    /// takes 40 bytes, and three times as much while the array of the log grows.
+    /// </summary>
+    public const int MemoryBytesMin = 192;
+}
 
 /// <summary>What a member must remember across restarts besides its log (figure 2, "persistent state").</summary>
 /// <param name="Commit">A lower bound that shortens the replay after a restart. Safety does not depend on it.</param>

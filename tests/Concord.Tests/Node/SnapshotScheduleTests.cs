@@ -38,6 +38,20 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
+    public void Short_entries_do_not_wait_for_their_share_of_the_state_when_they_take_too_much_memory()
+    {
+        var options = new NodeOptions { SnapshotEntries = 10, UntrimmedBytesMax = 20 * LogEntry.MemoryBytesMin };
+        var schedule = new SnapshotSchedule(options, LogIndex.Zero);
+        for (var index = 1; index <= 20; index++)
+        {
+            Assert.False(schedule.IsDue(stateBytes: 1_000_000));
+            schedule.Count(new LogEntry(new(index), new(1), EntryKind.Command, new byte[1]));
+        }
+
+        Assert.True(schedule.IsDue(stateBytes: 1_000_000));
+    }
+
+    [Fact]
     public void Few_large_entries_are_enough()
     {
         Count(3, 20_000);

@@ -30,6 +30,22 @@ public sealed class SnapshotWaitTests
         Assert.Equal(_group[1].AppliedIndex, _group[2].AppliedIndex);
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 3)]
+    public void Short_commands_count_with_their_memory(bool lacksRoom, int limits)
+    {
+        var node = _group[1];
+        node.FailSnapshot(node.BeginSnapshot().Metadata, lacksRoom);
+
+        var taken = Enumerable
+            .Range(0, 500)
+            .Count(_ => Do(NodeDriver.Put("k", "v", lease: new(7))) == RequestOutcome.Done);
+
+        var fitting = limits * 5_000 / LogEntry.MemoryBytesMin;
+        Assert.InRange(taken, fitting, fitting + limits);
+    }
+
     [Fact]
     public void Puts_within_the_quota_do_not_wait()
     {

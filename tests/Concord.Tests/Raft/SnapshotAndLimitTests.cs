@@ -243,10 +243,12 @@ public sealed class SnapshotAndLimitTests
         Assert.Equal(core.Core.AppliedIndex - 1, core.Core.FirstIndex);
     }
 
-    [Fact]
-    public void Entries_stay_for_a_snapshot_that_is_being_sent_until_they_have_too_many_bytes()
+    [Theory]
+    [InlineData(1000, 2_500)]
+    [InlineData(1, 500)]
+    public void Entries_stay_for_a_snapshot_that_is_being_sent_until_they_take_too_much_memory(int bytes, int limit)
     {
-        var core = Of(3, o => o with { CatchUpEntries = 0, TransferLogBytes = 2_500 }).BecomeSettledLeader();
+        var core = Of(3, o => o with { CatchUpEntries = 0, TransferLogBytes = limit }).BecomeSettledLeader();
         WriteAndCompact();
         var sent = core.Core.Snapshot.Index;
         core.Core.ReportUnreachable(Peer(3));
@@ -264,7 +266,7 @@ public sealed class SnapshotAndLimitTests
 
         void WriteAndCompact()
         {
-            core.Core.Propose(new byte[1000]);
+            core.Core.Propose(new byte[bytes]);
             core.Run();
             core.Receive(core.Accept(Peer(2), core.Core.LastIndex));
             core.Core.Compact(core.Core.AppliedIndex);
