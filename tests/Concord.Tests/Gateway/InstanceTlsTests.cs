@@ -1,8 +1,6 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Gateway.Admission;
 using Concord.Tests.Tls;
@@ -32,17 +30,7 @@ public sealed class InstanceTlsTests
         using var http = new HttpClient(handler);
 
         var request = http.GetAsync(new Uri($"https://{listener.LocalEndpoint}"), Cancellation);
-        using var socket = await listener.AcceptTcpClientAsync(Cancellation);
-        await using var instance = new SslStream(socket.GetStream(), false, static (_, shown, _, _) => shown is null);
-        await instance.AuthenticateAsServerAsync(
-            new()
-            {
-                ServerCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true),
-                EnabledSslProtocols = SslProtocols.Tls12,
-            },
-            Cancellation
-        );
-        Assert.NotEqual(0, await instance.ReadAsync(new byte[4096], Cancellation));
+        await using var instance = await Tls12Target.AcceptAsync(listener, own, Cancellation);
 
         Assert.False(issuer.Pending());
         listener.Stop();

@@ -1,8 +1,6 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Checks;
 using Concord.Tests.Tls;
@@ -75,17 +73,7 @@ public sealed class HandshakeStreamTests
         };
         var check = new CheckSpec(CheckKind.Http, $"https://{listener.LocalEndpoint}", "", 1000, 60_000, 1, 1);
         var checking = probes.RunAsync(check, patience);
-        using var socket = await listener.AcceptTcpClientAsync(patience);
-        await using var target = new SslStream(socket.GetStream(), false, static (_, shown, _, _) => shown is null);
-        await target.AuthenticateAsServerAsync(
-            new()
-            {
-                ServerCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true),
-                EnabledSslProtocols = SslProtocols.Tls12,
-            },
-            patience
-        );
-        Assert.NotEqual(0, await target.ReadAsync(new byte[4096], patience));
+        await using var target = await Tls12Target.AcceptAsync(listener, own, patience);
 
         await Assert.ThrowsAnyAsync<IOException>(() => target.NegotiateClientCertificateAsync(patience));
 
