@@ -81,9 +81,16 @@ internal sealed class GatewayLimits
     }
 
     /// <summary>The connection middleware before TLS. A handshake that fails ends here.</summary>
-    public static ConnectionDelegate BeforeTls(ConnectionDelegate next) =>
+    /// <param name="takesTurns">False for health and metrics, which must not wait behind the users.</param>
+    public ConnectionDelegate BeforeTls(ConnectionDelegate next, bool takesTurns) =>
         async connection =>
         {
+            if (takesTurns)
+            {
+                var address = connection.Features.Get<ConnectionSlot>()?.Address ?? "";
+                connection.Transport = new RecordsInTurns(connection.Transport, () => _turns.WaitAsync(address));
+            }
+
             try
             {
                 await next(connection).ConfigureAwait(false);

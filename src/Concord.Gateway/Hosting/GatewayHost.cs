@@ -307,7 +307,7 @@ internal static class GatewayHost
 
                 if (url.Scheme == "https")
                 {
-                    listen.Use(GatewayLimits.BeforeTls);
+                    listen.Use(next => limits.BeforeTls(next, takesTurns: !isAdmin));
                     listen.UseHttps(
                         new TlsHandshakeCallbackOptions
                         {

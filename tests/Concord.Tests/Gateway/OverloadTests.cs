@@ -89,6 +89,16 @@ public sealed class OverloadTests
         });
     }
 
+    [Fact]
+    public Task Only_a_few_connections_with_many_TLS_records_wait_in_the_thread_pool()
+    {
+        // Five zeros are an empty record.
+        var limits = new GatewayLimits(Capacity.Of(1 << 30, null), new(1), _time, NullLogger<GatewayLimits>.Instance);
+        return AssertTakeTurnsAsync(
+            limits.BeforeTls(static connection => connection.Transport.Input.CopyToAsync(Stream.Null), takesTurns: true)
+        );
+    }
+
     private static async Task AssertTakeTurnsAsync(ConnectionDelegate serve)
     {
         var (pool, before) = (new BusyPool(), SynchronizationContext.Current);
