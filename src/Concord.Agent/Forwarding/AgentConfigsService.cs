@@ -113,30 +113,30 @@ internal sealed class AgentConfigsService(
         );
 
     public override Task<Draft> PutDraft(PutDraftRequest request, ServerCallContext context) =>
-        upstream.PassAsync(options => _servers.PutDraftAsync(request, options), context);
+        upstream.PassInTurnAsync(options => _servers.PutDraftAsync(request, options), context);
 
     public override Task<Draft> EditDraft(EditDraftRequest request, ServerCallContext context) =>
-        upstream.PassAsync(options => _servers.EditDraftAsync(request, options), context);
+        upstream.PassInTurnAsync(options => _servers.EditDraftAsync(request, options), context);
 
     public override Task<DiscardDraftResponse> DiscardDraft(DiscardDraftRequest request, ServerCallContext context) =>
-        upstream.PassAsync(options => _servers.DiscardDraftAsync(request, options), context);
+        upstream.PassInTurnAsync(options => _servers.DiscardDraftAsync(request, options), context);
 
     public override Task<DiffResponse> Diff(DiffRequest request, ServerCallContext context) =>
-        upstream.PassAsync(options => _servers.DiffAsync(request, options), context);
+        upstream.PassInTurnAsync(options => _servers.DiffAsync(request, options), context);
 
     public override Task<PublishResponse> Publish(PublishRequest request, ServerCallContext context) =>
-        upstream.PassAsync(options => _servers.PublishAsync(request, options), context);
+        upstream.PassInTurnAsync(options => _servers.PublishAsync(request, options), context);
 
     public override Task<PublishResponse> Rollback(RollbackRequest request, ServerCallContext context) =>
-        upstream.PassAsync(options => _servers.RollbackAsync(request, options), context);
+        upstream.PassInTurnAsync(options => _servers.RollbackAsync(request, options), context);
 
     public override Task<SearchResponse> Search(SearchRequest request, ServerCallContext context) =>
-        upstream.PassAsync(options => _servers.SearchAsync(request, options), context);
+        upstream.PassInTurnAsync(options => _servers.SearchAsync(request, options), context);
 
     public override Task<ListInstancesResponse> ListInstances(
         ListInstancesRequest request,
         ServerCallContext context
-    ) => upstream.PassAsync(options => _servers.ListInstancesAsync(request, options), context);
+    ) => upstream.PassInTurnAsync(options => _servers.ListInstancesAsync(request, options), context);
 
     public override async Task Watch(
         IAsyncStreamReader<WatchConfigRequest> requestStream,
@@ -186,7 +186,7 @@ internal sealed class AgentConfigsService(
         var token = upstream.Servers.Tokens?.Version ?? 0;
         var member = upstream.Servers.Ring.CurrentIndex;
         room.PassesMessages = true;
-        using var window = upstream.Requests.Open();
+        using var window = upstream.Requests.Open(room.Subscriptions);
         using var call = _servers.Watch(new CallOptions(upstream.Headers, cancellationToken: stop));
         var table = new ConfigTable();
         var gate = new Lock();

@@ -28,8 +28,8 @@ internal sealed class CallRoom(long bytesMax)
     internal const int RequestCopies = 8;
 
     /// <summary>
-    /// The single reads of one connection that may be at the servers. A server works on the reads of the agent in their
-    /// order, so those of other processes wait behind them.
+    /// The single reads and edits of one connection that may be at the servers. A server works on the calls of the
+    /// agent in their order, so those of other processes wait behind them.
     /// </summary>
     internal const int ReadsMax = 16;
 
@@ -63,10 +63,16 @@ internal sealed class CallRoom(long bytesMax)
 
     public static Call Of(ServerCallContext context) => context.GetHttpContext().Features.GetRequiredFeature<Call>();
 
-    public static RpcException NoRoom() =>
-        new(
-            new Status(StatusCode.ResourceExhausted, $"{Refusal.Message} {Refusal.Remedy}"),
-            new Metadata { { ConcordHeaders.Error, Refusal.ToByteArray() } }
+    public static RpcException NoRoom() => ErrorOf(Refusal);
+
+    public static RpcException NoTurn() =>
+        ErrorOf(
+            new()
+            {
+                Code = Refusal.Code,
+                Message = "The call has waited too long for the earlier calls of this process. It has changed nothing.",
+                Remedy = "Send fewer calls at once.",
+            }
         );
 
     public async Task ServeAsync(HttpContext http, RequestDelegate next)
@@ -122,6 +128,12 @@ internal sealed class CallRoom(long bytesMax)
         return calls.Count;
     }
 
+    private static RpcException ErrorOf(ErrorDetail refusal) =>
+        new(
+            new Status(StatusCode.ResourceExhausted, $"{refusal.Message} {refusal.Remedy}"),
+            new Metadata { { ConcordHeaders.Error, refusal.ToByteArray() } }
+        );
+
     /// <summary>Kestrel would keep a single answer after its call, until the process reads it.</summary>
     private static async Task WaitForReaderAsync(HttpResponse response)
     {
@@ -166,6 +178,8 @@ internal sealed class CallRoom(long bytesMax)
         public LinkedList<Call> Calls { get; } = [];
 
         public FairPlaces Reads => field ??= new(ReadsMax);
+
+        public FairPlaces Subscriptions => field ??= new(ReadsMax);
 
         /// <summary>The calls with a long single answer. They make room as soon as the process has read it.</summary>
         public HashSet<Call> Answering { get; } = [];
@@ -216,7 +230,7 @@ internal sealed class CallRoom(long bytesMax)
 
         public string Connection => _connection;
 
-        /// <summary>The places of its connection for single reads. The call must be open.</summary>
+        /// <summary>The places of its connection for single reads and edits. The call must be open.</summary>
         public FairPlaces Reads
         {
             get
@@ -224,6 +238,18 @@ internal sealed class CallRoom(long bytesMax)
                 lock (room._lock)
                 {
                     return room._ofConnection[_connection].Reads;
+                }
+            }
+        }
+
+        /// <summary>The same for streams that wait for a view. They delay no single read.</summary>
+        public FairPlaces Subscriptions
+        {
+            get
+            {
+                lock (room._lock)
+                {
+                    return room._ofConnection[_connection].Subscriptions;
                 }
             }
         }

@@ -1,3 +1,5 @@
+using Concord.Checks;
+
 namespace Concord.Agent.Forwarding;
 
 /// <summary>Limits the requests of streams that wait unread at the servers. Thread-safe.</summary>
@@ -20,14 +22,16 @@ internal sealed class RequestWindow
     private readonly Lock _lock = new();
     private int _bytes;
 
-    public Share Open() => new(this);
+    /// <param name="places">The stream keeps one of these while it has unanswered requests.</param>
+    public Share Open(FairPlaces? places = null) => new(this, places);
 
     /// <summary>The requests of one stream.</summary>
-    internal sealed class Share(RequestWindow all) : IDisposable
+    internal sealed class Share(RequestWindow all, FairPlaces? places) : IDisposable
     {
         /// <summary>The subscription of each request that waits for its answer.</summary>
         private readonly List<int?> _unanswered = [];
         private TaskCompletionSource? _answered;
+        private bool _hasPlace;
         private int _bytes;
 
         /// <summary>Waits until a request may be sent. Not to be called concurrently.</summary>
@@ -36,12 +40,25 @@ internal sealed class RequestWindow
         public async ValueTask EnterAsync(int bytes, bool getsAnswer, int? subscription, CancellationToken stop)
         {
             await Take(PrefixBytes + bytes, subscription).WaitAsync(stop);
-            if (getsAnswer)
+            if (!getsAnswer)
             {
-                lock (all._lock)
+                return;
+            }
+
+            lock (all._lock)
+            {
+                if (places is null || _hasPlace)
                 {
                     _unanswered.Add(subscription);
+                    return;
                 }
+            }
+
+            await places.EnterAsync("", stop);
+            lock (all._lock)
+            {
+                _hasPlace = true;
+                _unanswered.Add(subscription);
             }
         }
 
@@ -68,9 +85,14 @@ internal sealed class RequestWindow
         /// <summary>Requires the lock.</summary>
         private void Release()
         {
+            if (_hasPlace)
+            {
+                places!.Leave();
+            }
+
             all._bytes -= _bytes;
             _answered?.SetResult();
-            (_bytes, _answered) = (0, null);
+            (_bytes, _answered, _hasPlace) = (0, null, false);
         }
 
         private Task Take(int bytes, int? subscription)

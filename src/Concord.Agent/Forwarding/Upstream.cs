@@ -11,6 +11,9 @@ namespace Concord.Agent.Forwarding;
 /// <summary>Passes calls on to the servers, and answers from memory while they are unreachable.</summary>
 internal sealed class Upstream(ConcordClient client, AgentOptions options, AnswerStore store, AgentLog log)
 {
+    /// <summary>A server lets a call wait as long.</summary>
+    private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(30);
+
     /// <summary>After this time, the agent stops waiting for a fresh answer and uses the remembered one.</summary>
     public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -68,6 +71,35 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         catch (ConcordException error)
         {
             throw Translate(error);
+        }
+    }
+
+    /// <summary>The same for a call that waits at the servers behind the other calls of this agent.</summary>
+    public async Task<TResponse> PassInTurnAsync<TResponse>(
+        Func<CallOptions, AsyncUnaryCall<TResponse>> call,
+        ServerCallContext context
+    )
+    {
+        var own = CallRoom.Current!.Reads;
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        timeLimit.CancelAfter(TurnTimeout);
+        try
+        {
+            // These calls are a group, so the reads of the same connection do not wait for all of them.
+            await own.EnterAsync(nameof(PassInTurnAsync), timeLimit.Token);
+        }
+        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
+        {
+            throw CallRoom.NoTurn();
+        }
+
+        try
+        {
+            return await PassAsync(call, context);
+        }
+        finally
+        {
+            own.Leave();
         }
     }
 

@@ -200,6 +200,23 @@ public sealed class AgentLimitsTests
     }
 
     [Fact]
+    public async Task A_stream_keeps_a_place_of_its_connection_until_its_subscriptions_are_answered()
+    {
+        var (window, places) = (new RequestWindow(), new Concord.Checks.FairPlaces(1));
+        using var first = window.Open(places);
+        using var second = window.Open(places);
+        await first.EnterAsync(1, getsAnswer: true, 1, Stop);
+        await first.EnterAsync(1, getsAnswer: true, 2, Stop);
+
+        var waiting = second.EnterAsync(1, getsAnswer: true, 1, Stop).AsTask();
+        first.Answered(1);
+        Assert.True(places.HasWaitingBesides("none"));
+
+        first.Answered(2);
+        await waiting;
+    }
+
+    [Fact]
     public async Task A_request_without_room_at_the_servers_waits_for_the_answers_of_its_stream()
     {
         var window = new RequestWindow();

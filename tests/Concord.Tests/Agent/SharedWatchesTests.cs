@@ -286,8 +286,10 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         }
     }
 
-    [Fact]
-    public async Task One_connection_has_only_a_few_single_reads_at_the_servers()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task One_connection_has_only_a_few_single_calls_at_the_servers(bool isSaved)
     {
         var upstream = new Upstream(_client, _options, _store, new(NullLogger.Instance)) { ReadTimeout = Wait.Bound };
         var (room, answer) = (new CallRoom(1 << 30), new TaskCompletionSource<ViewId>());
@@ -307,7 +309,11 @@ public sealed class SharedWatchesTests : IAsyncDisposable
             return room.ServeAsync(http, async _ =>
             {
                 places = CallRoom.Current!.Reads;
-                await upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new Caller(peer));
+                await (
+                    isSaved
+                        ? upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new Caller(peer))
+                        : upstream.PassInTurnAsync(Ask, new Caller(peer))
+                );
             });
 
             AsyncUnaryCall<ViewId> Ask(CallOptions options)
