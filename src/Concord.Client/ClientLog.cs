@@ -211,4 +211,11 @@ internal static partial class ClientLog
 
     [LoggerMessage(7083, LogLevel.Error, "Following {Service} stopped because of a bug in the client; starting again")]
     public static partial void Fault(ILogger log, Exception error, string service);
+
+    [LoggerMessage(
+        EventId = 7084,
+        Message = "The instances of {Service} are too large for this process, so its last known instances are used. "
+            + "Remove instances or metadata, or give the process more memory"
+    )]
+    public static partial void TooLarge(ILogger log, LogLevel level, string service);
 }

@@ -46,6 +46,11 @@ public sealed class ConcordServerException : ConcordException
     /// <summary>Whether signing in again may help. For single calls, the client has already tried that.</summary>
     internal bool IsTokenRefusal => InnerException is RpcException error && Connection.TokenSource.IsRefusal(error);
 
+    /// <summary>This client has refused a message above its limit. Only the text of the library tells that.</summary>
+    internal bool IsTooLong =>
+        Status == StatusCode.ResourceExhausted
+        && Detail.Message.StartsWith("Received message exceeds", StringComparison.Ordinal);
+
     private static string Describe(ErrorDetail detail) =>
         detail.Remedy.Length == 0 ? detail.Message : $"{detail.Message} {detail.Remedy}";
 }

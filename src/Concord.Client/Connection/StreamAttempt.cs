@@ -118,7 +118,7 @@ internal sealed class StreamAttempt : IDisposable
             case ConcordServerException { IsTokenRefusal: true } refusal:
                 _invoker.Tokens?.Invalidate(_token);
                 return new(refusal, IsToBlame: false);
-            case ConcordServerException refusal when RetryRules.IsAboutRequest(refusal.Status):
+            case ConcordServerException refusal when RetryRules.IsAboutRequest(refusal.Status) || refusal.IsTooLong:
                 // Another server would refuse it too.
                 return new(refusal, IsToBlame: false);
             case ConcordException reason:

@@ -27,6 +27,12 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
     /// <summary>The most memory for building a router. The finished one takes less.</summary>
     public long RouterBytes { get; init; } = long.MaxValue;
 
+    /// <summary>The memory for the instances of all services.</summary>
+    public long InstanceBytes { get; init; } = long.MaxValue;
+
+    /// <summary>The longest message of the servers. It counts only when it is parsed.</summary>
+    public int MessageBytes { get; init; } = int.MaxValue;
+
     /// <summary>Each request may need one. The others wait for later requests.</summary>
     public int InstanceConnections => Requests + (Requests / 4);
 
@@ -45,6 +51,8 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
         )
         {
             RouterBytes = memoryBytes / 2,
+            InstanceBytes = memoryBytes / 3,
+            MessageBytes = (int)Math.Clamp(memoryBytes / 16, 16 << 20, int.MaxValue),
         };
     }
 

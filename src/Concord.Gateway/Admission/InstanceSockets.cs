@@ -15,14 +15,15 @@ internal sealed class InstanceSockets(int most)
     private readonly AsyncLocal<Work?> _request = new();
     private readonly ConcurrentDictionary<Use, bool> _open = new();
     private readonly ConnectFailures _failures = new();
-    private readonly TlsNames _names = new();
     private int _count;
+
+    public TlsNames Names { get; } = new();
 
     /// <summary>What the calling method sends from now on belongs to this request.</summary>
     public void UseFor(Work request) => _request.Value = request;
 
     /// <inheritdoc cref="TlsNames.Begin"/>
-    public IDisposable? BeginRequest(string instance, HttpRequestMessage request) => _names.Begin(instance, request);
+    public IDisposable? BeginRequest(string instance, HttpRequestMessage request) => Names.Begin(instance, request);
 
     public void Serve(SocketsHttpHandler handler)
     {
@@ -89,7 +90,7 @@ internal sealed class InstanceSockets(int most)
     }
 
     private bool IsUnused(Use use) =>
-        use.Last is { HasEnded: true } || (use.TlsName is { } name && _names.RequestsOf(name) == 0);
+        use.Last is { HasEnded: true } || (use.TlsName is { } name && Names.RequestsOf(name) == 0);
 
     /// <summary>
     /// An instance can allow no further streams on each of its connections, and keep them open. The HTTP client does
@@ -100,7 +101,7 @@ internal sealed class InstanceSockets(int most)
         var largest = _open
             .Keys.Where(static use => use.TlsName is not null)
             .GroupBy(static use => use.TlsName!)
-            .Select(same => same.OrderByDescending(static use => use.WrittenAt).Skip(_names.RequestsOf(same.Key)))
+            .Select(same => same.OrderByDescending(static use => use.WrittenAt).Skip(Names.RequestsOf(same.Key)))
             .MaxBy(static surplus => surplus.Count());
         foreach (var use in largest ?? [])
         {

@@ -11,6 +11,7 @@ using Concord.Gateway.Telemetry;
 using Concord.Limits;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -142,7 +143,11 @@ internal static class GatewayHost
             options.ConfigureClient = client =>
             {
                 client = settings.ConfigureClient?.Invoke(client) ?? client;
-                return client with { Tls = client.Tls with { DownloadIssuers = false } };
+                return client with
+                {
+                    Tls = client.Tls with { DownloadIssuers = false },
+                    MaxReceiveBytes = Math.Min(client.MaxReceiveBytes, settings.Capacity.MessageBytes),
+                };
             };
         });
         if (settings.Register.Length == 0)
@@ -170,10 +175,18 @@ internal static class GatewayHost
                 provider.GetRequiredService<IConfiguration>()
             )
         );
-        services.AddSingleton(static provider => new ServiceDirectory(
-            provider.GetRequiredService<ConcordClient>(),
-            new() { CacheDirectory = provider.GetRequiredService<GatewaySettings>().ServicesDirectory }
-        ));
+        services.AddSingleton(static provider =>
+        {
+            var settings = provider.GetRequiredService<GatewaySettings>();
+            return new ServiceDirectory(
+                provider.GetRequiredService<ConcordClient>(),
+                new()
+                {
+                    CacheDirectory = settings.ServicesDirectory,
+                    InstanceBytesMax = settings.Capacity.InstanceBytes,
+                }
+            );
+        });
         services.AddSingleton<BackendSet>();
         services.AddSingleton<RouteValidator>();
         services.AddSingleton<ActiveRoutes>();
@@ -200,11 +213,10 @@ internal static class GatewayHost
                 transforms.AddRequestTransform(request =>
                 {
                     ConnectFailures.Stamp(request.ProxyRequest);
-                    if (instances.BeginRequest(request.DestinationPrefix, request.ProxyRequest) is { } use)
-                    {
-                        request.HttpContext.Response.RegisterForDispose(use);
-                    }
-
+                    request.HttpContext.Features.GetRequiredFeature<Attempt>().Connection = instances.BeginRequest(
+                        request.DestinationPrefix,
+                        request.ProxyRequest
+                    );
                     return default;
                 });
                 transforms.AddResponseTransform(static response =>

@@ -19,6 +19,9 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
 
     public int Retries { get; private set; }
 
+    /// <summary>Protects the connection of the present attempt, until that attempt ends.</summary>
+    public IDisposable? Connection { get; set; }
+
     /// <summary>The instance has not answered, and is not expected to.</summary>
     public bool IsGivenUp { get; private set; }
 

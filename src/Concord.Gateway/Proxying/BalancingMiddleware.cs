@@ -85,7 +85,7 @@ internal sealed class BalancingMiddleware(
     {
         var pool = entry.Backend.Pool;
         pool.RetryBudget.Deposit();
-        var attempt = new Attempt(RequestReplay.Of(context), pool.RetryBudget, entry.Route.Retries.Attempts);
+        var attempt = new Attempt(RequestReplay.Of(context, time), pool.RetryBudget, entry.Route.Retries.Attempts);
         context.Features.Set(attempt);
         var selection = new SelectionContext
         {
@@ -123,6 +123,8 @@ internal sealed class BalancingMiddleware(
             }
             finally
             {
+                attempt.Connection?.Dispose();
+                attempt.Connection = null;
                 pick.Complete(outcome);
             }
 

@@ -37,7 +37,7 @@ internal sealed class RequestReplay
     public bool IsWhole => _isKept || _body is not { IsTouched: true };
 
     /// <summary>Prepares a request for more than one attempt.</summary>
-    public static RequestReplay Of(HttpContext context)
+    public static RequestReplay Of(HttpContext context, TimeProvider time)
     {
         var request = context.Request;
         var features = context.Features;
@@ -57,7 +57,7 @@ internal sealed class RequestReplay
             return replay;
         }
 
-        var body = new TrackedRequestBody(request.Body);
+        var body = new TrackedRequestBody(request.Body, time);
         request.Body = body;
         return new(request, body, isKept: false);
     }

@@ -14,6 +14,12 @@ internal sealed class StalledUploads : IDisposable
     /// <summary>A working instance takes a short body within milliseconds.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// The wait before an upload without an answer is reset. Its user has nothing to read, so the instance is probably
+    /// only slow or has paused.
+    /// </summary>
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(7);
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -49,7 +55,8 @@ internal sealed class StalledUploads : IDisposable
             var waiting = _open.Where(static one => one.Body.Waited > WaitMax).GroupBy(static one => one.Instance);
             foreach (var same in waiting.Where(static same => same.Any(static one => one.IsKeptOut)))
             {
-                var uploads = same.Where(static one => one.Body.ReadBytes > ShortBytes);
+                var isOverdue = same.Any(static one => one.IsKeptOut && one.Body.Waited > PauseMax);
+                var uploads = same.Where(one => one.Body.ReadBytes > ShortBytes && (isOverdue || one.HasAnswered));
                 uploads.MaxBy(static one => one.Body.Waited)?.Reset();
             }
         }
@@ -69,6 +76,8 @@ internal sealed class StalledUploads : IDisposable
 
         /// <summary>After an early answer, the proxy may have stopped sending the body.</summary>
         public bool IsKeptOut => body.ReadBytes <= ShortBytes && !attempt.HasAnswered;
+
+        public bool HasAnswered => attempt.HasAnswered;
 
         public void Reset() => context.Abort();
 

@@ -1,10 +1,9 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 
 namespace Concord.Gateway.Proxying;
 
 /// <summary>A body that knows whether reading has begun, and how far it has come.</summary>
-internal sealed class TrackedRequestBody(Stream inner) : Stream
+internal sealed class TrackedRequestBody(Stream inner, TimeProvider time) : Stream
 {
     private volatile bool _isTouched;
     private long _readBytes;
@@ -17,7 +16,7 @@ internal sealed class TrackedRequestBody(Stream inner) : Stream
     public long ReadBytes => Volatile.Read(ref _readBytes);
 
     /// <summary>How long the last part has waited for the instance. The proxy reads on when it has sent it.</summary>
-    public TimeSpan Waited => Volatile.Read(ref _readAt) is not 0 and var at ? Stopwatch.GetElapsedTime(at) : default;
+    public TimeSpan Waited => Volatile.Read(ref _readAt) is not 0 and var at ? time.GetElapsedTime(at) : default;
 
     public override bool CanRead => true;
 
@@ -40,7 +39,7 @@ internal sealed class TrackedRequestBody(Stream inner) : Stream
         Volatile.Write(ref _readAt, 0);
         var read = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
         Interlocked.Add(ref _readBytes, read);
-        Volatile.Write(ref _readAt, read > 0 ? Stopwatch.GetTimestamp() : 0);
+        Volatile.Write(ref _readAt, read > 0 ? time.GetTimestamp() : 0);
         return read;
     }
 

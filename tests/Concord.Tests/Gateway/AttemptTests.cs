@@ -23,7 +23,7 @@ public sealed class AttemptTests
     {
         using var pool = new EndpointPool("events");
         var context = new DefaultHttpContext { Response = { StatusCode = status } };
-        var attempt = new Attempt(RequestReplay.Of(context), pool.RetryBudget, retries: 2);
+        var attempt = new Attempt(RequestReplay.Of(context, TimeProvider.System), pool.RetryBudget, retries: 2);
         if (hasAnswered)
         {
             attempt.Answers();

@@ -310,6 +310,48 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         }
     }
 
+    [Fact]
+    public async Task An_attempt_that_has_ended_protects_no_connection()
+    {
+        var (calls, open) = (0, -1);
+        Func<int>? count = null;
+        await using var backend = await TestBackend.StartAsync(
+            context =>
+            {
+                context.Response.StatusCode = Interlocked.Increment(ref calls) < 3 ? 503 : 200;
+                open = count!();
+                return Task.CompletedTask;
+            },
+            Microsoft.AspNetCore.Server.Kestrel.Core.HttpProtocols.Http2
+        );
+        await using var gateway = await TestGateway.StartAsync(server, "attempts");
+        var names = gateway.Services.GetRequiredService<InstanceSockets>().Names;
+        count = () => names.RequestsOf($"http://{backend.Url.Authority} {backend.Url.Host}");
+        await gateway.RegisterAsync("attempts", "a", backend.Url, scheme: "grpc");
+        await gateway.RouteAsync("routes: { all: { service: attempts, protocol: grpc, match: { path: /a } } }");
+
+        await gateway.UntilAsync("/a", text => text.Length == 0 && calls >= 3, "the third attempt succeeds");
+
+        Assert.Equal(1, open);
+    }
+
+    [Fact]
+    public async Task A_service_whose_list_is_too_long_does_not_keep_the_gateway_from_being_ready()
+    {
+        var capacity = Small with { MessageBytes = 2000 };
+        await using var gateway = await TestGateway.StartAsync(server, "long", capacity: capacity);
+        for (var i = 0; i < 40; i++)
+        {
+            await gateway.RegisterAsync("long", $"{i}".PadLeft(50, 'i'), server.Url);
+        }
+
+        await gateway.RouteAsync("routes: { all: { service: long, match: { path: /a } } }");
+
+        var backends = gateway.Services.GetRequiredService<Concord.Gateway.Backends.BackendSet>();
+        await Wait.UntilAsync(() => backends.All is [{ Ready.IsCompleted: true }], "the backend is ready");
+        Assert.Empty(backends.All[0].Pool.Endpoints);
+    }
+
     private static async Task RouteAllAsync(TestGateway gateway, TestBackend backend)
     {
         var service = gateway.Environment;

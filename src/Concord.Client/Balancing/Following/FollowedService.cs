@@ -19,6 +19,7 @@ internal sealed class FollowedService : IAsyncDisposable
     private readonly Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> _watch;
     private readonly ConcordClientOptions _options;
     private readonly InstanceCacheFile? _cache;
+    private readonly InstanceRoom _room;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<PoolTarget, (EndpointPool Pool, Task Ready)> _pools = [];
@@ -29,16 +30,20 @@ internal sealed class FollowedService : IAsyncDisposable
     private ServiceView? _view;
     private ServiceView? _unsaved;
     private RouteRulesFollower? _rules;
+    private long _heldBytes;
+    private bool _isTooLarge;
 
     public FollowedService(
         string service,
         Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> watch,
         ConcordClientOptions options,
         string? cacheDirectory,
+        InstanceRoom room,
         Func<RouteRulesFollower>? follow = null
     )
     {
         _service = service;
+        _room = room;
         _follow = follow;
         _watch = watch;
         _options = options;
@@ -47,8 +52,9 @@ internal sealed class FollowedService : IAsyncDisposable
         if (cacheDirectory is not null)
         {
             _cache = new InstanceCacheFile(cacheDirectory, service, _log);
-            if (_cache.TryLoad(out _view))
+            if (_cache.TryLoad(out var known) && room.TrySet(ref _heldBytes, InstanceRoom.BytesOf(known)))
             {
+                _view = known;
                 ClientLog.Loaded(_log, service, _view.Instances.Count, _cache.Path);
             }
         }
@@ -135,6 +141,7 @@ internal sealed class FollowedService : IAsyncDisposable
         await _running.ConfigureAwait(false);
         await _save.DisposeAsync().ConfigureAwait(false);
         Save();
+        _room.TrySet(ref _heldBytes, 0);
         RouteRulesFollower? rules;
         lock (_gate)
         {
@@ -163,29 +170,36 @@ internal sealed class FollowedService : IAsyncDisposable
             {
                 await foreach (var news in _watch(InstanceFilter.Of(_service), _stop.Token).ConfigureAwait(false))
                 {
-                    switch (news)
+                    if (news is ServiceWatchEvent.Interrupted interrupted)
                     {
-                        case ServiceWatchEvent.Full full:
-                            failures = 0;
-                            Take(full.View);
+                        ClientLog.Interrupted(
+                            _log,
+                            failures++ == 0 ? LogLevel.Information : LogLevel.Debug,
+                            _service,
+                            interrupted.Reason.Message
+                        );
+                    }
+                    else if (ViewOf(news) is { } view)
+                    {
+                        if (!_room.TrySet(ref _heldBytes, InstanceRoom.BytesOf(view)))
+                        {
+                            // The watch ends, because it keeps the view too.
+                            KeepFormerView();
                             break;
-                        case ServiceWatchEvent.Changed changed:
-                            Take(changed.View);
-                            break;
-                        case ServiceWatchEvent.Interrupted interrupted:
-                            ClientLog.Interrupted(
-                                _log,
-                                failures++ == 0 ? LogLevel.Information : LogLevel.Debug,
-                                _service,
-                                interrupted.Reason.Message
-                            );
-                            break;
+                        }
+
+                        failures = news is ServiceWatchEvent.Full ? 0 : failures;
+                        Take(view);
                     }
                 }
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)
             {
                 return;
+            }
+            catch (ConcordServerException error) when (error.IsTooLong)
+            {
+                KeepFormerView();
             }
             catch (ConcordException error)
             {
@@ -203,8 +217,24 @@ internal sealed class FollowedService : IAsyncDisposable
         }
     }
 
+    private static ServiceView? ViewOf(ServiceWatchEvent news) =>
+        (news as ServiceWatchEvent.Full)?.View ?? (news as ServiceWatchEvent.Changed)?.View;
+
+    /// <summary>Without a former view, the pools become empty. Otherwise this process would never be ready.</summary>
+    private void KeepFormerView()
+    {
+        ClientLog.TooLarge(_log, _isTooLarge ? LogLevel.Debug : LogLevel.Warning, _service);
+        if (_view is null)
+        {
+            Take(new([], [], 0));
+        }
+
+        _isTooLarge = true;
+    }
+
     private void Take(ServiceView view)
     {
+        _isTooLarge = false;
         List<EndpointPool> pools;
         lock (_gate)
         {

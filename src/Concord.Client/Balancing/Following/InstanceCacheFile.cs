@@ -62,12 +62,14 @@ internal sealed class InstanceCacheFile
 
     public void Save(ServiceView view)
     {
-        using var buffer = new MemoryStream();
-        using (var output = new CodedOutputStream(buffer, leaveOpen: true))
+        // A growing buffer would take several times the size of a large view.
+        var message = RegistryMapping.ToMessage(view);
+        var content = new byte[CodedOutputStream.ComputeMessageSize(message)];
+        using (var output = new CodedOutputStream(content))
         {
-            output.WriteMessage(RegistryMapping.ToMessage(view));
+            output.WriteMessage(message);
         }
 
-        _file.Write(buffer.ToArray());
+        _file.Write(content);
     }
 }

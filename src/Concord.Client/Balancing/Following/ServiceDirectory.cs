@@ -31,6 +31,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
     private readonly Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> _watch;
     private readonly ConcordClientOptions _clientOptions;
     private readonly ServiceDirectoryOptions _options;
+    private readonly InstanceRoom _room;
     private readonly Func<string, RouteRulesFollower>? _rules;
     private readonly Dictionary<string, FollowedService> _services = [];
     private bool _disposed;
@@ -53,7 +54,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
         Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> watch,
         ConcordClientOptions clientOptions,
         ServiceDirectoryOptions options
-    ) => (_watch, _clientOptions, _options) = (watch, clientOptions, options);
+    ) => (_watch, _clientOptions, _options, _room) = (watch, clientOptions, options, new(options.InstanceBytesMax));
 
     /// <summary>
     /// The pool for calls to this target. It is returned at once and has no instances at first: see
@@ -77,14 +78,15 @@ public sealed class ServiceDirectory : IAsyncDisposable
     /// routing policy still belong to the caller. One watch of the service serves all its pools. It ends with the last
     /// of them, unless somebody has called <see cref="Get"/> for this service.
     /// </summary>
-    /// <exception cref="InvalidOperationException">This process already follows a thousand services.</exception>
+    /// <exception cref="InvalidOperationException">This process already follows two thousand services.</exception>
     public IAsyncDisposable Feed(EndpointPool pool)
     {
         ArgumentNullException.ThrowIfNull(pool);
         FollowedService followed;
         lock (_gate)
         {
-            followed = Follow_NeedsGate(pool.Service);
+            // A gateway makes the pools of its new routes before it removes the former ones.
+            followed = Follow_NeedsGate(pool.Service, 2 * ServicesMax);
             followed.Join(pool);
         }
 
@@ -127,7 +129,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
         // removed.
         lock (_gate)
         {
-            return Follow_NeedsGate(target.Service.ToLowerInvariant())
+            return Follow_NeedsGate(target.Service.ToLowerInvariant(), ServicesMax)
                 .Pool(target, Options, _options.Routing?.Region ?? "");
         }
 
@@ -141,7 +143,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
             };
     }
 
-    private FollowedService Follow_NeedsGate(string service)
+    private FollowedService Follow_NeedsGate(string service, int most)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
         if (_services.TryGetValue(service, out var followed))
@@ -149,10 +151,10 @@ public sealed class ServiceDirectory : IAsyncDisposable
             return followed;
         }
 
-        if (_services.Count >= ServicesMax)
+        if (_services.Count >= most)
         {
             throw new InvalidOperationException(
-                $"This process already follows {ServicesMax} services, so '{service}' is refused. "
+                $"This process already follows {most} services, so '{service}' is refused. "
                     + $"Check that the names of services do not come from untrusted input."
             );
         }
@@ -161,7 +163,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
             _rules is not null && ConfigurationView.IsName(service)
                 ? () => _rules(service)
                 : (Func<RouteRulesFollower>?)null;
-        followed = new FollowedService(service, _watch, _clientOptions, _options.CacheDirectory, rules);
+        followed = new FollowedService(service, _watch, _clientOptions, _options.CacheDirectory, _room, rules);
         _services.Add(service, followed);
         return followed;
     }

@@ -38,6 +38,36 @@ public sealed class ServiceDirectoryTests
     }
 
     [Fact]
+    public async Task A_service_that_does_not_fit_keeps_its_last_instances_until_it_fits_again()
+    {
+        var many = Enumerable.Range(0, 1000).Select(static n => Fleet.Instance($"i{n}")).ToList();
+        _registry.Set(many);
+        await using var directory = _registry.Directory(new() { CacheDirectory = null, InstanceBytesMax = 1 << 20 });
+        var pool = directory.Get(new(Fleet.Service));
+        await pool.Filled.WaitAsync(Wait.Bound);
+        Assert.Empty(pool.Endpoints);
+
+        _registry.Set(many.Take(100));
+        await Wait.UntilAsync(() => pool.Endpoints.Count == 100, "the smaller view is used");
+        var watches = _registry.Watches;
+        _registry.Set(many);
+        await Wait.UntilAsync(() => _registry.Watches > watches, "the service is asked for again");
+        Assert.Equal(100, pool.Endpoints.Count);
+    }
+
+    [Fact]
+    public async Task The_pools_of_two_full_sets_of_routes_can_be_fed_at_once()
+    {
+        await using var directory = _registry.Directory();
+        var pools = Enumerable.Range(0, 2000).Select(static n => new EndpointPool($"s{n}")).ToList();
+
+        pools.ForEach(pool => directory.Feed(pool));
+
+        Assert.Equal(pools.Count, directory.GetStatus().Count);
+        pools.ForEach(static pool => pool.Dispose());
+    }
+
+    [Fact]
     public async Task A_name_with_capital_letters_means_the_same_service_as_in_the_registry()
     {
         _registry.Set(Fleet.Instance("a"));

@@ -1,0 +1,54 @@
+using Concord.Client.Registry;
+
+namespace Concord.Client.Balancing.Following;
+
+/// <summary>
+/// Limits the memory for the instances of all followed services. The servers may have more memory than this process,
+/// and the owner of one service decides how large it is. A service can use at most as much as it leaves for the others.
+/// Thread-safe.
+/// </summary>
+internal sealed class InstanceRoom(long bytesMax)
+{
+    /// <summary>A dozen usual instances always fit, so large services cannot stop small ones.</summary>
+    private const int SmallBytes = 32 << 10;
+
+    /// <summary>An instance without its texts, and what a pool keeps for it.</summary>
+    private const int InstanceBytes = 1500;
+
+    /// <summary>The object of a text, and its entry in a list or a table.</summary>
+    private const int TextBytes = 48;
+
+    private readonly Lock _gate = new();
+    private long _used;
+
+    public static long BytesOf(ServiceView view) =>
+        view.Instances.Sum(BytesOf) + view.Services.Sum(static one => one.Tags.Sum(BytesOf));
+
+    /// <summary>Replaces the count of one service. False if there is no room, and the former count stays.</summary>
+    public bool TrySet(ref long held, long bytes)
+    {
+        lock (_gate)
+        {
+            var used = _used - held + bytes;
+            if (bytes > Math.Max(held, SmallBytes) && bytes > bytesMax - used)
+            {
+                return false;
+            }
+
+            (_used, held) = (used, bytes);
+            return true;
+        }
+    }
+
+    private static long BytesOf(ServiceInstance one) =>
+        InstanceBytes
+        + (sizeof(char) * (one.Id.Length + one.Zone.Length + one.Region.Length + one.Version.Length))
+        + (sizeof(char) * (one.Reason.Length + one.Node.Length))
+        + one.Endpoints.Sum(static endpoint =>
+            BytesOf(endpoint.Name) + BytesOf(endpoint.Scheme) + BytesOf(endpoint.Host)
+        )
+        + one.Tags.Sum(BytesOf)
+        + one.Metadata.Sum(static pair => BytesOf(pair.Key) + BytesOf(pair.Value));
+
+    private static long BytesOf(string text) => TextBytes + (sizeof(char) * text.Length);
+}
