@@ -49,7 +49,7 @@ public sealed class ConcordServerException : ConcordException
     /// <summary>This client has refused a message above its limit. Only the text of the library tells that.</summary>
     internal bool IsTooLong =>
         Status == StatusCode.ResourceExhausted
-        && Detail.Message.StartsWith("Received message exceeds", StringComparison.Ordinal);
+        && Detail.Message.StartsWith(Connection.CallErrors.TooLong, StringComparison.Ordinal);
 
     private static string Describe(ErrorDetail detail) =>
         detail.Remedy.Length == 0 ? detail.Message : $"{detail.Message} {detail.Remedy}";

@@ -21,6 +21,9 @@ internal static class CallErrors
     /// <summary>The error code of a member that cannot answer because it reaches no leader.</summary>
     public const string NoLeader = "no_leader";
 
+    /// <summary>The gRPC library begins its error about a message above the limit with these words.</summary>
+    public const string TooLong = "Received message exceeds";
+
     /// <summary>RFC 9113, section 7.</summary>
     private const long ProtocolError = 1;
 

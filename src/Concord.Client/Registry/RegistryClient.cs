@@ -267,13 +267,20 @@ public sealed class RegistryClient
     /// last state. It throws a <see cref="ConcordServerException"/> only if the server refuses the filter, or if the
     /// user has no permission.
     /// </summary>
-    public async IAsyncEnumerable<ServiceWatchEvent> WatchAsync(
+    public IAsyncEnumerable<ServiceWatchEvent> WatchAsync(
         InstanceFilter filter,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
+        CancellationToken cancellationToken = default
+    ) => WatchWithinAsync(filter, null, cancellationToken);
+
+    /// <summary>The same, with <see cref="InstancesFollower.Admits"/>.</summary>
+    internal async IAsyncEnumerable<ServiceWatchEvent> WatchWithinAsync(
+        InstanceFilter filter,
+        Func<byte[], bool>? admits,
+        [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         ArgumentNullException.ThrowIfNull(filter);
-        var follower = new InstancesFollower(_invoker, RegistryMapping.ToMessage(filter), []);
+        var follower = new InstancesFollower(_invoker, RegistryMapping.ToMessage(filter), []) { Admits = admits };
         await using (follower.ConfigureAwait(false))
         {
             ServiceView? view = null;

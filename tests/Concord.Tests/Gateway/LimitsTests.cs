@@ -335,21 +335,30 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         Assert.Equal(1, open);
     }
 
-    [Fact]
-    public async Task A_service_whose_list_is_too_long_does_not_keep_the_gateway_from_being_ready()
+    [Theory]
+    [InlineData("long", 2000, 1 << 20, 0)]
+    [InlineData("large", 1 << 20, 100_000, 0)]
+    [InlineData("fitting", 1 << 20, 1 << 20, 100)]
+    public async Task A_service_that_does_not_fit_has_no_instances_and_lets_the_gateway_become_ready(
+        string service,
+        int messageBytes,
+        int instanceBytes,
+        int expected
+    )
     {
-        var capacity = Small with { MessageBytes = 2000 };
-        await using var gateway = await TestGateway.StartAsync(server, "long", capacity: capacity);
-        for (var i = 0; i < 40; i++)
+        var capacity = Small with { MessageBytes = messageBytes, InstanceBytes = instanceBytes };
+        await using var gateway = await TestGateway.StartAsync(server, service, capacity: capacity);
+        for (var i = 0; i < 100; i++)
         {
-            await gateway.RegisterAsync("long", $"{i}".PadLeft(50, 'i'), server.Url);
+            var text = $"{i}".PadLeft(60, 'i');
+            await gateway.RegisterAsync(service, text, server.Url, zone: text, version: text);
         }
 
-        await gateway.RouteAsync("routes: { all: { service: long, match: { path: /a } } }");
+        await gateway.RouteAsync($$"""routes: { all: { service: {{service}}, match: { path: /a } } }""");
 
         var backends = gateway.Services.GetRequiredService<Concord.Gateway.Backends.BackendSet>();
         await Wait.UntilAsync(() => backends.All is [{ Ready.IsCompleted: true }], "the backend is ready");
-        Assert.Empty(backends.All[0].Pool.Endpoints);
+        Assert.Equal(expected, backends.All[0].Pool.Endpoints.Count);
     }
 
     private static async Task RouteAllAsync(TestGateway gateway, TestBackend backend)

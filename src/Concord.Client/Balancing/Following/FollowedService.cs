@@ -30,7 +30,6 @@ internal sealed class FollowedService : IAsyncDisposable
     private ServiceView? _view;
     private ServiceView? _unsaved;
     private RouteRulesFollower? _rules;
-    private long _heldBytes;
     private bool _isTooLarge;
 
     public FollowedService(
@@ -52,7 +51,7 @@ internal sealed class FollowedService : IAsyncDisposable
         if (cacheDirectory is not null)
         {
             _cache = new InstanceCacheFile(cacheDirectory, service, _log);
-            if (_cache.TryLoad(out var known) && room.TrySet(ref _heldBytes, InstanceRoom.BytesOf(known)))
+            if (_cache.TryLoad(out var known) && room.TrySet(_service, InstanceRoom.BytesOf(known)))
             {
                 _view = known;
                 ClientLog.Loaded(_log, service, _view.Instances.Count, _cache.Path);
@@ -141,7 +140,7 @@ internal sealed class FollowedService : IAsyncDisposable
         await _running.ConfigureAwait(false);
         await _save.DisposeAsync().ConfigureAwait(false);
         Save();
-        _room.TrySet(ref _heldBytes, 0);
+        _room.TrySet(_service, 0);
         RouteRulesFollower? rules;
         lock (_gate)
         {
@@ -181,7 +180,7 @@ internal sealed class FollowedService : IAsyncDisposable
                     }
                     else if (ViewOf(news) is { } view)
                     {
-                        if (!_room.TrySet(ref _heldBytes, InstanceRoom.BytesOf(view)))
+                        if (!_room.TrySet(_service, InstanceRoom.BytesOf(view)))
                         {
                             // The watch ends, because it keeps the view too.
                             KeepFormerView();

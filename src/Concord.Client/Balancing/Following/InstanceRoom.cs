@@ -1,4 +1,6 @@
 using Concord.Client.Registry;
+using Google.Protobuf;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Client.Balancing.Following;
 
@@ -19,24 +21,64 @@ internal sealed class InstanceRoom(long bytesMax)
     private const int TextBytes = 48;
 
     private readonly Lock _gate = new();
+    private readonly Dictionary<string, long> _held = [];
     private long _used;
 
     public static long BytesOf(ServiceView view) =>
         view.Instances.Sum(BytesOf) + view.Services.Sum(static one => one.Tags.Sum(BytesOf));
 
     /// <summary>Replaces the count of one service. False if there is no room, and the former count stays.</summary>
-    public bool TrySet(ref long held, long bytes)
+    public bool TrySet(string service, long bytes)
     {
         lock (_gate)
         {
+            var held = _held.GetValueOrDefault(service);
             var used = _used - held + bytes;
             if (bytes > Math.Max(held, SmallBytes) && bytes > bytesMax - used)
             {
                 return false;
             }
 
-            (_used, held) = (used, bytes);
+            (_used, _held[service]) = (used, bytes);
+            if (bytes == 0)
+            {
+                _held.Remove(service);
+            }
+
             return true;
+        }
+    }
+
+    /// <summary>
+    /// Makes room for the instances of a message of a watch before it is parsed. They can take fifteen times the size
+    /// of the message, and all services get their messages at once after a start.
+    /// </summary>
+    public bool TryAdmit(string service, byte[] message)
+    {
+        using var input = new CodedInputStream(message);
+        var instances =
+            WireFormat.GetTagFieldNumber(input.ReadTag()) == V1.WatchServicesResponse.FullFieldNumber
+                ? V1.ListServiceInstancesResponse.InstancesFieldNumber
+                : V1.WatchServicesResponse.Types.Delta.SetFieldNumber;
+        input.ReadLength();
+        var bytes = 0L;
+        while (input.ReadTag() is not 0 and var tag)
+        {
+            if (WireFormat.GetTagFieldNumber(tag) == instances)
+            {
+                var one = new V1.ServiceInstance();
+                input.ReadMessage(one);
+                bytes += BytesOf(RegistryMapping.ToRecord(one));
+            }
+            else
+            {
+                input.SkipLastField();
+            }
+        }
+
+        lock (_gate)
+        {
+            return TrySet(service, Math.Max(bytes, _held.GetValueOrDefault(service)));
         }
     }
 

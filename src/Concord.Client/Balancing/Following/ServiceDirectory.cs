@@ -43,6 +43,12 @@ public sealed class ServiceDirectory : IAsyncDisposable
             options ?? new()
         )
     {
+        if (_options.InstanceBytesMax < long.MaxValue)
+        {
+            _watch = (filter, stop) =>
+                client.Registry.WatchWithinAsync(filter, message => _room.TryAdmit(filter.Service, message), stop);
+        }
+
         if (_options.Routing is { } routing)
         {
             _rules = service =>
