@@ -86,9 +86,22 @@ internal sealed class RateLimitedLoggerProvider : ILoggerProvider, ISupportExter
                     .Take()
             )
             {
-                inner.Log(logLevel, eventId, state, exception, (what, error) => PlainText.Of(formatter(what, error)));
+                inner.Log(
+                    logLevel,
+                    eventId,
+                    state,
+                    exception is null ? null : new PlainException(exception),
+                    (what, _) => PlainText.Of(formatter(what, exception))
+                );
             }
         }
+    }
+
+    /// <summary>The console writes the text of an exception itself, and that text may quote a user too.</summary>
+    private sealed class PlainException(Exception error) : Exception
+    {
+        public override string ToString() =>
+            string.Join(Environment.NewLine, error.ToString().Split(Environment.NewLine).Select(PlainText.Of));
     }
 
     /// <summary>There is one entry for each type of message in the program.</summary>

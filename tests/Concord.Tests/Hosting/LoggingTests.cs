@@ -74,6 +74,19 @@ public sealed class LoggingTests
     }
 
     [Fact]
+    public void The_text_of_an_exception_cannot_control_the_terminal()
+    {
+        var written = new WrittenLines();
+        using var provider = new RateLimitedLoggerProvider(written, new FakeTimeProvider());
+        var error = new IOException("outer", new FormatException("by \u001b[2Jann"));
+        provider.CreateLogger("a").Log(LogLevel.Error, 1, "failed ", error, static (text, _) => text);
+
+        var line = Assert.Single(written.Lines);
+        Assert.StartsWith("failed System.IO.IOException: outer", line, StringComparison.Ordinal);
+        Assert.Contains(@"by \u001b[2Jann", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_start_names_what_was_set_and_no_password()
     {
         var options = new ServerOptions
@@ -111,7 +124,7 @@ public sealed class LoggingTests
             TState state,
             Exception? exception,
             Func<TState, Exception?, string> formatter
-        ) => Lines.Add(formatter(state, exception));
+        ) => Lines.Add(formatter(state, exception) + exception);
 
         public void Dispose()
         {
