@@ -82,7 +82,7 @@ public sealed record ConcordClientOptions
     /// </summary>
     internal TimeProvider Deadlines { get; init; } = TimeProvider.System;
 
-    /// <summary>Lets the agent see the answers before the gRPC library collects them.</summary>
+    /// <summary>Lets the agent and the gateway see the answers before the gRPC library collects them.</summary>
     internal Func<HttpMessageHandler, HttpMessageHandler>? WrapHandler { get; init; }
 
     /// <summary>The certificates for https endpoints.</summary>

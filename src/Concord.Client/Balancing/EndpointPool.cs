@@ -33,6 +33,7 @@ public sealed class EndpointPool : IDisposable
     private readonly Lock _gate = new();
     private readonly EndpointPoolOptions _options;
     private readonly IBalancingPolicy _policy;
+    private readonly CountedTables _tables;
     private readonly RouteBuilder _builder;
     private readonly BalancingRandom _random;
     private readonly ILogger _log;
@@ -63,7 +64,8 @@ public sealed class EndpointPool : IDisposable
         _options = options ?? new();
         _options.Validate();
         _policy = _options.CreatePolicy();
-        _builder = new RouteBuilder(_policy, _options);
+        _tables = new(_policy, _options.TableRoom);
+        _builder = new RouteBuilder(_tables, _options);
         _random = _options.Seed is { } seed ? new(StableHash.Mix(seed)) : new();
         _log = _options.LoggerFactory.CreateLogger("Concord.Balancing");
         _origin = _options.TimeProvider.GetTimestamp();
@@ -221,6 +223,7 @@ public sealed class EndpointPool : IDisposable
         lock (_gate)
         {
             _disposed = true;
+            _tables.Release();
         }
 
         if (_options.Routing is { } routing)
@@ -522,7 +525,7 @@ public sealed class EndpointPool : IDisposable
         var panicPercent = _options.PanicPercent
             ?? _view.Services.FirstOrDefault(one => one.Name == Service)?.PanicPercent
             ?? PanicPercentDefault;
-        var before = _table;
+        var (before, hadLackedRoom) = (_table, _tables.HasLackedRoom);
         var after = _builder.Build(
             Plan(candidates),
             candidates,
@@ -532,6 +535,12 @@ public sealed class EndpointPool : IDisposable
             before
         );
         Volatile.Write(ref _table, after);
+        _tables.Replace();
+        if (_tables.HasLackedRoom && !hadLackedRoom)
+        {
+            ClientLog.NoRoomForTable(_log, _policy.Name, Service);
+        }
+
         if (after.IsPanic && !before.IsPanic)
         {
             ClientLog.PanicBegins(_log, Service, after.Healthy, candidates.Count);

@@ -1,3 +1,4 @@
+using Concord.Client.Balancing.Following;
 using Concord.Client.Cache;
 using Concord.Client.Configs;
 using Concord.Client.Subscriptions;
@@ -13,19 +14,23 @@ public sealed class RouteRulesFollower : IAsyncDisposable
 {
     private readonly ConfigSubscription _subscription;
     private readonly ConfigCacheFile? _cache;
+    private readonly Lock _roomGate = new();
     private readonly Lock _savesGate = new();
+    private InstanceRoom? _room;
     private Task _saves = Task.CompletedTask;
     private volatile Known _known = new(null, RouteRules.None);
 
+    /// <param name="room">For the rules of all services. Each has its own copy of the rules for all.</param>
     internal RouteRulesFollower(
         ConcordClient client,
         string service,
         string environment,
         IReadOnlyDictionary<string, string> labels,
-        string? cacheDirectory
+        string? cacheDirectory,
+        InstanceRoom? room = null
     )
     {
-        Service = service;
+        (Service, _room) = (service, room);
         var view = new ConfigurationView(TrafficDocuments.RoutingApplication, environment)
         {
             Names = service == TrafficDocuments.AllServices ? [service] : [TrafficDocuments.AllServices, service],
@@ -39,10 +44,18 @@ public sealed class RouteRulesFollower : IAsyncDisposable
                 view,
                 client.Options.LoggerFactory.CreateLogger("Concord.Client.Routing")
             );
-            _cache.TryLoad(out known);
+            known = _cache.TryLoad(out var saved) && TryHold(saved) ? saved : null;
         }
 
-        _subscription = client.Subscribe(view, new ConfigSubscriptionOptions { Judge = Judge, Known = known });
+        _subscription = client.Subscribe(
+            view,
+            new ConfigSubscriptionOptions
+            {
+                Judge = Judge,
+                Known = known,
+                TryHold = TryHold,
+            }
+        );
         Ready = known is null ? _subscription.FirstAttempt : Task.CompletedTask;
         _subscription.Changed += OnChanged;
     }
@@ -83,6 +96,13 @@ public sealed class RouteRulesFollower : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _subscription.DisposeAsync().ConfigureAwait(false);
+        lock (_roomGate)
+        {
+            // A last message may still arrive, and it must not count again.
+            _room?.TrySet(this, 0);
+            _room = null;
+        }
+
         Task saves;
         lock (_savesGate)
         {
@@ -99,6 +119,14 @@ public sealed class RouteRulesFollower : IAsyncDisposable
 
     private static (RouteRules Rules, IReadOnlyList<DocumentFault> Faults) Read(SettingsSnapshot snapshot) =>
         TrafficDocuments.ReadRules(DocumentNode.FromSettings(snapshot.Settings));
+
+    private bool TryHold(SettingsSnapshot snapshot)
+    {
+        lock (_roomGate)
+        {
+            return _room?.TrySet(this, InstanceRoom.BytesOf(snapshot)) ?? true;
+        }
+    }
 
     private void OnChanged(SettingsSnapshot snapshot)
     {

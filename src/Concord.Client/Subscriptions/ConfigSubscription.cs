@@ -298,7 +298,8 @@ public sealed class ConfigSubscription : IAsyncDisposable
         }
 
         var sameContent = _received?.Version == snapshot.Version;
-        _received = snapshot;
+        var fits = _options.TryHold?.Invoke(snapshot) ?? true;
+        _received = fits ? snapshot : null;
         ChangeState(state =>
             state with
             {
@@ -308,7 +309,13 @@ public sealed class ConfigSubscription : IAsyncDisposable
                 Refusal = null,
             }
         );
-        if (!sameContent || _current is null)
+        if (!fits)
+        {
+            // The report needs only the version.
+            snapshot = SettingsSnapshot.From(new() { Version = snapshot.Version, Release = snapshot.Release });
+            Reject(snapshot, "The settings are too large for this process. Shorten them, or give it more memory.");
+        }
+        else if (!sameContent || _current is null)
         {
             Decide(snapshot);
         }

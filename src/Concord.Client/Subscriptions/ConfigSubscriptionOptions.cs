@@ -20,4 +20,9 @@ public sealed record ConfigSubscriptionOptions
     /// yet whether its settings work.
     /// </summary>
     public bool HoldReports { get; init; }
+
+    /// <summary>
+    /// Makes room for new settings. Without room, they are rejected and not even kept as the base of the next change.
+    /// </summary>
+    internal Func<SettingsSnapshot, bool>? TryHold { get; init; }
 }

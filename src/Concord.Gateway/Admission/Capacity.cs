@@ -30,6 +30,12 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
     /// <summary>The memory for the instances of all services.</summary>
     public long InstanceBytes { get; init; } = long.MaxValue;
 
+    /// <summary>The memory for the tables of all routes that balance by a hash.</summary>
+    public long TableBytes { get; init; } = long.MaxValue;
+
+    /// <summary>The memory for the routing rules of all services.</summary>
+    public long RuleBytes { get; init; } = long.MaxValue;
+
     /// <summary>The longest message of the servers. It counts only when it is parsed.</summary>
     public int MessageBytes { get; init; } = int.MaxValue;
 
@@ -52,6 +58,8 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
         {
             RouterBytes = memoryBytes / 2,
             InstanceBytes = memoryBytes / 3,
+            TableBytes = memoryBytes / 8,
+            RuleBytes = memoryBytes / 8,
             MessageBytes = (int)Math.Clamp(memoryBytes / 16, 16 << 20, int.MaxValue),
         };
     }

@@ -20,6 +20,8 @@ internal sealed class BackendSet(
     private readonly Lock _gate = new();
     private readonly Dictionary<BackendKey, Backend> _backends = [];
     private readonly Dictionary<string, RouteRulesFollower> _rules = [];
+    private readonly InstanceRoom _tables = new(settings.Capacity.TableBytes);
+    private readonly InstanceRoom _ruleRoom = new(settings.Capacity.RuleBytes);
     private bool _isDisposed;
 
     public IReadOnlyList<Backend> All
@@ -46,11 +48,13 @@ internal sealed class BackendSet(
 
             if (!_rules.TryGetValue(key.Service, out var rules))
             {
-                _rules[key.Service] = rules = client.FollowRouting(
+                _rules[key.Service] = rules = new(
+                    client,
                     key.Service,
                     settings.Environment,
                     settings.Labels,
-                    settings.ServicesDirectory
+                    settings.ServicesDirectory,
+                    _ruleRoom
                 );
             }
 
@@ -59,6 +63,7 @@ internal sealed class BackendSet(
                 services,
                 rules,
                 new CallerPlace(settings.Zone, settings.Region),
+                _tables,
                 time,
                 loggers
             );

@@ -147,6 +147,7 @@ internal static class GatewayHost
                 {
                     Tls = client.Tls with { DownloadIssuers = false },
                     MaxReceiveBytes = Math.Min(client.MaxReceiveBytes, settings.Capacity.MessageBytes),
+                    WrapHandler = new LongLists(settings.Capacity.MessageBytes).Wrap,
                 };
             };
         });

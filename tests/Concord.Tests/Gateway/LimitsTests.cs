@@ -361,6 +361,27 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         Assert.Equal(expected, backends.All[0].Pool.Endpoints.Count);
     }
 
+    [Fact]
+    public async Task Rules_that_do_not_fit_are_refused_and_later_ones_are_used()
+    {
+        await using var gateway = await TestGateway.StartAsync(server, "rules", capacity: Small with { RuleBytes = 0 });
+        await gateway.RouteAsync("routes: { all: { service: rules, match: { path: /a } } }");
+        var backend = gateway.Services.GetRequiredService<Concord.Gateway.Backends.BackendSet>().All[0];
+        var none = backend.SplitBy;
+
+        await server.ReleaseAsync("routing/rules", "yaml", $$"""maintenance: { eu-1: {{new string('x', 20_000)}} }""");
+        await Wait.UntilAsync(
+            async () =>
+                await gateway.Client.Configs.ListInstancesAsync("routing", "rules", RestServer.Patience)
+                    is [{ RejectedRelease: > 0 }],
+            "the gateway refuses the rules"
+        );
+
+        await server.ReleaseAsync("routing/rules/rules", "yaml", "splitBy: address");
+        await server.ReleaseAsync("routing/rules", "yaml", "maintenance: { eu-1: short }");
+        await Wait.UntilAsync(() => backend.SplitBy != none, "the gateway uses the rules");
+    }
+
     private static async Task RouteAllAsync(TestGateway gateway, TestBackend backend)
     {
         var service = gateway.Environment;

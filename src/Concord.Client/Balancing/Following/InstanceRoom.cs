@@ -1,4 +1,5 @@
 using Concord.Client.Registry;
+using Concord.Client.Subscriptions;
 using Google.Protobuf;
 using V1 = Concord.Protocol.V1;
 
@@ -7,7 +8,7 @@ namespace Concord.Client.Balancing.Following;
 /// <summary>
 /// Limits the memory for the instances of all followed services. The servers may have more memory than this process,
 /// and the owner of one service decides how large it is. A service can use at most as much as it leaves for the others.
-/// Thread-safe.
+/// Other rooms limit their tables and their rules in the same way. Thread-safe.
 /// </summary>
 internal sealed class InstanceRoom(long bytesMax)
 {
@@ -21,28 +22,36 @@ internal sealed class InstanceRoom(long bytesMax)
     private const int TextBytes = 48;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, long> _held = [];
+    private readonly Dictionary<object, long> _held = [];
     private long _used;
 
     public static long BytesOf(ServiceView view) =>
         view.Instances.Sum(BytesOf) + view.Services.Sum(static one => one.Tags.Sum(BytesOf));
 
-    /// <summary>Replaces the count of one service. False if there is no room, and the former count stays.</summary>
-    public bool TrySet(string service, long bytes)
+    /// <summary>The rules that are read from the settings are a second copy, and commas separate their lists.</summary>
+    public static long BytesOf(SettingsSnapshot rules) =>
+        rules.Settings.Sum(static one =>
+            (2 * (BytesOf(one.Key) + BytesOf(one.Value))) + (TextBytes * one.Value.AsSpan().Count(','))
+        )
+        + rules.Nulls.Sum(BytesOf)
+        + rules.Problems.Sum(BytesOf);
+
+    /// <summary>Replaces the count of one owner. False if there is no room, and the former count stays.</summary>
+    public bool TrySet(object owner, long bytes)
     {
         lock (_gate)
         {
-            var held = _held.GetValueOrDefault(service);
+            var held = _held.GetValueOrDefault(owner);
             var used = _used - held + bytes;
             if (bytes > Math.Max(held, SmallBytes) && bytes > bytesMax - used)
             {
                 return false;
             }
 
-            (_used, _held[service]) = (used, bytes);
+            (_used, _held[owner]) = (used, bytes);
             if (bytes == 0)
             {
-                _held.Remove(service);
+                _held.Remove(owner);
             }
 
             return true;

@@ -5,7 +5,7 @@ namespace Concord.Client.Balancing.Policies;
 /// weight, as in Ketama. If one of n instances leaves, only its own 1/n of the keys move. The points depend only on the
 /// id and the weight, so all callers have the same ring.
 /// </summary>
-internal sealed class RingHashPolicy : IBalancingPolicy
+internal sealed class RingHashPolicy : ITablePolicy
 {
     /// <summary>
     /// The number of points of an instance with the usual weight. Its share of the keys is then exact to about 8 %
@@ -48,28 +48,39 @@ internal sealed class RingHashPolicy : IBalancingPolicy
             return ring;
         }
 
+        var (points, total) = PointsOf(endpoints);
+        var (positions, owners, next) = (new ulong[total], new int[total], 0);
+        for (var i = 0; i < endpoints.Count; i++)
+        {
+            var hash = endpoints[i].Endpoint.Hash;
+            for (var point = 0; point < Count(endpoints[i], points); point++, next++)
+            {
+                (positions[next], owners[next]) = (StableHash.Mix(hash += StableHash.Golden), i);
+            }
+        }
+
+        Array.Sort(positions, owners);
+        return new RingSelector([.. endpoints], positions, owners, _balanceFactor, _random);
+    }
+
+    public long TableBytes(IReadOnlyList<WeightedEndpoint> endpoints) =>
+        (long)(sizeof(ulong) + sizeof(int)) * PointsOf(endpoints).Total;
+
+    public IEndpointSelector BuildWithoutTable(IReadOnlyList<WeightedEndpoint> endpoints) =>
+        new RendezvousSelector([.. endpoints], _random);
+
+    /// <summary>The points of an instance with the usual weight, and those of all instances.</summary>
+    private static (double Usual, int Total) PointsOf(IReadOnlyList<WeightedEndpoint> endpoints)
+    {
         double points = PointsPerInstance;
-        while (points > 1 && endpoints.Sum(one => Count(one, points)) > PointsMax)
+        while (points > 1 && Total() > PointsMax)
         {
             points /= 2;
         }
 
-        var positions = new List<ulong>();
-        var owners = new List<int>();
-        for (var i = 0; i < endpoints.Count; i++)
-        {
-            var hash = endpoints[i].Endpoint.Hash;
-            for (var point = 0; point < Count(endpoints[i], points); point++)
-            {
-                positions.Add(StableHash.Mix(hash += StableHash.Golden));
-                owners.Add(i);
-            }
-        }
+        return (points, Total());
 
-        ulong[] sorted = [.. positions];
-        int[] ownersSorted = [.. owners];
-        Array.Sort(sorted, ownersSorted);
-        return new RingSelector([.. endpoints], sorted, ownersSorted, _balanceFactor, _random);
+        int Total() => endpoints.Sum(one => Count(one, points));
     }
 
     private static int Count(WeightedEndpoint endpoint, double points) =>
