@@ -37,6 +37,7 @@ public sealed class NodeCore
     private readonly LateResults _late;
     private readonly MembershipChanges _members;
     private readonly SnapshotWait _wait;
+    private readonly ProposalRoom _room;
     private readonly List<(RequestToken Token, LogIndex Index)> _waitingReads = [];
     private readonly Dictionary<RequestToken, (LeaseId Lease, bool Renew)> _leaseCalls = [];
     private readonly List<RequestToken> _superseded = [];
@@ -90,6 +91,7 @@ public sealed class NodeCore
 
         _members = new(options, _raft, _pending, recovered.Snapshot.Membership);
         _wait = new(options, raft.SlowFlushTicks, _raft, _state, Snapshots);
+        _room = new(_raft, raft.MaxUncommittedBytes);
     }
 
     public MemberId Id => _raft.Id;
@@ -248,12 +250,11 @@ public sealed class NodeCore
             }
         }
 
-        if (_wait.IsWaiting && Role == RaftRole.Leader)
+        if ((_wait.IsWaiting && Role == RaftRole.Leader) || _room.Propose(commands) is not { } proposal)
         {
             return (RequestOutcome.Overloaded, LogIndex.Zero, Term.Zero);
         }
 
-        var proposal = _raft.Propose(commands);
         return proposal.Accepted
             ? (RequestOutcome.Done, proposal.FirstIndex, proposal.Term)
             : (proposal.Refusal.Outcome(), LogIndex.Zero, Term.Zero);

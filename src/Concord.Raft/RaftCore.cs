@@ -125,7 +125,6 @@ public sealed class RaftCore
             return refusal;
         }
 
-        long bytes = 0;
         foreach (var command in commands)
         {
             if (command.Length > _state.Options.MaxEntryBytes)
@@ -135,11 +134,9 @@ public sealed class RaftCore
                     $"a command of {command.Length} bytes exceeds the limit of {_state.Options.MaxEntryBytes}"
                 );
             }
-
-            bytes += RaftLog.Weigh(command);
         }
 
-        if (!_roles.Replication.HasRoom(bytes))
+        if (!_roles.Replication.HasRoom(Weigh(commands)))
         {
             return ProposalResult.Refused(
                 ProposalRefusal.Overloaded,
@@ -157,6 +154,21 @@ public sealed class RaftCore
     }
 
     public ProposalResult Propose(ReadOnlyMemory<byte> command) => Propose([command]);
+
+    /// <summary>What commands count towards <see cref="RaftOptions.MaxUncommittedBytes"/>.</summary>
+    public static long Weigh(ReadOnlySpan<ReadOnlyMemory<byte>> commands)
+    {
+        long bytes = 0;
+        foreach (var command in commands)
+        {
+            bytes += RaftLog.Weigh(command);
+        }
+
+        return bytes;
+    }
+
+    /// <summary>True if this member takes proposals now, but has no room for one of this size.</summary>
+    public bool LacksRoom(long bytes) => RefusalNow() is null && !_roles.Replication.HasRoom(bytes);
 
     /// <summary>
     /// Changes the members of the group. The change before must be committed, and this leader must have committed an

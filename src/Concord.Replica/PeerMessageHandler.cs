@@ -60,13 +60,7 @@ internal sealed class PeerMessageHandler(
                 writer.Received(snapshot.Message.Snapshot);
                 break;
             case PeerMessage.Propose propose:
-                // The reply is sent before the entries. The entries are sent later, when the effects are performed.
-                var (outcome, first, term) = node.ProposeFor(propose.Commands);
-                network.Send(
-                    propose.From,
-                    new PeerMessage.Proposed(propose.Numbers, outcome, first, term),
-                    AnswerBytes + propose.Numbers.Count * sizeof(long)
-                );
+                Propose(propose.From, propose.Numbers, propose.Commands);
                 break;
             case PeerMessage.LeaseCall lease when lease.Renew:
                 node.KeepAlive(Serve(lease.From, lease.Number), lease.Lease);
@@ -156,6 +150,28 @@ internal sealed class PeerMessageHandler(
     /// </summary>
     private bool IsNewest(SnapshotMetadata snapshot) =>
         snapshot.Index == node.NewestSnapshot.Index && snapshot.Term == node.NewestSnapshot.Term;
+
+    private void Propose(MemberId from, IReadOnlyList<long> numbers, ReadOnlySpan<ReadOnlyMemory<byte>> commands)
+    {
+        var (outcome, first, term) = node.ProposeFor(commands);
+        if (outcome == RequestOutcome.Overloaded && commands.Length > 1)
+        {
+            // The commands may be of several users, and there may be room for some of them.
+            for (var i = 0; i < commands.Length; i++)
+            {
+                Propose(from, [numbers[i]], commands.Slice(i, 1));
+            }
+
+            return;
+        }
+
+        // The reply is sent before the entries. The entries are sent later, when the effects are performed.
+        network.Send(
+            from,
+            new PeerMessage.Proposed(numbers, outcome, first, term),
+            AnswerBytes + numbers.Count * sizeof(long)
+        );
+    }
 
     private RequestToken Serve(MemberId from, long number)
     {

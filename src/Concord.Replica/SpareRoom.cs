@@ -1,3 +1,5 @@
+using Concord.Node;
+
 namespace Concord.Replica;
 
 /// <summary>
@@ -11,23 +13,14 @@ internal sealed class SpareRoom
     private const int Share = 2;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, long> _users = new(StringComparer.Ordinal);
-    private long _bytes;
+    private readonly UserShares _shares = new();
 
     public bool TryTake(ReplicaRequest request, long pendingBytesMax)
     {
         lock (_lock)
         {
-            var own = _users.GetValueOrDefault(request.User) + request.Bytes;
-            if (own > (pendingBytesMax / Share) - _bytes - request.Bytes)
-            {
-                return false;
-            }
-
-            _users[request.User] = own;
-            _bytes += request.Bytes;
-            request.UsesSpareRoom = true;
-            return true;
+            request.UsesSpareRoom = _shares.TryTake(request.User, request.Bytes, pendingBytesMax / Share);
+            return request.UsesSpareRoom;
         }
     }
 
@@ -35,11 +28,7 @@ internal sealed class SpareRoom
     {
         lock (_lock)
         {
-            _bytes -= request.Bytes;
-            if ((_users[request.User] -= request.Bytes) == 0)
-            {
-                _users.Remove(request.User);
-            }
+            _shares.GiveBack(request.User, request.Bytes);
         }
     }
 }

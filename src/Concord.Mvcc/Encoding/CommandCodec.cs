@@ -78,4 +78,20 @@ public static class CommandCodec
             return LeaseId.None;
         }
     }
+
+    /// <summary>The user of an encoded command, or an empty text. It reads only the start of the command.</summary>
+    public static string UserOf(ReadOnlyMemory<byte> data)
+    {
+        try
+        {
+            var reader = new CommandReader(data);
+            reader.Byte();
+            return reader.Byte() == CommandTags.OnBehalf ? reader.Text() : "";
+        }
+        catch (FormatException)
+        {
+            // The error is reported when the command is applied.
+            return "";
+        }
+    }
 }
