@@ -20,7 +20,7 @@ public sealed class NodeCore
 {
     /// <summary>
     /// The most reads that wait until this replica has applied their entry. On a full disk that can take days. A host
-    /// has at most half as many calls in progress, so the callers of the oldest ones have given up.
+    /// has far fewer calls in progress, so the callers of the oldest ones have given up.
     /// </summary>
     internal const int WaitingReadsMax = 20_000;
 

@@ -67,7 +67,7 @@ public sealed record ReplicaOptions
 
     /// <summary>
     /// The most calls in progress. This many take a fraction of a second. It is better to refuse a call at once than to
-    /// let it wait longer.
+    /// let it wait longer. Users share a few more (<see cref="SpareRoom"/>).
     /// </summary>
     public int PendingMax { get; init; } = 10_000;
 

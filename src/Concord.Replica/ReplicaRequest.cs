@@ -53,6 +53,9 @@ internal abstract class ReplicaRequest
     /// <summary>The command counts in the <see cref="SpareRoom"/> too.</summary>
     public bool UsesSpareRoom { get; set; }
 
+    /// <summary>The call is beyond <see cref="ReplicaOptions.PendingMax"/>.</summary>
+    public bool IsSpareCall { get; set; }
+
     public LeaseId Lease { get; protected set; }
 
     /// <summary>
@@ -208,6 +211,7 @@ internal sealed class ReplicaRequest<T> : ReplicaRequest, IValueTaskSource<T>
         ExtraBytes = 0;
         User = "";
         UsesSpareRoom = false;
+        IsSpareCall = false;
         IsBrief = false;
         lock (PoolLock)
         {

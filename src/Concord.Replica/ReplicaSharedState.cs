@@ -66,7 +66,8 @@ internal sealed class ReplicaSharedState(
 
         // Reads and renewals of leases have no bytes, so large writes must not make them fail.
         var fits = total <= options.PendingBytesMax || count == 1 || request.Bytes == 0;
-        if (count <= options.PendingMax && (fits || _spare.TryTake(request, options.PendingBytesMax)))
+        var hasPlace = count <= options.PendingMax || _spare.TryTakeCall(request, options.PendingMax);
+        if (hasPlace && (fits || _spare.TryTake(request, options.PendingBytesMax)))
         {
             return true;
         }
@@ -83,6 +84,11 @@ internal sealed class ReplicaSharedState(
         if (request.UsesSpareRoom)
         {
             _spare.GiveBack(request);
+        }
+
+        if (request.IsSpareCall)
+        {
+            _spare.GiveBackCall(request);
         }
     }
 

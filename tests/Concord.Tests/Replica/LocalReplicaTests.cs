@@ -344,6 +344,30 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
+    public async Task A_user_who_fills_the_limit_of_pending_calls_leaves_room_for_other_users_and_for_renewals()
+    {
+        var disk = NewDisk();
+        await using var replica = await StartAsync(disk, Options with { PendingMax = 32 });
+        await replica.ProposeAsync(new LeaseGrantCommand(new(7), 3600), Patience);
+        var busy = Put("a", "v") with { Caller = new("busy", 1) };
+        for (var round = 0; round < 2; round++)
+        {
+            using var held = disk.HoldFlushes();
+            var taken = Enumerable.Range(0, 32 + 4).Select(_ => replica.ProposeAsync(busy, Patience).AsTask()).ToList();
+
+            var error = await Assert.ThrowsAsync<StoreException>(async () =>
+                await replica.ProposeAsync(busy, Patience)
+            );
+            taken.Add(replica.ProposeAsync(busy with { Caller = new("other", 1) }, Patience).AsTask());
+
+            Assert.Equal(StoreFailure.TooManyRequests, error.Failure);
+            Assert.Equal(3600, await replica.KeepAliveAsync(new(7), Patience));
+            held.LetGo();
+            await Task.WhenAll(taken);
+        }
+    }
+
+    [Fact]
     public async Task A_user_who_fills_the_limit_of_pending_bytes_leaves_room_for_other_users_and_for_renewals()
     {
         var disk = NewDisk();
