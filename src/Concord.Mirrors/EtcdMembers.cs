@@ -34,6 +34,10 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadL
                         UseProxy = false,
                         SslOptions = StoreSocket.TlsOptions(),
                         EnableMultipleHttp2Connections = true,
+                        // Many small mirrors read at once, and what arrives is kept before its length is checked.
+                        InitialHttp2StreamWindowSize = mirrorLimit is null
+                            ? StoreSocket.WindowBytes
+                            : Math.Clamp(mirrorLimit.Bytes / 4, ushort.MaxValue, StoreSocket.WindowBytes),
                         ConnectTimeout = 2 * timeLimit,
                         // With this callback, gRPC does not pause between attempts. The callers do that.
                         ConnectCallback = (to, stop) => StoreSocket.ConnectAsync(to.DnsEndPoint, timeLimit, stop),

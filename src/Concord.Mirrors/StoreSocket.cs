@@ -11,6 +11,12 @@ namespace Concord.Mirrors;
 /// <summary>Connects to another store, with TLS or without.</summary>
 public static class StoreSocket
 {
+    /// <summary>
+    /// The HTTP/2 window for the answers of another store. The server does not let .NET enlarge windows, so a distant
+    /// store could otherwise send only 64 KiB in each round trip.
+    /// </summary>
+    public const int WindowBytes = 4 << 20;
+
     private const int KeepAliveSeconds = 30;
 
     /// <summary>

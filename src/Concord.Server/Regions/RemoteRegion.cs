@@ -65,6 +65,7 @@ internal sealed class RemoteRegion : IRegionStore
                             UseProxy = false,
                             SslOptions = StoreSocket.TlsOptions(),
                             EnableMultipleHttp2Connections = true,
+                            InitialHttp2StreamWindowSize = StoreSocket.WindowBytes,
                             ConnectTimeout = 2 * PingTimeLimit,
                             ConnectCallback = static (to, stop) =>
                                 StoreSocket.ConnectAsync(to.DnsEndPoint, PingTimeLimit, stop),
