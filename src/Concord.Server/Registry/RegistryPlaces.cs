@@ -42,10 +42,11 @@ internal sealed class RegistryPlaces
             : new(work(state));
 
     /// <summary>
-    /// The same for work that may read an earlier revision. It always takes a place, because a service with few
-    /// instances can have any number of removed ones and of versions.
+    /// The same, but the work always takes a place. This is for work that may read an earlier revision, because a
+    /// service with few instances can have any number of removed ones and of versions. It is also for work that
+    /// thousands of calls begin at the same moment.
     /// </summary>
-    public ValueTask<T> RunWithHistoryAsync<T>(
+    public ValueTask<T> RunInPlaceAsync<T>(
         RegistryStore store,
         RegistryState state,
         InstanceQuery query,

@@ -1,6 +1,7 @@
 using Concord.Server.Calls;
 using Concord.Server.Configs.Model;
 using Concord.Server.Registry.Model;
+using Concord.Server.Registry.Push;
 using Concord.Server.Registry.Views;
 using Concord.Store;
 
@@ -58,6 +59,30 @@ internal sealed class RegistryReader(RegistryStore store)
                     StoreFailure.TooManyRequests,
                     $"{CallGate.Message} A list of fewer than {services.Count} services needs less."
                 );
+        }
+    }
+
+    /// <summary>
+    /// The view for the answer of a long poll, as in <see cref="InstancesSubscription.Present"/>. One change wakes all
+    /// polls, and each of them makes its own JSON. So they take turns like lists.
+    /// </summary>
+    /// <exception cref="StoreException">There is no room.</exception>
+    public ValueTask<(ResolvedInstances View, long Revision)> PresentAsync(
+        InstancesSubscription following,
+        long since,
+        CancellationToken cancellation
+    )
+    {
+        var query = following.Published.View.Query;
+        return store.Places.RunInPlaceAsync(store, store.State(), query, Present, cancellation);
+
+        (ResolvedInstances, long) Present(RegistryState state)
+        {
+            // The permissions may have changed during the wait.
+            state.Rights.RequireSee(query);
+            var present = following.Present(since);
+            Keep(present.View);
+            return present;
         }
     }
 

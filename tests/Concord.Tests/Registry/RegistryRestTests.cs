@@ -1,6 +1,10 @@
 using System.Net;
 using System.Text.Json;
+using Concord.Server.Registry;
+using Concord.Tests.Auth;
+using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Registry;
 
@@ -85,6 +89,27 @@ public sealed class RegistryRestTests(RestServer server) : IClassFixture<RestSer
         );
         Assert.Equal(second.GetProperty("revision").GetInt64(), third.GetProperty("revision").GetInt64());
         Assert.Equal(second.GetProperty("instances").GetRawText(), third.GetProperty("instances").GetRawText());
+    }
+
+    [Fact]
+    public async Task A_long_poll_takes_a_place_before_it_answers()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var own = await AuthServer.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(own.Url) };
+        var places = own.Server.Services.GetRequiredService<RegistryStore>().Places.OfFewInstances;
+        for (var i = 0; i < Environment.ProcessorCount; i++)
+        {
+            await places.EnterAsync("other", cancellation);
+        }
+
+        // The store has no such revision, so the poll needs no history and does not wait for a change.
+        var poll = http.GetStringAsync("/v1/services/web/instances?wait=60s&since=1000000", cancellation);
+        await Wait.UntilAsync(() => places.HasWaitingBesides("other") || poll.IsCompleted, "the poll arrives");
+
+        Assert.False(poll.IsCompleted);
+        places.Leave();
+        await poll;
     }
 
     [Fact]

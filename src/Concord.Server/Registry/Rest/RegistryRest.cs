@@ -188,8 +188,7 @@ internal static class RegistryRest
             // The server is stopping. It answers with the current state, and the next request goes to another server.
         }
 
-        var (present, revision) = following.Present(since.Value);
-        access.Reader(http).Keep(present);
+        var (present, revision) = await access.Reader(http).PresentAsync(following, since.Value, http.RequestAborted);
         return Answer(http, present, revision);
     }
 
