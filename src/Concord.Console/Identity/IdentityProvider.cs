@@ -41,13 +41,18 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
         services.AddSingleton(settings);
         services.AddSingleton<IdentityProvider>();
         services.AddAuthentication().AddOpenIdConnect(SchemeName, options => Set(options, settings));
+        services.PostConfigure<OpenIdConnectOptions>(SchemeName, static options =>
+            options.Backchannel.MaxResponseContentBufferSize = ProviderSettings.AnswerBytesMax
+        );
     }
 
     /// <summary>Sends the browser to the provider.</summary>
     /// <param name="back">The next page, relative to the console's root.</param>
     /// <exception cref="ProviderException">The provider does not answer correctly.</exception>
-    public async Task AskAsync(HttpContext http, string back)
+    public async Task AskAsync(HttpContext http, IConsoleServer server, string back)
     {
+        // If the provider offers it, the handler sends it the request before the browser goes there (RFC 9126).
+        using var place = await TakePlaceAsync(http, server);
         try
         {
             await (await HandlerAsync(http)).ChallengeAsync(new() { RedirectUri = "/" + back });

@@ -27,7 +27,7 @@ internal static class ProviderPages
 
         try
         {
-            await provider.AskAsync(visit.Http, back);
+            await provider.AskAsync(visit.Http, visit.Server, back);
         }
         catch (ProviderException e)
         {

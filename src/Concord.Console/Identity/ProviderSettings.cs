@@ -24,6 +24,12 @@ public sealed record ProviderSettings(
     /// </summary>
     public const int ConnectionsMax = 16;
 
+    /// <summary>
+    /// The framework makes many copies of an answer, for all connections at once. This is enough for thousands of
+    /// groups.
+    /// </summary>
+    public const int AnswerBytesMax = 512 << 10;
+
     /// <summary>The name of the provider for people: its host.</summary>
     public string Name => Issuer.Host;
 }

@@ -136,6 +136,15 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_long_answer_of_the_provider_fails_the_sign_in()
+    {
+        _provider.Person = new("ann", "1", "shop", new string('g', ProviderSettings.AnswerBytesMax));
+        using var ann = new Visitor(_server.Server);
+
+        await ann.OpenAsync(Continue, HttpStatusCode.Unauthorized);
+    }
+
+    [Fact]
     public void The_connections_to_the_provider_are_limited()
     {
         var services = new ServiceCollection().AddLogging();
@@ -163,11 +172,14 @@ public sealed class ProviderTests : IAsyncLifetime
         Task[] crowd = [.. Enumerable.Range(0, 100).Select(_ => places.EnterAsync("other", default))];
         using var ann = new Visitor(_server.Server);
         var signIn = ann.OpenAsync(Continue);
-        await Wait.UntilAsync(() => places.HasWaitingBesides("other") || signIn.IsCompleted, "the sign-in arrives");
-        Assert.False(signIn.IsCompleted);
+        foreach (var step in (string[])["the sign-in begins", "the browser comes back"])
+        {
+            await Wait.UntilAsync(() => places.HasWaitingBesides("other") || signIn.IsCompleted, step);
+            Assert.False(signIn.IsCompleted);
+            places.Leave();
+            places.Leave();
+        }
 
-        places.Leave();
-        places.Leave();
         await signIn;
 
         Assert.Equal("/console/apps/shop/prod", ann.Place.AbsolutePath);
