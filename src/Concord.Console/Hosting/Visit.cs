@@ -124,7 +124,11 @@ public sealed class Visit
 
     /// <exception cref="Microsoft.AspNetCore.Antiforgery.AntiforgeryValidationException">The form is not from a page of
     /// this visitor.</exception>
-    internal Task ValidateFormAsync() => _host.Antiforgery.ValidateRequestAsync(Http);
+    /// <remarks>
+    /// The framework blocks its thread while it reads or stores the key for forms. So the checks take turns like pages.
+    /// </remarks>
+    internal Task ValidateFormAsync() =>
+        Server.RenderInTurnAsync(Http, Visitor.User, () => _host.Antiforgery.ValidateRequestAsync(Http));
 
     /// <summary>The same request, after the visitor has signed in.</summary>
     internal Visit As(string user, string session) => new(_host, Http, Visitor with { User = user }, session);

@@ -39,6 +39,36 @@ public sealed class SignInTests
     }
 
     [Fact]
+    public async Task The_check_of_a_form_waits_while_pages_are_rendered()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+        using var visitor = new Visitor(server.Server);
+        var page = await visitor.OpenAsync("apps");
+        var places = server.Server.Services.GetRequiredService<ConsoleServer>().Rendering;
+        using (var others = new CancellationTokenSource())
+        {
+            while (places.EnterAsync("others", others.Token).IsCompleted) { }
+
+            await others.CancelAsync();
+        }
+
+        var sent = visitor.SubmitAsync(
+            page.Form("signin"),
+            "Sign in",
+            HttpStatusCode.OK,
+            ("user", "root"),
+            ("password", "root")
+        );
+        await Client.Wait.UntilAsync(() => places.HasWaitingBesides("others"), "the form waits");
+
+        Assert.DoesNotContain(visitor.Cookies.GetAllCookies(), static one =>
+            one.Name.Contains("session", StringComparison.Ordinal)
+        );
+        places.Leave();
+        await sent;
+    }
+
+    [Fact]
     public async Task Signing_in_leads_to_the_requested_page()
     {
         await using var server = await AuthServer.EnabledAsync();
