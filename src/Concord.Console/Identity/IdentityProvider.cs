@@ -84,6 +84,8 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
             await (await HandlerAsync(http)).HandleRequestAsync();
         }
 
+        // The request may wait for a long time, and nothing counts what the provider has sent.
+        http.Features.Set<Outcome>(null);
         if (outcome.Principal is not { } principal)
         {
             throw new ProviderException(

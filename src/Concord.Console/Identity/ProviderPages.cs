@@ -25,14 +25,17 @@ internal static class ProviderPages
             return;
         }
 
+        var refusing = Task.CompletedTask;
         try
         {
             await provider.AskAsync(visit.Http, visit.Server, back);
         }
         catch (ProviderException e)
         {
-            await RefuseAsync(visit, back, e, StatusCodes.Status503ServiceUnavailable);
+            refusing = RefuseAsync(visit, back, e, StatusCodes.Status503ServiceUnavailable);
         }
+
+        await refusing;
     }
 
     private static async Task ReceiveAsync(Visit visit)
@@ -43,6 +46,7 @@ internal static class ProviderPages
             return;
         }
 
+        var refusing = Task.CompletedTask;
         try
         {
             var (person, back) = await provider.ReceiveAsync(visit.Http, visit.Server);
@@ -51,18 +55,23 @@ internal static class ProviderPages
         }
         catch (ProviderException e)
         {
-            await RefuseAsync(visit, "", e, StatusCodes.Status401Unauthorized);
+            refusing = RefuseAsync(visit, "", e, StatusCodes.Status401Unauthorized);
         }
         catch (RpcException e)
         {
             var problem = PageProblem.Of(e);
-            await visit.ShowAsync<SignInPage>(
+            refusing = visit.ShowAsync<SignInPage>(
                 new SignInModel("", $"{problem.Message} {problem.Remedy}".Trim(), []),
                 problem.Status
             );
         }
+
+        await refusing;
     }
 
+    /// <summary>
+    /// Await this after the catch block. The error may quote a long answer, and a page that waits must not keep it.
+    /// </summary>
     private static Task RefuseAsync(Visit visit, string back, ProviderException error, int status)
     {
         visit.Log.ProviderFailed(error.InnerException, error.Message);
