@@ -543,6 +543,11 @@ public sealed class NodeCore
             }
 
             Snapshots.Count(entry);
+            if (PositionOf(entry).CompareTo(_recovered) <= 0)
+            {
+                _wait.Replayed();
+            }
+
             _isStateComplete |= !IsLeading && _raft.Role == RaftRole.Leader && entry.Term == _raft.Term;
             count++;
             if (effects.Views.Count >= ViewsPerStep)

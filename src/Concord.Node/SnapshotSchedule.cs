@@ -16,6 +16,7 @@ public sealed class SnapshotSchedule
     private long _bytesAtBegin;
     private long _memoryAtBegin;
     private long _memoryAtFirstTry;
+    private bool _wasTriedBeforeRestart;
 
     internal SnapshotSchedule(NodeOptions options, LogIndex last)
     {
@@ -40,6 +41,9 @@ public sealed class SnapshotSchedule
     /// <summary>The last snapshot has failed.</summary>
     internal bool IsFailing { get; set; }
 
+    /// <summary>An earlier try has failed, or the end of the process has interrupted it.</summary>
+    internal bool WasTried => IsFailing || _wasTriedBeforeRestart;
+
     /// <summary>
     /// The memory of the entries that were applied since the running snapshot began, or the first of the failed ones.
     /// </summary>
@@ -61,20 +65,23 @@ public sealed class SnapshotSchedule
         MemoryBytes += Math.Max(entry.Data.Length + EntryOverheadBytes, LogEntry.MemoryBytesMin);
     }
 
+    /// <summary>The process before this one had to begin a snapshot at this entry, and has not finished it.</summary>
+    internal void NoteEarlierTry() => (_wasTriedBeforeRestart, _memoryAtFirstTry) = (true, MemoryBytes);
+
     internal void Begin(LogIndex index)
     {
         Invariant.Check(!IsRunning, "a snapshot was begun while another one is written");
         IsRunning = true;
         LastIndex = index;
         (_entriesAtBegin, _bytesAtBegin, _memoryAtBegin) = (Entries, Bytes, MemoryBytes);
-        _memoryAtFirstTry = IsFailing ? _memoryAtFirstTry : MemoryBytes;
+        _memoryAtFirstTry = WasTried ? _memoryAtFirstTry : MemoryBytes;
     }
 
     internal void End(bool succeeded)
     {
         Invariant.Check(IsRunning, "a snapshot was ended that had not begun");
         IsRunning = false;
-        IsFailing = false;
+        IsFailing = _wasTriedBeforeRestart = false;
         if (succeeded)
         {
             Entries -= _entriesAtBegin;
@@ -89,7 +96,7 @@ public sealed class SnapshotSchedule
         Entries = 0;
         Bytes = 0;
         MemoryBytes = 0;
-        IsFailing = false;
+        IsFailing = _wasTriedBeforeRestart = false;
         (_entriesAtBegin, _bytesAtBegin, _memoryAtBegin, _memoryAtFirstTry) = (0, 0, 0, 0);
     }
 }

@@ -69,7 +69,20 @@ internal sealed class SnapshotWait(
         _reserveStart = LacksRoom ? _reserveStart ?? (IsLogTooLong ? snapshots.MemoryBytes : null) : null;
 
     public void SnapshotBegins() =>
-        _stateBytesAtFirstTry = snapshots.IsFailing ? _stateBytesAtFirstTry : state.SizeBytes;
+        _stateBytesAtFirstTry = snapshots.WasTried ? _stateBytesAtFirstTry : state.SizeBytes;
+
+    /// <summary>
+    /// Call it for each applied entry that was in the log at the start. The limit counts from the entry at which a
+    /// snapshot was due. Otherwise each restart would let the log grow by that limit again.
+    /// </summary>
+    public void Replayed()
+    {
+        if (!snapshots.WasTried && snapshots.IsDue(state.SizeBytes))
+        {
+            _stateBytesAtFirstTry = state.SizeBytes;
+            snapshots.NoteEarlierTry();
+        }
+    }
 
     /// <summary>
     /// A leader that waits refuses the writes of the whole cluster. So it has no write of its own either, and Raft

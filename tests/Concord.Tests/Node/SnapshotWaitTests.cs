@@ -216,6 +216,39 @@ public sealed class SnapshotWaitTests
         Assert.Equal(_group[2].LastIndex.Previous, _group[1].LastIndex);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Restarts_without_a_finished_snapshot_do_not_fill_the_log(bool fails)
+    {
+        NodeGroup group = new([1, 2, 3], _ => new() { SnapshotLogBytes = 3_000, UntrimmedBytesMax = 5_000 });
+        group.Elect(1);
+        for (var restarts = 0; restarts < 10; restarts++)
+        {
+            group.Restart(2);
+            var snapshot = group[2].BeginSnapshot().Metadata;
+            if (fails)
+            {
+                group[2].FailSnapshot(snapshot);
+            }
+
+            for (var i = 0; i < 5; i++)
+            {
+                group.Propose(1, NodeDriver.Put("k", Value, lease: new(7)));
+                group.Settle();
+            }
+
+            group.TickAll(5);
+        }
+
+        Assert.InRange(group[2].LastIndex.Value, 8, 11);
+
+        group.Restart(2);
+        group[2].EndSnapshot(group[2].BeginSnapshot().Metadata, succeeded: true);
+        group.TickAll(5);
+        Assert.Equal(group[1].AppliedIndex, group[2].AppliedIndex);
+    }
+
     [Fact]
     public void Snapshots_that_fail_do_not_fill_the_log()
     {
