@@ -358,6 +358,11 @@ public sealed class NodeCore
         _state.Tick();
         _late.Tick();
         _wait.Tick();
+        if (_wait.TakeHeld() is { } held)
+        {
+            Receive(held);
+        }
+
         RenewBeforeApplying();
         ProposeExpiry();
         _members.Tick();

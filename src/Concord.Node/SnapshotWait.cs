@@ -30,6 +30,9 @@ internal sealed class SnapshotWait(
     /// <summary>The bytes of the log when <see cref="UsesReserve"/> became true.</summary>
     private long? _reserveStart;
 
+    /// <summary>The entries that a store has sent last, if this replica could not take them.</summary>
+    private RaftMessage.AppendEntries? _held;
+
     /// <summary>
     /// The log has reached its limit, and the disk has no room for a snapshot. Deletions can make that room, so the log
     /// may grow by twice its limit before the replica waits.
@@ -108,12 +111,16 @@ internal sealed class SnapshotWait(
     /// </remarks>
     public RaftMessage? Admit(RaftMessage message)
     {
-        if (
-            message is not RaftMessage.AppendEntries { Entries.IsEmpty: false, From.IsStore: false } append
-            || !IsWaiting
-        )
+        if (message is not RaftMessage.AppendEntries { Entries.IsEmpty: false } append || !IsWaiting)
         {
             return message;
+        }
+
+        if (append.From.IsStore)
+        {
+            // A store repeats nothing. It sends further entries when these are acknowledged.
+            _held = append;
+            return null;
         }
 
         var taken = 0;
@@ -123,6 +130,18 @@ internal sealed class SnapshotWait(
         }
 
         return taken == 0 ? null : append with { Entries = append.Entries[..taken] };
+    }
+
+    /// <summary>Returns the entries of a store that had to wait, if the replica takes them now.</summary>
+    public RaftMessage? TakeHeld()
+    {
+        if (_held is not { } held || IsWaiting)
+        {
+            return null;
+        }
+
+        _held = null;
+        return held;
     }
 
     /// <summary>

@@ -250,6 +250,43 @@ public sealed class SnapshotWaitTests
     }
 
     [Fact]
+    public void The_entries_of_a_store_wait_for_the_snapshot_too()
+    {
+        NodeGroup group = new([1, 2], _ => new() { UntrimmedBytesMax = 5_000 }, hasStore: true);
+        group.Elect(1);
+        group.TickAll();
+        group.CutOff.Add(2);
+        var node = group[2];
+        var (snapshot, _) = node.BeginSnapshot();
+        var command = NodeDriver.Encode(NodeDriver.Put("k", Value, lease: new(7)));
+        for (var i = 0; i < 100; i++)
+        {
+            var (last, term) = (node.LastIndex, snapshot.Term.Next);
+            LogEntry[] entries = [new(last.Next, term, EntryKind.Command, command)];
+            var lastTerm = last == snapshot.Index ? snapshot.Term : term;
+            node.Receive(
+                new RaftMessage.AppendEntries(
+                    new(MemberId.FirstStore),
+                    node.Id,
+                    term,
+                    last,
+                    lastTerm,
+                    entries,
+                    last.Next
+                )
+            );
+            group.TickAll();
+        }
+
+        var taken = node.LastIndex;
+        Assert.InRange(taken - snapshot.Index, 1, 10);
+
+        node.EndSnapshot(snapshot, succeeded: true);
+        group.TickAll();
+        Assert.Equal(taken.Next, node.AppliedIndex);
+    }
+
+    [Fact]
     public void Snapshots_that_fail_do_not_fill_the_log()
     {
         var node = _group[1];
