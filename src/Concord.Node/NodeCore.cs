@@ -737,23 +737,6 @@ public sealed class NodeCore
         }
     }
 
-    /// <summary>The set is sorted, because clients can choose ids with equal hashes.</summary>
-    private SortedSet<LeaseId> RevokedUnderWay()
-    {
-        var revoked = new SortedSet<LeaseId>();
-        if (_options.Broken.HasFlag(BrokenNodeRules.ExpiresRevoked))
-        {
-            return revoked;
-        }
-
-        foreach (ref readonly var entry in _raft.Unapplied.Span)
-        {
-            if (entry.Kind == EntryKind.Command && CommandCodec.RevokedLease(entry.Data) is { IsNone: false } lease)
-            {
-                revoked.Add(lease);
-            }
-        }
-
-        return revoked;
-    }
+    private SortedSet<LeaseId> RevokedUnderWay() =>
+        _options.Broken.HasFlag(BrokenNodeRules.ExpiresRevoked) ? [] : RevokedLeases.In(_raft.Unapplied.Span);
 }
