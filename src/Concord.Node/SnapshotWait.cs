@@ -30,6 +30,9 @@ internal sealed class SnapshotWait(
     /// <summary>The bytes of the log when <see cref="UsesReserve"/> became true.</summary>
     private long? _reserveStart;
 
+    /// <summary>The same for the process before this one, as the replayed log shows it.</summary>
+    private long? _earlierReserveStart;
+
     /// <summary>The entries that a store has sent last, if this replica could not take them.</summary>
     private RaftMessage.AppendEntries? _held;
 
@@ -56,10 +59,10 @@ internal sealed class SnapshotWait(
     /// The quota limits the entries that make the state grow. Others, such as transactions whose comparison fails, only
     /// make the log grow. After a failed snapshot, the log also keeps the values that were compacted.
     /// </summary>
-    private bool IsLogTooLong =>
-        (snapshots.IsRunning || snapshots.IsFailing)
-        && snapshots.BytesSinceFirstTry - Math.Max(0, state.SizeBytes - _stateBytesAtFirstTry)
-            > options.UntrimmedBytesMax;
+    private bool IsLogTooLong => (snapshots.IsRunning || snapshots.IsFailing) && HasLogOutgrownState;
+
+    private bool HasLogOutgrownState =>
+        snapshots.BytesSinceFirstTry - Math.Max(0, state.SizeBytes - _stateBytesAtFirstTry) > options.UntrimmedBytesMax;
 
     private bool LacksRoom => snapshots.IsFailing && _failedForRoom;
 
@@ -68,8 +71,12 @@ internal sealed class SnapshotWait(
     public void SnapshotFailed(bool lacksRoom) => (snapshots.IsFailing, _failedForRoom) = (true, lacksRoom);
 
     /// <summary>Call it after entries were applied.</summary>
-    public void Update() =>
-        _reserveStart = LacksRoom ? _reserveStart ?? (IsLogTooLong ? snapshots.MemoryBytes : null) : null;
+    public void Update()
+    {
+        _earlierReserveStart = snapshots.WasTried ? _earlierReserveStart : null;
+        var start = _earlierReserveStart ?? snapshots.MemoryBytes;
+        _reserveStart = LacksRoom ? _reserveStart ?? (IsLogTooLong ? start : null) : null;
+    }
 
     public void SnapshotBegins() =>
         _stateBytesAtFirstTry = snapshots.WasTried ? _stateBytesAtFirstTry : state.SizeBytes;
@@ -84,6 +91,10 @@ internal sealed class SnapshotWait(
         {
             _stateBytesAtFirstTry = state.SizeBytes;
             snapshots.NoteEarlierTry();
+        }
+        else if (snapshots.WasTried && HasLogOutgrownState)
+        {
+            _earlierReserveStart ??= snapshots.MemoryBytes;
         }
     }
 

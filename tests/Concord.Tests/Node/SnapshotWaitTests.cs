@@ -217,9 +217,10 @@ public sealed class SnapshotWaitTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Restarts_without_a_finished_snapshot_do_not_fill_the_log(bool fails)
+    [InlineData(false, false, 8)]
+    [InlineData(true, false, 8)]
+    [InlineData(true, true, 18)]
+    public void Restarts_without_a_finished_snapshot_do_not_fill_the_log(bool fails, bool lacksRoom, int fitting)
     {
         NodeGroup group = new([1, 2, 3], _ => new() { SnapshotLogBytes = 3_000, UntrimmedBytesMax = 5_000 });
         group.Elect(1);
@@ -229,7 +230,7 @@ public sealed class SnapshotWaitTests
             var snapshot = group[2].BeginSnapshot().Metadata;
             if (fails)
             {
-                group[2].FailSnapshot(snapshot);
+                group[2].FailSnapshot(snapshot, lacksRoom);
             }
 
             for (var i = 0; i < 5; i++)
@@ -241,7 +242,7 @@ public sealed class SnapshotWaitTests
             group.TickAll(5);
         }
 
-        Assert.InRange(group[2].LastIndex.Value, 8, 11);
+        Assert.InRange(group[2].LastIndex.Value, fitting, fitting + 3);
 
         group.Restart(2);
         group[2].EndSnapshot(group[2].BeginSnapshot().Metadata, succeeded: true);
