@@ -13,11 +13,9 @@ namespace Concord.Client.Routing;
 public sealed class RouteRulesFollower : IAsyncDisposable
 {
     private readonly ConfigSubscription _subscription;
-    private readonly ConfigCacheFile? _cache;
+    private readonly CacheSaver? _saver;
     private readonly Lock _roomGate = new();
-    private readonly Lock _savesGate = new();
     private InstanceRoom? _room;
-    private Task _saves = Task.CompletedTask;
     private volatile Known _known = new(null, RouteRules.None);
 
     /// <param name="room">For the rules of all services. Each has its own copy of the rules for all.</param>
@@ -39,12 +37,13 @@ public sealed class RouteRulesFollower : IAsyncDisposable
         SettingsSnapshot? known = null;
         if (cacheDirectory is not null)
         {
-            _cache = new ConfigCacheFile(
+            var cache = new ConfigCacheFile(
                 cacheDirectory,
                 view,
                 client.Options.LoggerFactory.CreateLogger("Concord.Client.Routing")
             );
-            known = _cache.TryLoad(out var saved) && TryHold(saved) ? saved : null;
+            known = cache.TryLoad(out var saved) && TryHold(saved) ? saved : null;
+            _saver = new(() => cache.Save(_subscription!.Current!));
         }
 
         _subscription = client.Subscribe(
@@ -103,13 +102,7 @@ public sealed class RouteRulesFollower : IAsyncDisposable
             _room = null;
         }
 
-        Task saves;
-        lock (_savesGate)
-        {
-            saves = _saves;
-        }
-
-        await saves.ConfigureAwait(false);
+        await (_saver?.FlushAsync() ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
     private static ConfigVerdict Judge(SettingsSnapshot snapshot) =>
@@ -131,22 +124,7 @@ public sealed class RouteRulesFollower : IAsyncDisposable
     private void OnChanged(SettingsSnapshot snapshot)
     {
         Changed?.Invoke(Current);
-        if (_cache is not { } cache)
-        {
-            return;
-        }
-
-        // All configurations of the client arrive on this thread, and a slow disk must not delay them. So another
-        // thread writes the file, in order. Rules are published so rarely that each change can be written.
-        lock (_savesGate)
-        {
-            _saves = _saves.ContinueWith(
-                _ => cache.Save(snapshot),
-                CancellationToken.None,
-                TaskContinuationOptions.None,
-                TaskScheduler.Default
-            );
-        }
+        _saver?.Request();
     }
 
     private sealed record Known(SettingsSnapshot? Snapshot, RouteRules Rules);

@@ -1,3 +1,4 @@
+using Concord.Client.Cache;
 using Concord.Client.Connection;
 using Concord.Client.Registry;
 using Concord.Client.Routing;
@@ -25,6 +26,7 @@ internal sealed class FollowedService : IAsyncDisposable
     private readonly Dictionary<PoolTarget, (EndpointPool Pool, Task Ready)> _pools = [];
     private readonly List<EndpointPool> _fed = [];
     private readonly Func<RouteRulesFollower>? _follow;
+    private readonly CacheSaver _saver;
     private readonly ITimer _save;
     private readonly Task _running;
     private ServiceView? _view;
@@ -47,7 +49,13 @@ internal sealed class FollowedService : IAsyncDisposable
         _watch = watch;
         _options = options;
         _log = options.LoggerFactory.CreateLogger("Concord.Balancing");
-        _save = options.TimeProvider.CreateTimer(_ => Save(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _saver = new(Save);
+        _save = options.TimeProvider.CreateTimer(
+            _ => _saver.Request(),
+            null,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         if (cacheDirectory is not null)
         {
             _cache = new InstanceCacheFile(cacheDirectory, service, _log);
@@ -139,8 +147,13 @@ internal sealed class FollowedService : IAsyncDisposable
         await _stop.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
         await _save.DisposeAsync().ConfigureAwait(false);
-        Save();
         _room.TrySet(_service, 0);
+        if (Volatile.Read(ref _unsaved) is not null)
+        {
+            _saver.Request();
+        }
+
+        await _saver.FlushAsync().ConfigureAwait(false);
         RouteRulesFollower? rules;
         lock (_gate)
         {
