@@ -36,6 +36,9 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
     /// <summary>The memory for the routing rules of all services.</summary>
     public long RuleBytes { get; init; } = long.MaxValue;
 
+    /// <summary>The memory for pages of metrics that their clients have not read yet.</summary>
+    public long PageBytes { get; init; } = long.MaxValue;
+
     /// <summary>The longest message of the servers. It counts only when it is parsed.</summary>
     public int MessageBytes { get; init; } = int.MaxValue;
 
@@ -60,6 +63,7 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
             InstanceBytes = memoryBytes / 3,
             TableBytes = memoryBytes / 8,
             RuleBytes = memoryBytes / 8,
+            PageBytes = memoryBytes / 16,
             MessageBytes = (int)Math.Clamp(memoryBytes / 16, 16 << 20, int.MaxValue),
         };
     }

@@ -66,7 +66,8 @@ internal static class GatewayHost
         GatewayLimits.Add(builder.Services, settings.Capacity);
 
         var app = builder.Build();
-        app.Services.GetRequiredService<MetricsPage>();
+        var metrics = app.Services.GetRequiredService<MetricsPage>();
+        app.Services.GetRequiredService<ActiveRoutes>().Changed += metrics.KeepOnly;
         app.MapWhen(
             static context => context.Features.Get<AdminConnection>() is not null,
             admin =>
@@ -109,6 +110,8 @@ internal static class GatewayHost
         logging.Services.Configure<ConsoleLoggerOptions>(static console =>
             console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite
         );
+        // Each request for the health of a degraded gateway is a warning, which can name a thousand services.
+        logging.Services.GuardConsoleFromFloods();
         if (level < LogLevel.Information)
         {
             return;

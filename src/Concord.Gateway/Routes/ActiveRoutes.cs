@@ -54,6 +54,9 @@ internal sealed class ActiveRoutes : IProxyConfigProvider, IConfigChangeListener
         }
     }
 
+    /// <summary>Raised with the new routes when they have replaced others.</summary>
+    public event Action<GatewayRoutes>? Changed;
+
     public int Count => _page.Routes.Count;
 
     /// <summary>The routes that were found at the start are invalid, and there are no other ones.</summary>
@@ -98,6 +101,7 @@ internal sealed class ActiveRoutes : IProxyConfigProvider, IConfigChangeListener
             var before = _page;
             _page = Write(routes);
             before.Expire();
+            Changed?.Invoke(routes);
             _ = _backends
                 .KeepAsync(_page.Backends)
                 .ContinueWith(

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Concord.Client;
+using Concord.Gateway.Admission;
+using Concord.Routing.Gateway;
 using Prometheus;
 
 namespace Concord.Gateway.Telemetry;
@@ -25,9 +28,14 @@ internal sealed class MetricsPage : IDisposable
     private readonly MeterListener _listener = new();
     private readonly HashSet<Prometheus.Gauge> _observed = [];
     private readonly SemaphoreSlim _reading = new(1);
+    private readonly UnreadPages _unread;
 
-    public MetricsPage()
+    /// <summary>The counters and histograms whose first label is the route.</summary>
+    private readonly ConcurrentDictionary<Collector, bool> _ofRoutes = [];
+
+    public MetricsPage(Capacity capacity)
     {
+        _unread = new(capacity.PageBytes);
         _factory = Metrics.WithCustomRegistry(_registry);
         _factory.ExemplarBehavior = ExemplarBehavior.NoExemplars();
         _listener.InstrumentPublished = static (instrument, listener) =>
@@ -70,8 +78,31 @@ internal sealed class MetricsPage : IDisposable
             _reading.Release();
         }
 
-        text.Position = 0;
-        await text.CopyToAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
+        await _unread.SendAsync(context, new(text.GetBuffer(), 0, (int)text.Length)).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Removes the series of all other routes, because each release can bring new names. An open request can add such
+    /// a series again, which then stays until the next release.
+    /// </summary>
+    public void KeepOnly(GatewayRoutes routes)
+    {
+        var services = routes.Routes.ToDictionary(static route => route.Name, static route => route.Service);
+        foreach (var (metric, _) in _ofRoutes)
+        {
+            if (metric is Counter counter)
+            {
+                counter.GetAllLabelValues().Where(IsGone).ToList().ForEach(counter.RemoveLabelled);
+            }
+            else if (metric is Histogram histogram)
+            {
+                histogram.GetAllLabelValues().Where(IsGone).ToList().ForEach(histogram.RemoveLabelled);
+            }
+
+            bool IsGone(string[] labels) =>
+                !services.TryGetValue(labels[0], out var service)
+                || (metric.LabelNames is [_, "service", ..] && labels[1] != service);
+        }
     }
 
     public void Dispose()
@@ -101,7 +132,7 @@ internal sealed class MetricsPage : IDisposable
         switch (KindOf(instrument))
         {
             case Kind.Sum:
-                _factory.CreateCounter(name + "_total", help, names).WithLabels(values).Inc(value);
+                Note(_factory.CreateCounter(name + "_total", help, names)).WithLabels(values).Inc(value);
                 break;
             case Kind.ObservedSum:
                 _factory.CreateCounter(name + "_total", help, names).WithLabels(values).IncTo(value);
@@ -115,16 +146,25 @@ internal sealed class MetricsPage : IDisposable
                 gauge.WithLabels(values).Set(value);
                 break;
             case Kind.Distribution:
-                _factory
-                    .CreateHistogram(
-                        name,
-                        help,
-                        names,
-                        new() { Buckets = Prometheus.Histogram.ExponentialBuckets(0.001, 2, 16) }
-                    )
-                    .WithLabels(values)
-                    .Observe(value);
+                var histogram = _factory.CreateHistogram(
+                    name,
+                    help,
+                    names,
+                    new() { Buckets = Prometheus.Histogram.ExponentialBuckets(0.001, 2, 16) }
+                );
+                Note(histogram).WithLabels(values).Observe(value);
                 break;
+        }
+
+        T Note<T>(T metric)
+            where T : Collector
+        {
+            if (names is ["route", ..])
+            {
+                _ofRoutes.GetOrAdd(metric, true);
+            }
+
+            return metric;
         }
     }
 

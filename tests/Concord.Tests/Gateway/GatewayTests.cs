@@ -11,6 +11,8 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
 
 namespace Concord.Tests.Gateway;
 
@@ -493,6 +495,46 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
         Assert.Contains(lines, line =>
             line.StartsWith("concord_gateway_instances{", StringComparison.Ordinal)
             && line.Contains("state=\"healthy\"", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task Metrics_forget_removed_routes_and_former_services()
+    {
+        await using var gateway = await TestGateway.StartAsync(server, "series");
+        await gateway.RouteAsync($"routes: {{ {Route("kept", "a")}, {Route("moved", "b")}, {Route("gone", "a")} }}");
+        foreach (var name in (string[])["kept", "moved", "gone"])
+        {
+            await gateway.UntilAsync(
+                $"/{name}",
+                static text => text.Contains("No instance", StringComparison.Ordinal),
+                name
+            );
+            await Wait.UntilAsync(() => HasAsync($"seconds_count{{route=\"{name}\""), "the request is counted");
+        }
+
+        await gateway.RouteAsync($"routes: {{ {Route("kept", "a")}, {Route("moved", "a")} }}");
+
+        await Wait.UntilAsync(
+            async () => !await HasAsync("route=\"gone\"") && !await HasAsync("service=\"series-b\""),
+            "the series are removed"
+        );
+        Assert.True(await HasAsync("route=\"kept\",service=\"series-a\""));
+
+        static string Route(string name, string service) =>
+            $"{name}: {{ service: series-{service}, match: {{ path: /{name} }} }}";
+
+        async Task<bool> HasAsync(string text) =>
+            (await gateway.Admin.GetStringAsync("/metrics", Patience)).Contains(text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_log_is_guarded_from_floods()
+    {
+        await using var gateway = await TestGateway.StartAsync(server, "floods");
+
+        Assert.DoesNotContain(gateway.Services.GetServices<ILoggerProvider>(), static one =>
+            one is ConsoleLoggerProvider
         );
     }
 
