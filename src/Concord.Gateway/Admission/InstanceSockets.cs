@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Gateway.Hosting;
@@ -18,6 +19,8 @@ internal sealed class InstanceSockets(int most)
     private int _count;
 
     public TlsNames Names { get; } = new();
+
+    public NameLookups Lookups { get; init; } = new(Dns.GetHostAddresses);
 
     /// <summary>What the calling method sends from now on belongs to this request.</summary>
     public void UseFor(Work request) => _request.Value = request;
@@ -48,6 +51,50 @@ internal sealed class InstanceSockets(int most)
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
         var ended = _failures.BeginAttempt(context.DnsEndPoint, context.InitialRequestMessage);
+        try
+        {
+            var addresses = await Lookups
+                .FindAsync(context.DnsEndPoint.Host, context.InitialRequestMessage, cancellation)
+                .ConfigureAwait(false);
+            SocketException? failure = null;
+            foreach (var address in addresses)
+            {
+                try
+                {
+                    return await ConnectAsync(
+                            context,
+                            address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address,
+                            ended,
+                            cancellation
+                        )
+                        .ConfigureAwait(false);
+                }
+                catch (SocketException error) when (error.SocketErrorCode != SocketError.OperationAborted)
+                {
+                    failure = error;
+                }
+            }
+
+            throw failure ?? new((int)SocketError.HostNotFound);
+        }
+        catch (Exception error) when (!WasClosedForRoom(error))
+        {
+            ended?.Invoke();
+            throw;
+        }
+
+        bool WasClosedForRoom(Exception error) =>
+            !cancellation.IsCancellationRequested
+            && error is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted };
+    }
+
+    private async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context,
+        IPAddress address,
+        Action? ended,
+        CancellationToken cancellation
+    )
+    {
         if (Volatile.Read(ref _count) >= most)
         {
             foreach (var (unused, _) in _open.Where(one => IsUnused(one.Key)))
@@ -61,7 +108,7 @@ internal sealed class InstanceSockets(int most)
             CloseSurplus();
         }
 
-        var use = new Use(new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true })
+        var use = new Use(new(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true })
         {
             Last = _request.Value,
             TlsName = TlsNames.Of(context.InitialRequestMessage),
@@ -79,12 +126,12 @@ internal sealed class InstanceSockets(int most)
                 KeepAlive.LimitUnacknowledged(use.Socket);
             }
 
-            await use.Socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
+            await use.Socket.ConnectAsync(address, context.DnsEndPoint.Port, cancellation).ConfigureAwait(false);
             return new UsedStream(this, use, ended);
         }
         catch
         {
-            Close(use, ended);
+            Close(use);
             throw;
         }
     }

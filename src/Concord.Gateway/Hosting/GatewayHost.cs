@@ -214,8 +214,11 @@ internal static class GatewayHost
             .AddTransforms(transforms =>
             {
                 transforms.RequestTransforms.Add(ForwardedPath.Of(transforms.Route));
+                // The name of a cluster begins with its service.
+                var service = transforms.Route.ClusterId!.Split('/')[0];
                 transforms.AddRequestTransform(request =>
                 {
+                    NameLookups.Stamp(request.ProxyRequest, service);
                     ConnectFailures.Stamp(request.ProxyRequest);
                     request.HttpContext.Features.GetRequiredFeature<Attempt>().Connection = instances.BeginRequest(
                         request.DestinationPrefix,
