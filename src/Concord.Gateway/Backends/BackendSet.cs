@@ -81,6 +81,9 @@ internal sealed class BackendSet(
             {
                 _backends.Remove(key);
                 ended.Add(backend);
+
+                // Otherwise it could be filled with the room of one that leaves before it.
+                backend.Pool.Dispose();
             }
 
             var needed = _backends.Keys.Select(key => key.Service).ToHashSet();

@@ -25,6 +25,9 @@ internal sealed class FollowedService : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<PoolTarget, (EndpointPool Pool, Task Ready)> _pools = [];
     private readonly List<EndpointPool> _fed = [];
+
+    /// <summary>The pools of callers that got no instances, because there is no room for their endpoints.</summary>
+    private readonly HashSet<EndpointPool> _unfed = [];
     private readonly Func<RouteRulesFollower>? _follow;
     private readonly CacheSaver _saver;
     private readonly ITimer _save;
@@ -118,7 +121,8 @@ internal sealed class FollowedService : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (_view is not null)
+            Refill_NeedsGate();
+            if (_view is not null && !_unfed.Contains(pool))
             {
                 pool.Update(_view);
             }
@@ -130,7 +134,10 @@ internal sealed class FollowedService : IAsyncDisposable
     {
         lock (_gate)
         {
-            return _fed.Remove(pool) && _fed.Count == 0 && _pools.Count == 0;
+            var wasFed = _fed.Remove(pool);
+            _unfed.Remove(pool);
+            Refill_NeedsGate();
+            return wasFed && _fed.Count == 0 && _pools.Count == 0;
         }
     }
 
@@ -251,7 +258,8 @@ internal sealed class FollowedService : IAsyncDisposable
         lock (_gate)
         {
             _view = view;
-            pools = [.. _pools.Values.Select(one => one.Pool), .. _fed];
+            pools = [.. _pools.Values.Select(one => one.Pool), .. Fit_NeedsGate()];
+            _unfed.ExceptWith(pools);
             // A file without instances would be of no use.
             if (_cache is not null && view.Instances.Count > 0)
             {
@@ -267,6 +275,42 @@ internal sealed class FollowedService : IAsyncDisposable
         foreach (var pool in pools)
         {
             pool.Update(view);
+        }
+    }
+
+    /// <summary>
+    /// Returns the oldest pools of callers that have room, and empties the others. A gateway has a pool for each way to
+    /// balance a service, and only the first one counts with the instances.
+    /// </summary>
+    private List<EndpointPool> Fit_NeedsGate()
+    {
+        var poolBytes = (long)InstanceRoom.EndpointBytes * (_view?.Instances.Count ?? 0);
+        var fitting = _fed.Count;
+        while (!_room.TrySet(this, Math.Max(0, fitting - 1) * poolBytes))
+        {
+            fitting--;
+        }
+
+        foreach (var pool in _fed.Skip(fitting))
+        {
+            if (_unfed.Add(pool))
+            {
+                ClientLog.TooLarge(_log, LogLevel.Warning, _service);
+                pool.Update(new([], [], 0));
+            }
+        }
+
+        return _fed[..fitting];
+    }
+
+    private void Refill_NeedsGate()
+    {
+        foreach (var pool in Fit_NeedsGate())
+        {
+            if (_unfed.Remove(pool))
+            {
+                pool.Update(_view!);
+            }
         }
     }
 

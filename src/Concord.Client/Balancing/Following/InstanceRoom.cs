@@ -12,6 +12,9 @@ namespace Concord.Client.Balancing.Following;
 /// </summary>
 internal sealed class InstanceRoom(long bytesMax)
 {
+    /// <summary>What each further pool of a service keeps for an instance.</summary>
+    public const int EndpointBytes = 500;
+
     /// <summary>A dozen usual instances always fit, so large services cannot stop small ones.</summary>
     private const int SmallBytes = 32 << 10;
 

@@ -56,6 +56,24 @@ public sealed class ServiceDirectoryTests
     }
 
     [Fact]
+    public async Task A_further_pool_without_room_stays_empty_until_another_one_leaves()
+    {
+        _registry.Set(Enumerable.Range(0, 200).Select(static n => Fleet.Instance($"i{n}")));
+        await using var directory = _registry.Directory(new() { CacheDirectory = null, InstanceBytesMax = 1 << 20 });
+        var pools = Enumerable.Range(0, 10).Select(static _ => new EndpointPool(Fleet.Service)).ToList();
+        var feedings = pools.ConvertAll(directory.Feed);
+        await Task.WhenAll(pools.Select(static pool => pool.Filled)).WaitAsync(Wait.Bound);
+
+        var fitting = pools.FindIndex(static pool => pool.Endpoints.Count == 0);
+        Assert.InRange(fitting, 2, 8);
+        await feedings[0].DisposeAsync();
+
+        Assert.Equal(200, pools[fitting].Endpoints.Count);
+        Assert.Empty(pools[fitting + 1].Endpoints);
+        pools.ForEach(static pool => pool.Dispose());
+    }
+
+    [Fact]
     public async Task The_pools_of_two_full_sets_of_routes_can_be_fed_at_once()
     {
         await using var directory = _registry.Directory();
