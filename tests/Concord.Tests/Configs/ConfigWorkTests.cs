@@ -513,6 +513,37 @@ public sealed class ConfigWorkTests
         Assert.Equal(2, ConfigDocument.From(ConfigFormat.Toml, text).Parse("application", isNew: true).Children.Count);
     }
 
+    [Theory]
+    [InlineData("read")]
+    [InlineData("measure")]
+    [InlineData("set")]
+    [InlineData("remove")]
+    [InlineData("copy")]
+    public void The_tree_of_a_long_TOML_text_takes_a_place_and_gives_it_back_after_an_error(string kind)
+    {
+        var text = $"a = 1\n#{new string('x', TomlSize.StepCharacters)}\n";
+        Action work = kind switch
+        {
+            "read" => () => TomlReader.Read(text, new(keepsReferences: false, isNew: false)),
+            "measure" => () => TomlSize.Check(text),
+            "set" => () => TomlEditor.Set(text, [new("a", "2")]),
+            "remove" => () => TomlEditor.Remove(text, ["a"]),
+            _ => () => TomlEditor.BareValues(text),
+        };
+
+        // The last round would find no place if the others had kept theirs.
+        for (var round = 0; round <= TomlTrees.Count; round++)
+        {
+            Assert.Throws<OperationCanceledException>(() => LongWork.Run(work, EndInPlace));
+        }
+
+        static void EndInPlace()
+        {
+            Assert.True(TomlTrees.Places.CurrentCount < TomlTrees.Count);
+            throw new OperationCanceledException();
+        }
+    }
+
     [Fact]
     public void A_valid_TOML_document_is_accepted_wherever_it_is_cut_for_measuring()
     {

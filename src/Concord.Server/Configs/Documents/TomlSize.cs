@@ -26,14 +26,20 @@ internal static class TomlSize
             length += StepCharacters
         )
         {
-            LongWork.Step();
-            Measure(Beginning(text, length));
+            var beginning = Beginning(text, length);
+            if (TomlTrees.InPlace(beginning, () => Measure(beginning)) > ConfigLimits.TomlParts)
+            {
+                throw DocumentTree.TooLarge(
+                    $"The document has more than {ConfigLimits.TomlParts} names, values, signs and comments.",
+                    "Divide it into several configurations."
+                );
+            }
         }
     }
 
     /// <summary>This is a method of its own, so that the tree is garbage before the next one is made.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void Measure(string text)
+    private static int Measure(string text)
     {
         var document = TomlReader.Parse(text);
         if (document.Diagnostics.Count > ErrorsMax)
@@ -47,13 +53,7 @@ internal static class TomlSize
             );
         }
 
-        if (Parts(document) > ConfigLimits.TomlParts)
-        {
-            throw DocumentTree.TooLarge(
-                $"The document has more than {ConfigLimits.TomlParts} names, values, signs and comments.",
-                "Divide it into several configurations."
-            );
-        }
+        return Parts(document);
     }
 
     /// <summary>The library throws if a text ends within an escape or a surrogate pair.</summary>

@@ -20,7 +20,7 @@ internal static partial class TomlEditor
         var (before, first) = (text, set[0].Key);
         while (set.Count > 0)
         {
-            (text, set) = SetOnce(text, set);
+            (text, set) = TomlTrees.InPlace(text, () => SetOnce(text, set));
             DocumentEditor.CheckWritten(text.Length);
             TomlSize.Check(text);
         }
@@ -87,7 +87,10 @@ internal static partial class TomlEditor
     }
 
     /// <summary>Removes the lines of keys, and tables that are empty then.</summary>
-    public static string Remove(string text, IReadOnlyList<string> keys)
+    public static string Remove(string text, IReadOnlyList<string> keys) =>
+        TomlTrees.InPlace(text, () => Without(text, keys));
+
+    private static string Without(string text, IReadOnlyList<string> keys)
     {
         var places = new Places(Parse(text, "remove"));
         var changes = new List<TextChange>();
@@ -125,6 +128,9 @@ internal static partial class TomlEditor
 
     /// <summary>The numbers and dates as they are written, by their keys.</summary>
     public static Dictionary<string, string> BareValues(string text) =>
+        TomlTrees.InPlace(text, () => BareValuesOf(text));
+
+    private static Dictionary<string, string> BareValuesOf(string text) =>
         new Places(Parse(text, "set"))
             .Values.Where(static pair => pair.Value is IntegerValueSyntax or FloatValueSyntax or DateTimeValueSyntax)
             .ToDictionary(
@@ -134,8 +140,10 @@ internal static partial class TomlEditor
             );
 
     private static bool IsValid(string text) =>
-        SyntaxParser.Parse(text, sourceName: null, validate: false) is { HasErrors: false } document
-        && TomlConflicts.First(document) is null;
+        TomlTrees.InPlace(text, () =>
+            SyntaxParser.Parse(text, sourceName: null, validate: false) is { HasErrors: false } document
+            && TomlConflicts.First(document) is null
+        );
 
     private static DocumentSyntax Parse(string text, string field)
     {
