@@ -63,7 +63,7 @@ public static class StoreSocket
                 socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpUserTimeout, BitConverter.GetBytes(1000 * seconds));
             }
 
-            return new NetworkStream(socket, ownsSocket: true);
+            return new StoreStream(socket);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -93,7 +93,7 @@ public static class StoreSocket
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
-            var stream = new NetworkStream(socket, ownsSocket: true);
+            var stream = new StoreStream(socket);
             if (!isSecure)
             {
                 return stream;
