@@ -134,7 +134,7 @@ internal static class RouteRulesReader
             Name = name,
             BasisPoints = points,
             Version = version,
-            Tags = tags,
+            Tags = [.. tags.Distinct()],
             Labels = labels,
         };
     }

@@ -65,9 +65,11 @@ public sealed class RuleRouting : IRoutingPolicy, IDisposable
     )
     {
         var shares = rules.Split.Select(rule => (Rule: rule, Instances: new List<ServiceInstance>())).ToList();
+        var most = instances.Select(static one => one.Tags.Count + one.Metadata.Count).DefaultIfEmpty().Max();
+        var finder = new ShareFinder(rules.Split, most);
         foreach (var instance in instances)
         {
-            if (shares.FindIndex(share => Fits(instance, share.Rule)) is >= 0 and var index)
+            if (finder.Find(instance) is >= 0 and var index)
             {
                 shares[index].Instances.Add(instance);
             }
@@ -75,15 +77,6 @@ public sealed class RuleRouting : IRoutingPolicy, IDisposable
 
         return shares;
     }
-
-    private static bool Fits(ServiceInstance instance, RouteShare rule) =>
-        (
-            rule.Version.Length == 0
-            || instance.Version == rule.Version
-            || (rule.Version[^1] == '*' && instance.Version.StartsWith(rule.Version[..^1], StringComparison.Ordinal))
-        )
-        && rule.Tags.All(instance.Tags.Contains)
-        && rule.Labels.All(label => instance.Metadata.TryGetValue(label.Key, out var value) && value == label.Value);
 
     /// <summary>An instance belongs to the first step that matches it. If none matches, it is in no tier.</summary>
     private static List<RoutingTier> Tiers(RouteRules rules, CallerPlace place, List<ServiceInstance> instances)

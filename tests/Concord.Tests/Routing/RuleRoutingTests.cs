@@ -207,6 +207,26 @@ public sealed class RuleRoutingTests
 
     private static string Ids(RoutingTier tier) => string.Join(' ', tier.Instances.Select(one => one.Instance.Id));
 
+    [Fact]
+    public void A_long_rule_is_read_once_for_all_instances()
+    {
+        var share = new RouteShare
+        {
+            Name = "blue",
+            BasisPoints = 5_000,
+            Tags = [.. Enumerable.Repeat("blue", 1000)],
+        };
+        var longVersion = share with { Name = "long", Version = new string('1', 100_000) + "*" };
+        var rules = new RouteRules
+        {
+            Split = [longVersion, share with { Name = "both", Tags = ["blue", "red"] }, share],
+        };
+        var instances = Fleet.Instances(100).Select(static one => one with { Tags = ["blue", "blue"] }).ToArray();
+
+        Assert.Equal([0, 0, 100], Plan(rules, instances).Splits.Select(static one => one.Tiers[0].Instances.Count));
+        Assert.InRange(Allocations.Of(() => Plan(rules, instances)), 0, 1 << 20);
+    }
+
     private static RoutingPlan Plan(RouteRules rules, params ServiceInstance[] instances) =>
         RuleRouting.Plan(rules, Here, instances);
 
