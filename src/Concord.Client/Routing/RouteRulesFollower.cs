@@ -57,6 +57,12 @@ public sealed class RouteRulesFollower : IAsyncDisposable
         );
         Ready = known is null ? _subscription.FirstAttempt : Task.CompletedTask;
         _subscription.Changed += OnChanged;
+
+        // Rules may have arrived before the handler was added.
+        if (_subscription.Current != known)
+        {
+            _saver?.Request();
+        }
     }
 
     public string Service { get; }
