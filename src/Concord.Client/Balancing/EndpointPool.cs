@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Concord.Client.Balancing.Health;
 using Concord.Client.Balancing.Routing;
 using Concord.Client.Registry;
@@ -15,6 +16,7 @@ namespace Concord.Client.Balancing;
 /// A pick takes no lock and allocates nothing: it reads one immutable table. The table is built again, under a lock,
 /// when the view, an ejection, a slow start or a route changes. The pool does not call the registry; <see
 /// cref="Following.ServiceDirectory"/> does, and passes the views on.
+/// A large table can take long. So calls and readers of the status never wait for the lock, and only one tick does.
 /// </remarks>
 public sealed class EndpointPool : IDisposable
 {
@@ -46,6 +48,9 @@ public sealed class EndpointPool : IDisposable
     /// the registry has removed since then are included.
     /// </summary>
     private readonly Dictionary<PoolEndpoint, TimeSpan> _critical = [];
+
+    /// <summary>The endpoints that calls want to eject, with the reasons.</summary>
+    private readonly ConcurrentDictionary<PoolEndpoint, string> _failing = new();
     private readonly TaskCompletionSource _filled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private RouteTable _table = RouteTable.Empty;
     private ServiceView? _view;
@@ -53,6 +58,7 @@ public sealed class EndpointPool : IDisposable
     private TimeSpan _heldUntil;
     private TimeSpan _nextSweep;
     private bool _disposed;
+    private bool _isTicking;
 
     /// <exception cref="ArgumentException">An option is invalid; the message names all that are.</exception>
     public EndpointPool(string service, EndpointPoolOptions? options = null)
@@ -76,7 +82,7 @@ public sealed class EndpointPool : IDisposable
             routing.Changed += OnRoutingChanged;
         }
 
-        _timer = _options.TimeProvider.CreateTimer(_ => Tick(), null, TickInterval, TickInterval);
+        _timer = _options.TimeProvider.CreateTimer(_ => TickAlone(), null, TickInterval, TickInterval);
     }
 
     /// <summary>
@@ -100,6 +106,9 @@ public sealed class EndpointPool : IDisposable
 
     /// <summary>Completes when the pool has got its first view, even if that has no instances.</summary>
     public Task Filled => _filled.Task;
+
+    /// <summary>The number of healthy endpoints.</summary>
+    internal int Healthy => Volatile.Read(ref _table).Healthy;
 
     /// <summary>The time since the pool began.</summary>
     private TimeSpan Now => _options.TimeProvider.GetElapsedTime(_origin);
@@ -167,7 +176,12 @@ public sealed class EndpointPool : IDisposable
     }
 
     /// <summary>Takes the registry's view of the service; other services in it are ignored.</summary>
-    public void Update(ServiceView view)
+    public void Update(ServiceView view) => Update(view, hasGrace: true);
+
+    /// <summary>Frees all endpoints at once, without the grace time for an empty view.</summary>
+    internal void Clear() => Update(new([], [], 0), hasGrace: false);
+
+    private void Update(ServiceView view, bool hasGrace)
     {
         ArgumentNullException.ThrowIfNull(view);
         var before = Volatile.Read(ref _table);
@@ -178,7 +192,7 @@ public sealed class EndpointPool : IDisposable
                 return;
             }
 
-            if (view.Instances.Any(one => one.Service == Service) || !Holds_NeedsGate(view))
+            if (!hasGrace || view.Instances.Any(one => one.Service == Service) || !Holds_NeedsGate(view))
             {
                 _held = null;
                 Apply_NeedsGate(view);
@@ -192,30 +206,27 @@ public sealed class EndpointPool : IDisposable
     /// <summary>The present state of the pool.</summary>
     public PoolStatus GetStatus()
     {
-        lock (_gate)
-        {
-            var now = Now;
-            return new(
-                Service,
-                _policy.Name,
-                _table.Healthy,
-                _table.IsPanic,
-                _held is not null,
-                [
-                    .. _table.Candidates.Select(one => new EndpointStatus(
-                        one.Instance.Id,
-                        one.Uri,
-                        one.Instance.Zone,
-                        one.Instance.Weight,
-                        one.Instance.State,
-                        one.IsEjected,
-                        one.Active,
-                        Ramp(one, now),
-                        TimeSpan.FromSeconds(one.LatencySeconds(now, Policies.PeakEwmaPolicy.DecayDefault))
-                    )),
-                ]
-            );
-        }
+        var (table, now) = (Volatile.Read(ref _table), Now);
+        return new(
+            Service,
+            _policy.Name,
+            table.Healthy,
+            table.IsPanic,
+            Volatile.Read(ref _held) is not null,
+            [
+                .. table.Candidates.Select(one => new EndpointStatus(
+                    one.Instance.Id,
+                    one.Uri,
+                    one.Instance.Zone,
+                    one.Instance.Weight,
+                    one.Instance.State,
+                    one.IsEjected,
+                    one.Active,
+                    Ramp(one, now),
+                    TimeSpan.FromSeconds(one.LatencySeconds(now, Policies.PeakEwmaPolicy.DecayDefault))
+                )),
+            ]
+        );
     }
 
     public void Dispose()
@@ -235,6 +246,24 @@ public sealed class EndpointPool : IDisposable
         _filled.TrySetResult();
     }
 
+    /// <summary>The timer also fires while the last tick runs, and each further one would block a thread.</summary>
+    private void TickAlone()
+    {
+        if (Interlocked.Exchange(ref _isTicking, true))
+        {
+            return;
+        }
+
+        try
+        {
+            Tick();
+        }
+        finally
+        {
+            Volatile.Write(ref _isTicking, false);
+        }
+    }
+
     /// <summary>
     /// Does what depends on time alone: ends ejections and slow starts, compares success rates, and accepts an empty
     /// view after the grace time.
@@ -251,7 +280,7 @@ public sealed class EndpointPool : IDisposable
             }
 
             var now = Now;
-            var rebuild = false;
+            var rebuild = EjectFailing_NeedsGate(now);
             foreach (var endpoint in _table.Candidates)
             {
                 var health = endpoint.Health;
@@ -398,6 +427,11 @@ public sealed class EndpointPool : IDisposable
             }
         }
 
+        if (_endpoints.Count == 0)
+        {
+            _endpoints.TrimExcess();
+        }
+
         Rebuild_NeedsGate(now);
     }
 
@@ -444,16 +478,39 @@ public sealed class EndpointPool : IDisposable
     private void Eject(PoolEndpoint endpoint, string reason)
     {
         var before = Volatile.Read(ref _table);
-        lock (_gate)
+        _failing[endpoint] = reason;
+        if (!_gate.TryEnter())
+        {
+            // The next ejection or tick does it. Thousands of instances can fail at once, and one table covers them.
+            return;
+        }
+
+        try
         {
             var now = Now;
-            if (!_disposed && TryEject_NeedsGate(endpoint, reason, now))
+            if (!_disposed && EjectFailing_NeedsGate(now))
             {
                 Rebuild_NeedsGate(now);
             }
         }
+        finally
+        {
+            _gate.Exit();
+        }
 
         AnnounceSince(before);
+    }
+
+    private bool EjectFailing_NeedsGate(TimeSpan now)
+    {
+        var hasEjected = false;
+        foreach (var (endpoint, reason) in _failing.IsEmpty ? [] : _failing.ToArray())
+        {
+            _failing.TryRemove(endpoint, out _);
+            hasEjected |= TryEject_NeedsGate(endpoint, reason, now);
+        }
+
+        return hasEjected;
     }
 
     private bool TryEject_NeedsGate(PoolEndpoint endpoint, string reason, TimeSpan now)

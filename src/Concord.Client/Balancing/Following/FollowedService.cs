@@ -284,7 +284,7 @@ internal sealed class FollowedService : IAsyncDisposable
     /// </summary>
     private List<EndpointPool> Fit_NeedsGate()
     {
-        var poolBytes = (long)InstanceRoom.EndpointBytes * (_view?.Instances.Count ?? 0);
+        var poolBytes = _fed.Count > 1 && _view is not null ? InstanceRoom.PoolBytesOf(_view) : 0;
         var fitting = _fed.Count;
         while (!_room.TrySet(this, Math.Max(0, fitting - 1) * poolBytes))
         {
@@ -296,7 +296,7 @@ internal sealed class FollowedService : IAsyncDisposable
             if (_unfed.Add(pool))
             {
                 ClientLog.TooLarge(_log, LogLevel.Warning, _service);
-                pool.Update(new([], [], 0));
+                pool.Clear();
             }
         }
 

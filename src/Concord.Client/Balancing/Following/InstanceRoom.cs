@@ -12,8 +12,8 @@ namespace Concord.Client.Balancing.Following;
 /// </summary>
 internal sealed class InstanceRoom(long bytesMax)
 {
-    /// <summary>What each further pool of a service keeps for an instance.</summary>
-    public const int EndpointBytes = 500;
+    /// <summary>What each further pool of a service keeps for an instance, without its host name.</summary>
+    private const int EndpointBytes = 500;
 
     /// <summary>A dozen usual instances always fit, so large services cannot stop small ones.</summary>
     private const int SmallBytes = 32 << 10;
@@ -30,6 +30,12 @@ internal sealed class InstanceRoom(long bytesMax)
 
     public static long BytesOf(ServiceView view) =>
         view.Instances.Sum(BytesOf) + view.Services.Sum(static one => one.Tags.Sum(BytesOf));
+
+    /// <summary>Each pool has its own URL for an instance.</summary>
+    public static long PoolBytesOf(ServiceView view) =>
+        view.Instances.Sum(static one =>
+            EndpointBytes + (sizeof(char) * (one.Endpoints.Max(static endpoint => (long?)endpoint.Host.Length) ?? 0))
+        );
 
     /// <summary>The rules that are read from the settings are a second copy, and commas separate their lists.</summary>
     public static long BytesOf(SettingsSnapshot rules) =>

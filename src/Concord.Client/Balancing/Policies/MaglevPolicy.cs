@@ -31,6 +31,7 @@ internal sealed class MaglevPolicy(BalancingRandom random) : ITablePolicy
     {
         var n = endpoints.Count;
         var heaviest = endpoints.Max(one => one.Weight);
+        var parts = endpoints.Select(one => one.Weight / heaviest).ToArray();
         var (next, steps, turns) = (new int[n], new int[n], new double[n]);
         for (var i = 0; i < n; i++)
         {
@@ -48,7 +49,7 @@ internal sealed class MaglevPolicy(BalancingRandom random) : ITablePolicy
             {
                 // The instance with the largest weight has a turn in every round. An instance with half of that weight
                 // has a turn in every second round.
-                turns[i] += endpoints[i].Weight / heaviest;
+                turns[i] += parts[i];
                 if (turns[i] < 1)
                 {
                     continue;

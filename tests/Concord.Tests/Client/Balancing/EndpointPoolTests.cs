@@ -828,6 +828,54 @@ public sealed class EndpointPoolTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Failed_calls_and_the_status_do_not_wait_while_a_table_is_built()
+    {
+        var (building, built) = (
+            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously),
+            new TaskCompletionSource()
+        );
+        var isSlow = false;
+        var route = new Route(view =>
+        {
+            if (isSlow)
+            {
+                building.TrySetResult();
+                built.Task.Wait();
+            }
+
+            return RoutingPlan.Of(view.Instances);
+        });
+        var pool = Pool(options => options with { Routing = route });
+        pool.Update(Fleet.View(Fleet.Instances(4)));
+        var failing = pool.Endpoints[0];
+        isSlow = true;
+        var slow = Task.Run(route.Raise);
+        try
+        {
+            await building.Task.WaitAsync(Wait.Bound);
+            await Task.Run(() =>
+                {
+                    for (var i = 0; i < 5; i++)
+                    {
+                        pool.Begin(failing).Complete(CallOutcome.Failure);
+                    }
+
+                    Assert.Equal(4, pool.GetStatus().Healthy);
+                })
+                .WaitAsync(Wait.Bound);
+        }
+        finally
+        {
+            built.SetResult();
+        }
+
+        await slow;
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(failing.IsEjected);
+        Assert.Equal(3, pool.GetStatus().Healthy);
+    }
+
     private EndpointPool Pool(Func<EndpointPoolOptions, EndpointPoolOptions>? change = null)
     {
         var options = new EndpointPoolOptions

@@ -74,6 +74,23 @@ public sealed class ServiceDirectoryTests
     }
 
     [Fact]
+    public async Task A_pool_that_loses_its_room_frees_its_endpoints_at_once()
+    {
+        _registry.Set(Fleet.Instances(50));
+        await using var directory = _registry.Directory(new() { CacheDirectory = null, InstanceBytesMax = 1 << 20 });
+        var options = new EndpointPoolOptions { EmptyGrace = TimeSpan.FromDays(1) };
+        var pools = Enumerable.Range(0, 10).Select(_ => new EndpointPool(Fleet.Service, options)).ToList();
+        pools.ForEach(pool => directory.Feed(pool));
+        await Wait.UntilAsync(() => pools[^1].Endpoints.Count == 50, "all pools have room");
+
+        _registry.Set(Fleet.Instances(200));
+        await Wait.UntilAsync(() => pools[0].Endpoints.Count == 200, "the service has grown");
+
+        Assert.Empty(pools[^1].Endpoints);
+        pools.ForEach(static pool => pool.Dispose());
+    }
+
+    [Fact]
     public async Task The_pools_of_two_full_sets_of_routes_can_be_fed_at_once()
     {
         await using var directory = _registry.Directory();
