@@ -22,18 +22,11 @@ internal sealed class BackendSet(
     private readonly Dictionary<string, RouteRulesFollower> _rules = [];
     private readonly InstanceRoom _tables = new(settings.Capacity.TableBytes);
     private readonly InstanceRoom _ruleRoom = new(settings.Capacity.RuleBytes);
+    private volatile Backend[] _all = [];
     private bool _isDisposed;
 
-    public IReadOnlyList<Backend> All
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return [.. _backends.Values];
-            }
-        }
-    }
+    /// <summary>Takes no lock, because a new backend reads its files within it, and the disk may hang.</summary>
+    public IReadOnlyList<Backend> All => _all;
 
     /// <summary>Returns the backend, and creates it if there is none yet.</summary>
     public Backend Get(BackendKey key)
@@ -58,7 +51,7 @@ internal sealed class BackendSet(
                 );
             }
 
-            return _backends[key] = new Backend(
+            _backends[key] = backend = new Backend(
                 key,
                 services,
                 rules,
@@ -67,6 +60,8 @@ internal sealed class BackendSet(
                 time,
                 loggers
             );
+            _all = [.. _all, backend];
+            return backend;
         }
     }
 
@@ -86,6 +81,7 @@ internal sealed class BackendSet(
                 backend.Pool.Dispose();
             }
 
+            _all = [.. _backends.Values];
             var needed = _backends.Keys.Select(key => key.Service).ToHashSet();
             foreach (var (service, rules) in _rules.Where(one => !needed.Contains(one.Key)).ToList())
             {

@@ -36,7 +36,7 @@ internal sealed class BackendsCheck(BackendSet backends, ActiveRoutes routes, Co
             .Distinct()
             .ToList();
         _wasReady |= waiting.Count == 0;
-        var empty = all.Where(backend => backend.Pool.GetStatus().Healthy == 0)
+        var empty = all.Where(backend => backend.Pool.Healthy == 0)
             .Select(backend => backend.Key.Service)
             .Distinct()
             .ToList();

@@ -140,6 +140,33 @@ public sealed class GatewayStartTests(RestServer server) : IClassFixture<RestSer
         Assert.Equal("new", Assert.Single(book.GetConfig().Routes).RouteId);
     }
 
+    [Fact]
+    public async Task The_backends_can_be_listed_while_a_new_one_waits()
+    {
+        await using var client = new ConcordClient(TestClients.Options(TestClients.Dead()));
+        await using var services = new ServiceDirectory(client, new() { CacheDirectory = null });
+        var time = new HeldTime();
+        await using var backends = new BackendSet(
+            client,
+            services,
+            new() { CacheDirectory = _cache.FullName },
+            time,
+            NullLoggerFactory.Instance
+        );
+        var adding = Task.Run(() => backends.Get(new("shop", "", default, "round_robin", 20)));
+        try
+        {
+            await time.Asked.Task.WaitAsync(Wait.Bound);
+            Assert.Empty(await Task.Run(() => backends.All).WaitAsync(Wait.Bound));
+        }
+        finally
+        {
+            time.Released.SetResult();
+        }
+
+        Assert.Same(await adding, Assert.Single(backends.All));
+    }
+
     /// <summary>
     /// The proxy uses new routes a moment after they are published. In between, a request must not reach the service
     /// that has the name of the route now.
@@ -169,6 +196,21 @@ public sealed class GatewayStartTests(RestServer server) : IClassFixture<RestSer
         // This includes changes that the proxy itself does not see.
         document.Publish("shop", "accounts");
         Assert.NotEqual(after, Assert.Single(book.GetConfig().Routes));
+    }
+
+    /// <summary>Stops a new backend where a hanging disk would.</summary>
+    private sealed class HeldTime : TimeProvider
+    {
+        public TaskCompletionSource Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Released { get; } = new();
+
+        public override long GetTimestamp()
+        {
+            Asked.TrySetResult();
+            Released.Task.Wait();
+            return base.GetTimestamp();
+        }
     }
 
     /// <summary>A release arrives while the previous one is being read.</summary>
