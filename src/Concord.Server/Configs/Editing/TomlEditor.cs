@@ -200,6 +200,9 @@ internal static partial class TomlEditor
         /// <summary>A stored draft may repeat a key very often, each time with the name of its table.</summary>
         private readonly HashSet<string> _paths = new(KeyText.Identity);
 
+        /// <summary>It is searched once, because a comment may be long and others wait for this tree.</summary>
+        private int? _top;
+
         public Places(DocumentSyntax document)
         {
             Add(null, null, document.KeyValues);
@@ -249,7 +252,12 @@ internal static partial class TomlEditor
                 );
             }
 
-            // The place is before the first table and the comment above it.
+            return (null, _top ??= BeforeTables(text));
+        }
+
+        /// <summary>The place before the first table and the comment above it.</summary>
+        private int BeforeTables(string text)
+        {
             var at =
                 Tables.Count > 1
                     ? text.AsSpan(0, Tables[1].Syntax!.Span.Start.Offset).LastIndexOf('\n') + 1
@@ -264,7 +272,7 @@ internal static partial class TomlEditor
                 at = line;
             }
 
-            return (null, at);
+            return at;
         }
 
         /// <summary>Adds a value to a list or an inline table.</summary>
