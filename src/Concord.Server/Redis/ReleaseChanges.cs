@@ -36,7 +36,7 @@ internal sealed class ReleaseChanges
     /// </summary>
     private readonly bool _isDeleted;
 
-    /// <summary>Applications that the releases have touched, and those that import from them.</summary>
+    /// <summary>Applications that the releases have touched, and those that may import from them.</summary>
     private readonly HashSet<string> _applications;
     private readonly Dictionary<string, KeyChange?> _known = new(StringComparer.Ordinal);
 
@@ -63,8 +63,9 @@ internal sealed class ReleaseChanges
         var own = _paths.Select(static path => path.Application).ToHashSet();
         _applications = [.. own, .. Importing(_after), .. Importing(_before)];
 
+        // No time limit applies here, so the lists of imports are read only when a key is compared.
         IEnumerable<string> Importing(ConfigState? at) =>
-            at is null ? [] : own.SelectMany(at.Importing).Select(static head => head.Path.Application);
+            at is null ? [] : own.SelectMany(at.MayBeImporting).Select(static list => list.Application);
     }
 
     /// <summary>

@@ -141,6 +141,26 @@ public sealed class ListeningTests
         Assert.Null(new ReleaseChanges(store.State(), [first], names).Of("other"u8));
     }
 
+    /// <summary>This work has no time limit, and the messages of all clients wait for it.</summary>
+    [Fact]
+    public async Task The_changes_of_a_release_read_no_list_of_imports_until_a_client_asks_for_a_key()
+    {
+        await using var server = await RedisPortServer.StartAsync();
+        await server.ReleaseAsync("shared/default", "a=1");
+        await server.ReleaseAsync("orders/default", "c=1");
+        await server.ReleaseAsync("orders/default/imports", "shared", ConfigFormat.Text);
+        await server.ReleaseAsync("shared/default", "a=2");
+        var store = server.Server.Services.GetRequiredService<ConfigStore>();
+        var names = server.Server.Services.GetRequiredService<RedisPort>().Names;
+        var head = store.View().Get(ConfigKeys.Head(ConfigPath.From("shared", "default", "", [], "id")).Span)!;
+        Assert.NotNull(new ReleaseChanges(store.State(), [head], names).Of("orders"u8));
+
+        var steps = 0;
+        LongWork.Run(() => _ = new ReleaseChanges(store.State(), [head], names), () => steps++);
+
+        Assert.Equal(0, steps);
+    }
+
     /// <summary>A watch that is behind gets both in one notice, and a client may have read between them.</summary>
     [Fact]
     public async Task A_release_and_its_rollback_do_not_cancel_each_other()

@@ -114,13 +114,16 @@ internal sealed class ConfigState(KeySpaceView store, ConfigCaches caches, Confi
     /// is only planned is not found. A planned change of a published list counts.
     /// </summary>
     public IEnumerable<PublishedHead> Importing(string application) =>
-        caches
-            .Imports.Candidates(_published ?? this, application)
+        MayBeImporting(application)
             .OrderBy(static path => path.Application, StringComparer.Ordinal)
             .ThenBy(static path => path.Environment, StringComparer.Ordinal)
             .Select(Head)
             .OfType<PublishedHead>()
             .Where(head => !head.Removed && Imports(head).Any(import => import.Application == application));
+
+    /// <summary>The lists of imports that name an application or did so earlier. It does not check them.</summary>
+    public IEnumerable<ConfigPath> MayBeImporting(string application) =>
+        caches.Imports.Candidates(_published ?? this, application);
 
     /// <summary>
     /// The imports in a list. There are none if the list cannot be read, which happens only if another version of the
