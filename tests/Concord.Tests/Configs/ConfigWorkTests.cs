@@ -327,6 +327,47 @@ public sealed class ConfigWorkTests
     }
 
     [Fact]
+    public async Task The_index_of_imports_keeps_its_progress_when_a_call_gives_way()
+    {
+        const int Lists = 12;
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/default", "a=1\n");
+        for (var i = 0; i < Lists; i++)
+        {
+            await centre.PutAsync($"a{i}/prod/imports", ConfigFormat.Text, "shared");
+            await centre.PublishAsync($"a{i}/prod");
+        }
+
+        var (index, found) = (new ImportIndex(), 0);
+        for (var call = 0; call < Lists && found == 0; call++)
+        {
+            var steps = 0;
+            _ = Record.Exception(() =>
+                LongWork.Run(
+                    () => found = index.Candidates(centre.Store.State(), "shared").Count,
+                    () => new CancellationToken(++steps > Lists / 2).ThrowIfCancellationRequested()
+                )
+            );
+        }
+
+        Assert.Equal(Lists, found);
+    }
+
+    [Fact]
+    public async Task The_index_of_imports_misses_no_list_after_a_question_about_an_earlier_release()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/default", "a=1\n");
+        await centre.PutAsync("orders/prod/imports", ConfigFormat.Text, "shared");
+        await centre.PublishAsync("orders/prod");
+        var index = new ImportIndex();
+
+        index.Candidates(centre.Store.State().After(1), "shared");
+
+        Assert.Single(index.Candidates(centre.Store.State(), "shared"));
+    }
+
+    [Fact]
     public async Task The_index_of_imports_does_not_grow_with_their_releases()
     {
         await using var centre = new ConfigCentre();

@@ -17,6 +17,12 @@ internal sealed class ImportIndex
     /// </summary>
     private Dictionary<string, List<ConfigPath>>? _importing;
 
+    /// <summary>
+    /// The lists that the first reading has not reached. That reading may take longer than a call may work, so the
+    /// next call continues it.
+    /// </summary>
+    private Queue<ConfigPath>? _unread;
+
     /// <summary>The last release that the index knows.</summary>
     private long _release;
 
@@ -60,20 +66,29 @@ internal sealed class ImportIndex
         var (release, revision) = state.LastRelease();
         if (
             _importing is null
+            || (_unread is not null && release < _release)
             || (_release > 0 && _revision <= state.Store.Revision && state.RevisionOf(_release) != _revision)
         )
         {
-            var importing = new Dictionary<string, List<ConfigPath>>(StringComparer.Ordinal);
-            Add(importing, state, state.ImportLists());
-            (_importing, _release, _revision) = (importing, release, revision);
+            _unread = new(state.ImportLists());
+            (_importing, _release, _revision) = (new(StringComparer.Ordinal), release, revision);
         }
 
+        // The state after an earlier release has the earlier lists, but the index advances to the last release.
+        ConfigState[] states = state.After(0) is var newest && newest != state ? [state, newest] : [state];
+        while (_unread?.TryPeek(out var list) == true)
+        {
+            Add(_importing, states, [list]);
+            _unread.Dequeue();
+        }
+
+        _unread = null;
         while (_release < release)
         {
             // The progress is kept, so a call that has to give way leaves few lists that are added twice.
             var next = state.Release(_release + 1);
             var paths = (next?.Record.Items ?? []).Select(static item => item.ConfigPath);
-            Add(_importing, state, paths.Where(static path => path.IsImports));
+            Add(_importing, states, paths.Where(static path => path.IsImports));
             (_release, _revision) = (_release + 1, next?.Revision ?? revision);
         }
 
@@ -85,15 +100,15 @@ internal sealed class ImportIndex
     /// </summary>
     private static void Add(
         Dictionary<string, List<ConfigPath>> importing,
-        ConfigState state,
+        ConfigState[] states,
         IEnumerable<ConfigPath> lists
     )
     {
         foreach (var list in lists)
         {
-            if (state.Head(list) is { Removed: false } head)
+            foreach (var state in states)
             {
-                foreach (var import in state.Imports(head))
+                foreach (var import in state.Head(list) is { Removed: false } head ? state.Imports(head) : [])
                 {
                     Add(CollectionsMarshal.GetValueRefOrAddDefault(importing, import.Application, out _) ??= [], list);
                 }
