@@ -324,7 +324,7 @@ public sealed class EndpointPool : IDisposable
                 foreach (var one in givenUp)
                 {
                     _critical[one] = now;
-                    if (one.Active == 0 && _endpoints.GetValueOrDefault(one.Instance.Key) != one)
+                    if (IsUnused_NeedsGate(one))
                     {
                         _critical.Remove(one);
                     }
@@ -421,10 +421,13 @@ public sealed class EndpointPool : IDisposable
 
         foreach (var gone in _endpoints.Keys.Where(key => !seen.Contains(key)).ToList())
         {
-            if (_endpoints.Remove(gone, out var endpoint) && endpoint.Active == 0)
-            {
-                _critical.Remove(endpoint);
-            }
+            _endpoints.Remove(gone);
+        }
+
+        // Ticks drop these only while other instances are healthy, and a service can stay critical for days.
+        foreach (var unused in _critical.Keys.Where(IsUnused_NeedsGate).ToList())
+        {
+            _critical.Remove(unused);
         }
 
         if (_endpoints.Count == 0)
@@ -434,6 +437,10 @@ public sealed class EndpointPool : IDisposable
 
         Rebuild_NeedsGate(now);
     }
+
+    /// <summary>The endpoint was removed or replaced, and no call waits for it.</summary>
+    private bool IsUnused_NeedsGate(PoolEndpoint endpoint) =>
+        endpoint.Active == 0 && _endpoints.GetValueOrDefault(endpoint.Instance.Key) != endpoint;
 
     /// <summary>
     /// Starting instances are not ready, draining ones take no new calls, and maintenance is an operator's decision.

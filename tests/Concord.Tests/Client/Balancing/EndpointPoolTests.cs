@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Concord.Client.Balancing;
 using Concord.Client.Balancing.Routing;
 using Concord.Client.Registry;
@@ -127,6 +128,34 @@ public sealed class EndpointPoolTests : IDisposable
         pool.Update(Fleet.View(Fleet.Instance("a", state: InstanceState.Critical), Fleet.Instance("b")));
         _time.Advance(TimeSpan.FromSeconds(1));
         Assert.True(waiting.IsCancellationRequested);
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("b")]
+    public void A_pool_without_healthy_instances_frees_a_former_endpoint_after_its_last_call(string next)
+    {
+        var pool = Pool();
+        var former = CallAndReplace();
+
+        Register(next, 3);
+        GC.Collect();
+
+        Assert.False(former.IsAlive);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference CallAndReplace()
+        {
+            Register("a", 1);
+            var endpoint = pool.Endpoints[0];
+            var call = pool.Begin(endpoint);
+            Register(next, 2);
+            call.Complete(CallOutcome.Success);
+            return new(endpoint);
+        }
+
+        void Register(string id, long generation) =>
+            pool.Update(Fleet.View(Fleet.Instance(id, state: InstanceState.Critical) with { Generation = generation }));
     }
 
     /// <summary>A client that starts during an outage calls all instances, also those on frozen hosts.</summary>
