@@ -15,6 +15,9 @@ internal sealed class FollowedService : IAsyncDisposable
     /// <summary>A rolling restart causes dozens of changes. One write covers all changes within this time.</summary>
     private static readonly TimeSpan SaveDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>How often an empty service checks whether its pools have dropped the former instances.</summary>
+    private static readonly TimeSpan FreeInterval = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
     private readonly string _service;
     private readonly Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> _watch;
@@ -31,8 +34,12 @@ internal sealed class FollowedService : IAsyncDisposable
     private readonly Func<RouteRulesFollower>? _follow;
     private readonly CacheSaver _saver;
     private readonly ITimer _save;
+    private readonly ITimer _free;
     private readonly Task _running;
     private ServiceView? _view;
+
+    /// <summary>The view that counts in the room. After an empty view, pools keep it for their grace time.</summary>
+    private ServiceView? _counted;
     private ServiceView? _unsaved;
     private RouteRulesFollower? _rules;
     private bool _isTooLarge;
@@ -59,12 +66,13 @@ internal sealed class FollowedService : IAsyncDisposable
             Timeout.InfiniteTimeSpan,
             Timeout.InfiniteTimeSpan
         );
+        _free = options.TimeProvider.CreateTimer(_ => Free(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         if (cacheDirectory is not null)
         {
             _cache = new InstanceCacheFile(cacheDirectory, service, _log);
             if (_cache.TryLoad(out var known) && room.TrySet(_service, InstanceRoom.BytesOf(known)))
             {
-                _view = known;
+                _view = _counted = known;
                 ClientLog.Loaded(_log, service, _view.Instances.Count, _cache.Path);
             }
         }
@@ -154,6 +162,13 @@ internal sealed class FollowedService : IAsyncDisposable
         await _stop.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
         await _save.DisposeAsync().ConfigureAwait(false);
+        lock (_gate)
+        {
+            // A timer that has already fired must not change the room any more.
+            _counted = null;
+            _free.Dispose();
+        }
+
         _room.TrySet(_service, 0);
         if (Volatile.Read(ref _unsaved) is not null)
         {
@@ -200,7 +215,7 @@ internal sealed class FollowedService : IAsyncDisposable
                     }
                     else if (ViewOf(news) is { } view)
                     {
-                        if (!_room.TrySet(_service, InstanceRoom.BytesOf(view)))
+                        if (!TryTake(view))
                         {
                             // The watch ends, because it keeps the view too.
                             KeepFormerView();
@@ -208,7 +223,6 @@ internal sealed class FollowedService : IAsyncDisposable
                         }
 
                         failures = news is ServiceWatchEvent.Full ? 0 : failures;
-                        Take(view);
                     }
                 }
             }
@@ -245,19 +259,33 @@ internal sealed class FollowedService : IAsyncDisposable
         ClientLog.TooLarge(_log, _isTooLarge ? LogLevel.Debug : LogLevel.Warning, _service);
         if (_view is null)
         {
-            Take(new([], [], 0));
+            _room.TrySet(_service, 0);
+            TryTake(new([], [], 0));
         }
 
         _isTooLarge = true;
     }
 
-    private void Take(ServiceView view)
+    /// <summary>False if there is no room for the view.</summary>
+    private bool TryTake(ServiceView view)
     {
-        _isTooLarge = false;
         List<EndpointPool> pools;
         lock (_gate)
         {
-            _view = view;
+            if (view.Instances.Count == 0)
+            {
+                _free.Change(FreeInterval, Timeout.InfiniteTimeSpan);
+            }
+            else if (_room.TrySet(_service, InstanceRoom.BytesOf(view)))
+            {
+                _counted = view;
+            }
+            else
+            {
+                return false;
+            }
+
+            (_view, _isTooLarge) = (view, false);
             pools = [.. _pools.Values.Select(one => one.Pool), .. Fit_NeedsGate()];
             _unfed.ExceptWith(pools);
             // A file without instances would be of no use.
@@ -276,6 +304,30 @@ internal sealed class FollowedService : IAsyncDisposable
         {
             pool.Update(view);
         }
+
+        return true;
+    }
+
+    /// <summary>Frees the room of an empty service as soon as no pool uses its former instances.</summary>
+    private void Free()
+    {
+        lock (_gate)
+        {
+            if (_counted is null || _counted == _view)
+            {
+                return;
+            }
+
+            if (_pools.Values.Select(one => one.Pool).Concat(_fed).Any(pool => pool.Endpoints.Count > 0))
+            {
+                _free.Change(FreeInterval, Timeout.InfiniteTimeSpan);
+                return;
+            }
+
+            _counted = null;
+            _room.TrySet(_service, 0);
+            Refill_NeedsGate();
+        }
     }
 
     /// <summary>
@@ -284,7 +336,7 @@ internal sealed class FollowedService : IAsyncDisposable
     /// </summary>
     private List<EndpointPool> Fit_NeedsGate()
     {
-        var poolBytes = _fed.Count > 1 && _view is not null ? InstanceRoom.PoolBytesOf(_view) : 0;
+        var poolBytes = _fed.Count > 1 && _counted is not null ? InstanceRoom.PoolBytesOf(_counted) : 0;
         var fitting = _fed.Count;
         while (!_room.TrySet(this, Math.Max(0, fitting - 1) * poolBytes))
         {

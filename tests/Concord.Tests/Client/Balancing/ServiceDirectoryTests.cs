@@ -1,5 +1,7 @@
 using Concord.Client.Balancing;
+using Concord.Client.Balancing.Following;
 using Concord.Tests.Extensions.Balancing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Client.Balancing;
 
@@ -88,6 +90,32 @@ public sealed class ServiceDirectoryTests
 
         Assert.Empty(pools[^1].Endpoints);
         pools.ForEach(static pool => pool.Dispose());
+    }
+
+    [Fact]
+    public async Task Instances_that_have_all_disappeared_count_until_their_grace_time_ends()
+    {
+        var (time, room) = (new FakeTimeProvider(), new InstanceRoom(1 << 20));
+        await using var followed = new FollowedService(
+            Fleet.Service,
+            _registry.WatchAsync,
+            new() { TimeProvider = time },
+            null,
+            room
+        );
+        var (pool, _) = followed.Pool(new(Fleet.Service), () => new() { TimeProvider = time }, "");
+        _registry.Set(Fleet.Instances(200));
+        await Wait.UntilAsync(() => pool.Endpoints.Count == 200, "the pool is filled");
+
+        _registry.Set();
+        await Wait.UntilAsync(() => pool.GetStatus().IsEmptyHeld, "the pool keeps the instances");
+        time.Advance(TimeSpan.FromSeconds(20));
+        Assert.False(room.TrySet("other", 1 << 19));
+
+        time.Advance(TimeSpan.FromSeconds(20));
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Empty(pool.Endpoints);
+        Assert.True(room.TrySet("other", 1 << 19));
     }
 
     [Fact]
