@@ -130,7 +130,9 @@ internal sealed class ServerGossip(
 
                     if (told.User is { } user)
                     {
-                        users.Add(one.Info.Name, user);
+                        // Several views are in use at once, and a name can take more memory than its member.
+                        var known = _hosts.Users.GetValueOrDefault(one.Info.Name);
+                        users.Add(one.Info.Name, known == user ? known : user);
                     }
 
                     // A suspected agent is not dead, so its checks stay with it.

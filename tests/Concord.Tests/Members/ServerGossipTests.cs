@@ -221,7 +221,25 @@ public sealed class ServerGossipTests : IDisposable
 
         await agent.SayChecksAsync(true);
         await Wait.UntilAsync(() => gossip.Hosts().Checking.Contains("h1"), "the server knows that the agent checks");
-        Assert.Equal(user, gossip.Hosts().Users["h1"]);
+        var first = gossip.Hosts();
+        Assert.Equal(user, first.Users["h1"]);
+
+        // A later view shares the name.
+        var port = GossipPort.Bind(new(IPAddress.Loopback, 0));
+        await using var other = GossipMember.Start(
+            new()
+            {
+                Name = "h2",
+                Address = port.Reached(null, 0)!.Value,
+                ClusterId = gossip.ClusterId,
+                Metadata = new(MemberMetadata.Agent),
+            },
+            port,
+            NullLogger.Instance
+        );
+        await other.JoinAsync([gossip.Member!.Address], Patience);
+        await Wait.UntilAsync(() => gossip.Hosts().Alive.Contains("h2"), "the server knows the second agent");
+        Assert.Same(first.Users["h1"], gossip.Hosts().Users["h1"]);
 
         await agent.SayChecksAsync(false);
         await Wait.UntilAsync(() => gossip.Hosts().Users.Count == 0, "the server has forgotten the user");
