@@ -15,8 +15,8 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     /// <summary>How often a step is tried again because the region has changed meanwhile.</summary>
     private const int AttemptsMax = 10;
 
-    /// <summary>For one transaction. etcd's limits are 128 operations and 1.5 MiB.</summary>
-    private const int ValuesPerStep = 50;
+    /// <summary>For one transaction, with two keys each. etcd's limits are 128 operations and 1.5 MiB.</summary>
+    private const int ValuesPerStep = 25;
 
     private const int BytesPerStep = 1 << 20;
 
@@ -461,11 +461,9 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
             epoch => Known(epoch, region).Number >= list.Number,
             async (number, present) =>
             {
-                foreach (var puts in Steps(list.Number, values))
+                foreach (var some in Steps(values))
                 {
-                    var copied = await store
-                        .RunAsync(new([Unchanged(number)], [], puts), cancellation)
-                        .ConfigureAwait(false);
+                    var copied = await CopyAsync(store, number, list.Number, some, cancellation).ConfigureAwait(false);
                     if (!copied.Succeeded)
                     {
                         return copied;
@@ -499,26 +497,68 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
             cancellation
         );
 
-    private static IEnumerable<List<(string Key, byte[] Value)>> Steps(long list, Dictionary<string, byte[]> values)
+    /// <summary>
+    /// Stores the values that the region lacks. All regions may copy to it at once, and any of their copies is good
+    /// enough. If each wrote all values, the earlier versions would fill its key space.
+    /// </summary>
+    /// <returns>A failure if the number of the region has changed.</returns>
+    private static async Task<RegionStepResult> CopyAsync(
+        IRegionStore store,
+        byte[]? number,
+        long list,
+        List<(string Name, byte[] Stored)> values,
+        CancellationToken cancellation
+    )
     {
-        var puts = new List<(string Key, byte[] Value)>();
+        var (promised, accepted) = (RegionKeys.Promised(list), RegionKeys.Accepted(list));
+        while (true)
+        {
+            var found = await store
+                .RunAsync(new([Unchanged(number)], [.. values.Select(one => promised + one.Name)], []), cancellation)
+                .ConfigureAwait(false);
+            values = [.. values.Where((_, index) => found.Values[index] is null)];
+            if (!found.Succeeded || values.Count == 0)
+            {
+                return found;
+            }
+
+            var step = new RegionStep(
+                [
+                    Unchanged(number),
+                    .. values.Select(one => new RegionCondition(promised + one.Name, ComparisonResult.Equal, null)),
+                ],
+                [],
+                [
+                    .. values.Select(one => (accepted + one.Name, one.Stored)),
+                    .. values.Select(one => (promised + one.Name, one.Stored[..Ballot.Bytes])),
+                ]
+            );
+            if (await store.RunAsync(step, cancellation).ConfigureAwait(false) is { Succeeded: true } copied)
+            {
+                return copied;
+            }
+        }
+    }
+
+    private static IEnumerable<List<(string Name, byte[] Stored)>> Steps(Dictionary<string, byte[]> values)
+    {
+        var some = new List<(string Name, byte[] Stored)>();
         var bytes = 0;
         foreach (var (name, stored) in values)
         {
-            if (puts.Count >= ValuesPerStep || bytes + stored.Length > BytesPerStep && puts.Count > 0)
+            if (some.Count >= ValuesPerStep || bytes + stored.Length > BytesPerStep && some.Count > 0)
             {
-                yield return puts;
-                (puts, bytes) = ([], 0);
+                yield return some;
+                (some, bytes) = ([], 0);
             }
 
-            puts.Add((RegionKeys.Accepted(list) + name, stored));
-            puts.Add((RegionKeys.Promised(list) + name, stored[..Ballot.Bytes]));
+            some.Add((name, stored));
             bytes += stored.Length;
         }
 
-        if (puts.Count > 0)
+        if (some.Count > 0)
         {
-            yield return puts;
+            yield return some;
         }
     }
 

@@ -22,6 +22,9 @@ internal sealed class MemoryRegion(Random random)
     /// <summary>Each request waits for this.</summary>
     public Func<Task> Arrives { get; set; } = static () => Task.CompletedTask;
 
+    /// <summary>The bytes of all values that transactions have put.</summary>
+    public long WrittenBytes { get; private set; }
+
     public IRegionStore Connect() => new Connection(this);
 
     /// <summary>Writes a key without any condition.</summary>
@@ -104,6 +107,7 @@ internal sealed class MemoryRegion(Random random)
         foreach (var (key, value) in step.Put)
         {
             _keys[key] = (value, _revision);
+            WrittenBytes += value.Length;
         }
 
         foreach (

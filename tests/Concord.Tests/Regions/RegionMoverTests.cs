@@ -63,6 +63,35 @@ public sealed class RegionMoverTests
         Assert.True(_acknowledged.Count > 0, "No change succeeded.");
     }
 
+    [Fact]
+    public async Task A_region_that_was_away_stores_each_value_once_although_several_others_copy_it()
+    {
+        const int Count = 4;
+        var text = new string('x', 600_000);
+        _world = new(_random, Names);
+        await _world.FoundAsync("a", "b", "c");
+        var away = _world["c"];
+        away.IsAway = true;
+        for (var i = 0; i < Count; i++)
+        {
+            await _world.SetAsync("a", $"value{i}", text);
+        }
+
+        await _world.MoveAsync("a", ["a", "b", "c", "d"]);
+
+        // These copies end just before the region would begin.
+        away.Loses = static step => step.Put.Any(static put => put.Key == Protocol.V1.RegionKeys.List);
+        away.IsAway = false;
+        await Task.WhenAll(_world.CatchUpAsync(), _world.CatchUpAsync());
+        away.Loses = static _ => false;
+        await _world.CatchUpAsync();
+
+        Assert.Equal((await _world.ListOf("a")).Number, (await _world.ListOf("c")).Number);
+
+        // Late requests of the first list may have arrived too.
+        Assert.InRange(away.WrittenBytes, Count * text.Length, ((2 * Count) + 1) * text.Length);
+    }
+
     /// <summary>Continues moves that were interrupted, as the regions do by themselves.</summary>
     private async Task<bool> HasEndedAsync()
     {
