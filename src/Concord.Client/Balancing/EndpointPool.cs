@@ -410,6 +410,7 @@ public sealed class EndpointPool : IDisposable
             {
                 // The registry reports that the instance has recovered. This is newer than the failures that were
                 // counted here.
+                _failing.TryRemove(endpoint, out _);
                 if (endpoint.IsEjected)
                 {
                     Return_NeedsGate(endpoint, now);
@@ -424,18 +425,19 @@ public sealed class EndpointPool : IDisposable
             _endpoints.Remove(gone);
         }
 
-        // Ticks drop these only while other instances are healthy, and a service can stay critical for days.
-        foreach (var unused in _critical.Keys.Where(IsUnused_NeedsGate).ToList())
-        {
-            _critical.Remove(unused);
-        }
-
         if (_endpoints.Count == 0)
         {
             _endpoints.TrimExcess();
         }
 
         Rebuild_NeedsGate(now);
+
+        // Ticks drop these only while other instances are healthy, and a service can stay critical for days.
+        // Calls could still pick them from the former table until now.
+        foreach (var unused in _critical.Keys.Where(IsUnused_NeedsGate).ToList())
+        {
+            _critical.Remove(unused);
+        }
     }
 
     /// <summary>The endpoint was removed or replaced, and no call waits for it.</summary>

@@ -43,6 +43,7 @@ internal sealed class FollowedService : IAsyncDisposable
     private ServiceView? _unsaved;
     private RouteRulesFollower? _rules;
     private bool _isTooLarge;
+    private bool _isDisposed;
 
     public FollowedService(
         string service,
@@ -165,7 +166,7 @@ internal sealed class FollowedService : IAsyncDisposable
         lock (_gate)
         {
             // A timer that has already fired must not change the room any more.
-            _counted = null;
+            _isDisposed = true;
             _free.Dispose();
         }
 
@@ -313,7 +314,8 @@ internal sealed class FollowedService : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (_counted is null || _counted == _view)
+            // A list that was refused may have reserved room too, so it does not matter whether a view counts.
+            if (_isDisposed || _view is not { Instances.Count: 0 })
             {
                 return;
             }

@@ -119,6 +119,28 @@ public sealed class ServiceDirectoryTests
     }
 
     [Fact]
+    public async Task An_empty_service_frees_the_room_that_a_refused_list_has_reserved()
+    {
+        var (time, room) = (new FakeTimeProvider(), new InstanceRoom(1 << 20));
+        Assert.True(room.TrySet(Fleet.Service, 1 << 18));
+        await using var followed = new FollowedService(
+            Fleet.Service,
+            _registry.WatchAsync,
+            new() { TimeProvider = time },
+            null,
+            room
+        );
+        var (pool, _) = followed.Pool(new(Fleet.Service), () => new() { TimeProvider = time }, "");
+        _registry.Set();
+        await Wait.UntilAsync(() => pool.Filled.IsCompleted, "the pool has the empty view");
+        Assert.False(room.TrySet("other", 1 << 19));
+
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.True(room.TrySet("other", 1 << 19));
+    }
+
+    [Fact]
     public async Task The_pools_of_two_full_sets_of_routes_can_be_fed_at_once()
     {
         await using var directory = _registry.Directory();
