@@ -106,9 +106,11 @@ internal sealed class ImportIndex
     {
         foreach (var list in lists)
         {
-            foreach (var state in states)
+            // Most lists are the same in both states, and a long one takes milliseconds to parse.
+            var heads = states.Select(state => (State: state, Head: state.Head(list)));
+            foreach (var (state, head) in heads.DistinctBy(static one => one.Head))
             {
-                foreach (var import in state.Head(list) is { Removed: false } head ? state.Imports(head) : [])
+                foreach (var import in head is { Removed: false } ? state.Imports(head) : [])
                 {
                     Add(CollectionsMarshal.GetValueRefOrAddDefault(importing, import.Application, out _) ??= [], list);
                 }
