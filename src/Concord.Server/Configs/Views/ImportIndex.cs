@@ -106,11 +106,17 @@ internal sealed class ImportIndex
     {
         foreach (var list in lists)
         {
-            // Most lists are the same in both states, and a long one takes milliseconds to parse.
-            var heads = states.Select(state => (State: state, Head: state.Head(list)));
-            foreach (var (state, head) in heads.DistinctBy(static one => one.Head))
+            PublishedHead? read = null;
+            foreach (var state in states)
             {
-                foreach (var import in head is { Removed: false } ? state.Imports(head) : [])
+                // Most lists are the same in both states, and a long one takes milliseconds to parse.
+                if (state.Head(list) is not { Removed: false } head || head == read)
+                {
+                    continue;
+                }
+
+                read = head;
+                foreach (var import in state.Imports(head))
                 {
                     Add(CollectionsMarshal.GetValueRefOrAddDefault(importing, import.Application, out _) ??= [], list);
                 }
