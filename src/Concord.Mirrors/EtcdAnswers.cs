@@ -1,39 +1,20 @@
 using Concord.Protocol.Etcd;
 using Google.Protobuf;
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 
 namespace Concord.Mirrors;
 
-/// <summary>
-/// Decodes only what a mirror needs from the answers of an etcd. An empty message in a list has two bytes, and its
-/// objects take forty times as much. So a limit for the bytes of an answer does not protect the memory.
-/// </summary>
+/// <summary>Decodes only what a mirror needs from the answers of an etcd.</summary>
 /// <param name="keysMax">The most keys that a range asks for.</param>
-internal sealed class EtcdAnswers(int keysMax) : Interceptor
+internal sealed class EtcdAnswers(int keysMax) : AnswerParser
 {
     /// <summary>Room for the header, the count and the fields of later versions.</summary>
     private const int OtherFieldsMax = 16;
 
-    public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
-        TRequest request,
-        ClientInterceptorContext<TRequest, TResponse> context,
-        AsyncUnaryCallContinuation<TRequest, TResponse> continuation
-    )
-    {
-        var method = context.Method;
-        var answers = Marshallers.Create(method.ResponseMarshaller.ContextualSerializer, answer =>
-            (TResponse)Decode(typeof(TResponse), answer.PayloadAsNewBuffer())
-        );
-        return continuation(
-            request,
-            new(
-                new(method.Type, method.ServiceName, method.Name, method.RequestMarshaller, answers),
-                context.Host,
-                context.Options
-            )
-        );
-    }
+    protected override TResponse Parse<TRequest, TResponse>(
+        Method<TRequest, TResponse> method,
+        DeserializationContext answer
+    ) => (TResponse)Decode(typeof(TResponse), answer.PayloadAsNewBuffer());
 
     /// <exception cref="InvalidDataException">The answer has more keys than were asked for.</exception>
     internal IMessage Decode(Type type, byte[] bytes) =>

@@ -25,6 +25,13 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadL
     private static readonly int EngineAnswerBytesMax = (int)
         Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8, 16 << 20, 128 << 20);
 
+    /// <summary>The longest answer that a server asks of its engine has a few hundred fields.</summary>
+    private const int EngineAnswerFieldsMax = 50_000;
+
+    private readonly AnswerParser _answers = mirrorLimit is null
+        ? new CountedAnswers(EngineAnswerFieldsMax)
+        : new EtcdAnswers(mirrorLimit.Settings);
+
     /// <summary>There is one channel for each member. A channel connects when it is first used.</summary>
     private readonly GrpcChannel[] _channels =
     [
@@ -80,8 +87,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadL
         while (true)
         {
             var member = _member;
-            var calls = _channels[member].CreateCallInvoker();
-            calls = mirrorLimit is null ? calls : calls.Intercept(new EtcdAnswers(mirrorLimit.Settings));
+            var calls = _channels[member].Intercept(_answers);
             var headers = _headers;
             var isSignedInBefore = headers is not null;
             try

@@ -1,5 +1,5 @@
 using System.Buffers;
-using Concord.Server.Http.Grpc;
+using Concord.Protocol;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 

@@ -44,7 +44,7 @@ internal sealed class RemoteRegion : IRegionStore
 
     private readonly Region _region;
     private readonly GrpcChannel[] _channels;
-    private readonly RegionAnswers _answers;
+    private readonly CountedAnswers _answers;
     private Metadata? _headers;
     private RegionException? _wrongPassword;
     private long _wrongPasswordTime;

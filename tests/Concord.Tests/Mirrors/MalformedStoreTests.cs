@@ -1,16 +1,20 @@
+using System.Buffers.Binary;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Concord.Engines;
 using Concord.Mirrors;
 using Concord.Protocol.Etcd;
+using Concord.Replica.Stores;
 using Concord.Server.Regions;
 using Concord.Tests.Tls;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Concord.Tests.Mirrors;
@@ -74,24 +78,38 @@ public sealed class MalformedStoreTests
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
-        var builder = WebApplication.CreateEmptyBuilder(new());
-        builder
-            .WebHost.UseKestrelCore()
-            .ConfigureKestrel(static web =>
-                web.Listen(IPAddress.Loopback, 0, static port => port.Protocols = HttpProtocols.Http2)
-            );
-        await using var store = builder.Build();
-        store.Run(call =>
+        await using var store = await StartAsync(call =>
         {
             call.Response.StatusCode = (int)HttpStatusCode.TemporaryRedirect;
             call.Response.Headers.Location = $"http://{other.LocalEndpoint}/";
             return Task.CompletedTask;
         });
-        await store.StartAsync();
 
         await FailToReadAsync($"{scheme}://{new Uri(store.Urls.Single()).Authority}");
 
         Assert.False(other.Pending());
+    }
+
+    [Theory]
+    [InlineData(60_000, 0, "more than 50000 fields")]
+    [InlineData(1, 129 << 20, "message size")]
+    public async Task An_etcd_that_is_the_engine_may_not_send_a_huge_answer(int keys, int moreBytes, string reason)
+    {
+        var answer = new RangeResponse { Kvs = { Enumerable.Repeat(new KeyValue(), keys) } }.ToByteArray();
+        byte[] frame = [0, 0, 0, 0, 0, .. answer];
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), answer.Length + moreBytes);
+        await using var etcd = await StartAsync(async call =>
+        {
+            call.Response.ContentType = "application/grpc";
+            await call.Response.Body.WriteAsync(frame);
+            call.Response.AppendTrailer("grpc-status", "0");
+        });
+        var address = EtcdAddress.Parse($"etcd://{new Uri(etcd.Urls.Single()).Authority}", out _)!;
+        using var store = new EtcdStore(address, "c", static _ => { });
+
+        var error = await Assert.ThrowsAsync<VoterStoreException>(() => store.HasAsync(new byte[1], 1, default));
+
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -122,6 +140,20 @@ public sealed class MalformedStoreTests
             new TxnResponse { Succeeded = true },
             new EtcdAnswers(1).Decode(typeof(TxnResponse), answer.ToByteArray())
         );
+    }
+
+    private static async Task<WebApplication> StartAsync(RequestDelegate answer)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(static web =>
+                web.Listen(IPAddress.Loopback, 0, static port => port.Protocols = HttpProtocols.Http2)
+            );
+        var store = builder.Build();
+        store.Run(answer);
+        await store.StartAsync();
+        return store;
     }
 
     private static async Task FailToReadAsync(string url)

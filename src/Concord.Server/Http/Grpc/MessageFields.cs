@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Concord.Limits;
+using Concord.Protocol;
 using Google.Protobuf;
 
 namespace Concord.Server.Http.Grpc;

@@ -2,9 +2,9 @@ using System.Buffers;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace Concord.Server.Http.Grpc;
+namespace Concord.Protocol;
 
-/// <summary>Counts the fields of an encoded message. The agent compiles this file too.</summary>
+/// <summary>Counts the fields of an encoded message.</summary>
 internal static class FieldCount
 {
     /// <summary>The parser refuses deeper messages.</summary>
