@@ -60,16 +60,18 @@ internal struct AccessCheck(AccessRights rights, IReadOnlyDictionary<LeaseId, Le
         {
             WriteCommand { Caller.Required: { } required } => Allows(required),
             WriteCommand write => Allows(write.Operation),
-            LeaseGrantCommand => AllowsGranting(),
+            LeaseGrantCommand grant => AllowsGranting(grant.Lease),
             LeaseRevokeCommand revoke => AllowsUsing(revoke.Lease),
             _ => false,
         };
 
     /// <summary>
-    /// A user that may write no key has no use for a lease, and could only fill the memory with leases. Like
-    /// <see cref="LeaseOwner"/>, this is checked only before the command is proposed.
+    /// A user that may write no key has no use for a lease, and could only fill the memory with leases. A user must not
+    /// grant an ended lease of another user again. The renewals of that user would succeed, so it would never learn
+    /// that it has lost its locks. Like <see cref="LeaseOwner"/>, this is checked only before the command is proposed.
     /// </summary>
-    private readonly bool AllowsGranting() => proposer is null || rights.AllowsSome(Access.Write, KeyRange.All);
+    private readonly bool AllowsGranting(LeaseId id) =>
+        proposer is null || (rights.AllowsSome(Access.Write, KeyRange.All) && !LeaseOwner.IsOfAnother(id, proposer));
 
     private readonly bool Allows(IReadOnlyList<RequiredRight> required)
     {

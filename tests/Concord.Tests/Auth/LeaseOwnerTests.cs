@@ -68,4 +68,23 @@ public sealed class LeaseOwnerTests
         var other = (await new Protocol.Etcd.Lease.LeaseClient(alice).LeaseGrantAsync(new() { TTL = 600 })).ID;
         await new Protocol.Etcd.Lease.LeaseClient(root).LeaseRevokeAsync(new() { ID = other });
     }
+
+    [Fact]
+    public async Task Nobody_else_grants_its_number_again_after_its_end()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+        await server.GrantAsync(PermissionType.Readwrite, "a", "b");
+        var root = new Protocol.Etcd.Lease.LeaseClient(await server.AsAsync("root"));
+        var alice = new Protocol.Etcd.Lease.LeaseClient(await server.AsAsync("alice"));
+        var ofRoot = (await root.LeaseGrantAsync(new() { TTL = 600 })).ID;
+        var ofAlice = (await alice.LeaseGrantAsync(new() { TTL = 600 })).ID;
+        await root.LeaseRevokeAsync(new() { ID = ofRoot });
+        await root.LeaseRevokeAsync(new() { ID = ofAlice });
+
+        await RefusedAsync(StatusCode.PermissionDenied, Denied, async () =>
+            await alice.LeaseGrantAsync(new() { ID = ofRoot, TTL = 600 })
+        );
+        await alice.LeaseGrantAsync(new() { ID = ofAlice, TTL = 600 });
+        await alice.LeaseGrantAsync(new() { ID = 7, TTL = 600 });
+    }
 }
