@@ -97,7 +97,14 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
     {
         if (range.IsSingle)
         {
-            return Current.Get(range.Start.Span) is { } single ? DeleteAll([single]) : [];
+            if (Current.Get(range.Start.Span) is not { } single)
+            {
+                return [];
+            }
+
+            AddTombstone(single.KeySpan);
+            leases.Move(single.KeySpan, single.Lease, LeaseId.None);
+            return [single];
         }
 
         var found = new List<KeyVersion>();
@@ -107,7 +114,18 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
             found.Add(version);
         }
 
-        return DeleteAll(found);
+        var detached = LeaseId.None;
+        foreach (var version in found)
+        {
+            AddTombstone(version.KeySpan);
+            if (!version.Lease.IsNone && version.Lease != detached)
+            {
+                detached = version.Lease;
+                leases.Detach(detached, version.KeySpan, range);
+            }
+        }
+
+        return found;
     }
 
     /// <summary>Ends a lease and deletes its keys.</summary>
@@ -115,9 +133,7 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
     {
         foreach (var key in leases.Find(id)!.Keys)
         {
-            var version = Current.Get(key)
-                ?? throw new InvalidOperationException("A key that does not exist is attached to a lease.");
-            DeleteAll([version]);
+            AddTombstone(key);
         }
 
         leases.Remove(id);
@@ -154,17 +170,16 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
         return (data, new((byte)key.Offset, (byte)between, (byte)after));
     }
 
-    private IReadOnlyList<KeyVersion> DeleteAll(IReadOnlyList<KeyVersion> versions)
+    /// <summary>The caller takes the key out of its lease.</summary>
+    private void AddTombstone(ReadOnlySpan<byte> key)
     {
-        foreach (var version in versions)
+        if (tree.Seek(key) is not { IsTombstone: false } version)
         {
-            tree.Seek(version.KeySpan);
-            var (data, padding) = version.Stored;
-            Add(new(data, version.KeyLength, 0, Revision + 1, _changes, 0, LeaseId.None, version, padding));
-            leases.Move(version.KeySpan, version.Lease, LeaseId.None);
+            throw new InvalidOperationException("A key that does not exist was to be deleted.");
         }
 
-        return versions;
+        var (data, padding) = version.Stored;
+        Add(new(data, version.KeyLength, 0, Revision + 1, _changes, 0, LeaseId.None, version, padding));
     }
 
     private void Add(KeyVersion version)

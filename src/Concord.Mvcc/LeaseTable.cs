@@ -59,6 +59,33 @@ internal sealed class LeaseTable
         }
     }
 
+    /// <summary>
+    /// Detaches the keys in a range from a lease, from <paramref name="first"/> on. This copies each node of its set at
+    /// most once, while <see cref="Move"/> copies a whole path for each key. All other writes wait meanwhile.
+    /// </summary>
+    public void Detach(LeaseId id, ReadOnlySpan<byte> first, KeyRange range)
+    {
+        var lease = _leases[id];
+        var place = lease.Keys.IndexOf(first.ToArray());
+        ImmutableSortedSet<byte[]>.Builder? kept = null;
+        for (var i = place >= 0 ? place : ~place; i < lease.Keys.Count; i++)
+        {
+            var key = lease.Keys[i];
+            if (!range.Contains(key))
+            {
+                break;
+            }
+
+            (kept ??= lease.Keys.ToBuilder()).Remove(key);
+            SizeBytes -= SizeOf(key);
+        }
+
+        if (kept is not null)
+        {
+            _leases[id] = lease with { Keys = kept.ToImmutable() };
+        }
+    }
+
     private static long SizeOf(byte[] key) => KeySpace.LeasedKeyOverheadBytes + key.Length;
 
     private static long SizeOf(Lease lease) => KeySpace.LeaseBytes + (lease.Keys.IsEmpty ? 0 : lease.Keys.Sum(SizeOf));

@@ -413,6 +413,8 @@ public sealed class WatchHub : IDisposable
                 || _position != _view.Revision
                 || _progressRequests.Count > 0
                 || _groups.HasDue(view.Revision)
+                // A revision is read as a whole, and a deletion may have millions of keys.
+                || view.CountChanges(_position + 1, view.Revision + 1) > ChangesMax
             )
             {
                 return false;
@@ -572,6 +574,7 @@ public sealed class WatchHub : IDisposable
         }
 
         _changes.Clear();
+        _changes.Capacity = Math.Min(_changes.Capacity, 2 * ChangesMax);
         AnswerProgressRequests();
     }
 

@@ -56,6 +56,29 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
+    public void The_turn_of_the_replica_does_not_list_a_large_deletion()
+    {
+        const int Keys = 20_000;
+        var space = new KeySpace();
+        for (var i = 0; i < Keys; i++)
+        {
+            space.Apply(new WriteCommand(new PutOperation(BitConverter.GetBytes(i), default)));
+        }
+
+        using var hub = WatchHub.Stepped(space.Publish(), TimeProvider.System, TimeSpan.FromHours(1), 16, false);
+        using var stream = hub.OpenStream();
+        stream.Create(new(KeyRange.Single("other"u8.ToArray())));
+        space.Apply(new WriteCommand(new DeleteOperation(KeyRange.All)));
+        var view = space.Publish();
+
+        var allocated = GC.GetAllocatedBytesForCurrentThread();
+        hub.Notify(view);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, Keys);
+        Assert.True(hub.Step());
+        Assert.Equal(view.Revision, hub.Position);
+    }
+
+    [Fact]
     public void Cancelled_watches_leave_no_large_tables()
     {
         using var stream = _hub.OpenStream();
