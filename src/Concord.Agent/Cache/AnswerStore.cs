@@ -67,6 +67,7 @@ internal sealed class AnswerStore
     private bool _isRetryDue;
     private int _reportedEra;
     private int _era;
+    private long _deletions;
     private int _reads;
 
     /// <summary>A read was too late, and none has ended since.</summary>
@@ -115,6 +116,9 @@ internal sealed class AnswerStore
     /// </summary>
     public int Era => Volatile.Read(ref _era);
 
+    /// <summary>A number that changes with the era, and when the servers refuse a single request.</summary>
+    public long Deletions => Volatile.Read(ref _deletions);
+
     /// <param name="kind">Which method.</param>
     /// <param name="question">The request. Equal requests have equal answers.</param>
     /// <param name="era">The era in which the request was made. An answer to a request from an earlier era is not
@@ -150,6 +154,7 @@ internal sealed class AnswerStore
         var path = PathOf(kind, question);
         lock (_lock)
         {
+            _deletions++;
             Change(path, null);
         }
 
@@ -367,6 +372,7 @@ internal sealed class AnswerStore
     /// <summary>Requires the lock.</summary>
     private void BeginEra()
     {
+        _deletions++;
         _era++;
         _waiting.Clear();
         _refused.Clear();

@@ -191,7 +191,8 @@ internal sealed class AgentConfigsService(
         using var call = _servers.Watch(new CallOptions(upstream.Headers, cancellationToken: stop));
         using var table = new ConfigTable(_order);
         var gate = new Lock();
-        await Pump.RunAsync(requests, responses, call, AskedAsync, SeenAsync, stop);
+        var backlog = new StreamBacklog(store, time);
+        await Pump.RunAsync(requests, responses, call, AskedAsync, SeenAsync, stop, backlog.PassAsync);
 
         async ValueTask AskedAsync(WatchConfigRequest request, CancellationToken ending)
         {
@@ -247,7 +248,7 @@ internal sealed class AgentConfigsService(
                 missing = table.MissingFor(response);
             }
 
-            var era = store.Era;
+            var era = backlog.Arrived();
             var known = missing is null ? null : await RecallAsync(missing);
             lock (gate)
             {

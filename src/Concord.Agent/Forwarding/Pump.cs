@@ -6,6 +6,7 @@ namespace Concord.Agent.Forwarding;
 internal static class Pump
 {
     /// <param name="seen">Sees each message of the server before it is passed on.</param>
+    /// <param name="passing">Awaits each write to the process.</param>
     /// <exception cref="RpcException">As the server ended it.</exception>
     public static async Task RunAsync<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requests,
@@ -13,7 +14,8 @@ internal static class Pump
         AsyncDuplexStreamingCall<TRequest, TResponse> server,
         Func<TRequest, CancellationToken, ValueTask> asked,
         Func<TResponse, ValueTask> seen,
-        CancellationToken process
+        CancellationToken process,
+        Func<Task, Task>? passing = null
     )
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(process);
@@ -23,7 +25,8 @@ internal static class Pump
             while (await server.ResponseStream.MoveNext(process))
             {
                 await seen(server.ResponseStream.Current);
-                await responses.WriteAsync(server.ResponseStream.Current, process);
+                var write = responses.WriteAsync(server.ResponseStream.Current, process);
+                await (passing?.Invoke(write) ?? write);
             }
         }
         finally

@@ -7,6 +7,7 @@ using Concord.Tests.Client;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Agent;
 
@@ -437,6 +438,42 @@ public sealed class AgentMemoryTests : IDisposable
 
         string? StoredAs(int number) =>
             table.Answered(new() { Subscription = number, Full = new() }, static _ => null)?.View.Environment;
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_slow_stream_does_not_save_a_view_again_that_was_withdrawn_or_forbidden(bool isForbidden)
+    {
+        var (store, time, view) = (Store(), new FakeTimeProvider(), new ViewId());
+        var (slow, fast) = (new StreamBacklog(store, time), new StreamBacklog(store, time));
+        Assert.True(Saves(slow));
+        Assert.True(Saves(fast));
+        await fast.PassAsync(Task.CompletedTask);
+        var read = new TaskCompletionSource();
+        var passing = slow.PassAsync(read.Task);
+        Action<string, ViewId> refuse = isForbidden ? store.Forbid : store.Forget;
+        refuse("ConfigView", view);
+        time.Advance(TimeSpan.FromMinutes(1));
+        read.SetResult();
+        await passing;
+
+        // Several messages have waited.
+        Assert.False(Saves(slow));
+        await slow.PassAsync(Task.CompletedTask);
+        Assert.False(Saves(slow));
+        await slow.PassAsync(Task.CompletedTask);
+
+        Assert.True(Saves(fast));
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(Saves(slow));
+
+        bool Saves(StreamBacklog stream)
+        {
+            var content = new EffectiveConfiguration { Version = Guid.NewGuid().ToString() };
+            store.Remember("ConfigView", view, content, stream.Arrived());
+            return content.Equals(store.Recall("ConfigView", view, EffectiveConfiguration.Parser));
+        }
     }
 
     [Fact]
