@@ -25,8 +25,9 @@ internal static class RouteTranslation
                 .Select(RouteOf),
         ];
 
+    /// <summary>The proxy ignores case in the names of clusters, and refuses all routes if a name occurs twice.</summary>
     public static IReadOnlyList<ClusterConfig> ClustersOf(IEnumerable<GatewayRoute> routes) =>
-        [.. routes.DistinctBy(ClusterIdOf).Select(ClusterOf)];
+        [.. routes.DistinctBy(ClusterIdOf, StringComparer.OrdinalIgnoreCase).Select(ClusterOf)];
 
     public static string PathOf(GatewayRoute route) => route.Match.Path.Length > 0 ? route.Match.Path : AnyPath;
 
@@ -70,9 +71,10 @@ internal static class RouteTranslation
 
     /// <summary>
     /// The idle timeout is a setting of the proxy's cluster. Backends do not depend on it, so routes with different
-    /// timeouts share one.
+    /// timeouts share one. The protocol is repeated, because an endpoint may be called 'grpc' too.
     /// </summary>
-    private static string ClusterIdOf(GatewayRoute route) => $"{BackendKey.Of(route).Id} {route.IdleTimeout}";
+    private static string ClusterIdOf(GatewayRoute route) =>
+        $"{BackendKey.Of(route).Id} {route.Protocol} {route.IdleTimeout}";
 
     private static RouteHeader HeaderOf(KeyValuePair<string, IReadOnlyList<string>> header) =>
         header.Value.Contains("*")

@@ -70,6 +70,45 @@ public sealed class RouteValidatorTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
+    public async Task A_gateway_starts_with_routes_whose_endpoints_differ_only_in_case()
+    {
+        await using var backend = await TestBackend.StartAsync("a");
+        await server.ReleaseAsync(
+            "edge/cases",
+            "yaml",
+            """
+            routes:
+              upper: { service: cases, endpoint: Web, match: { path: /upper } }
+              lower: { service: cases, endpoint: web, match: { path: /lower } }
+              any: { service: cases, match: { path: /x } }
+            """
+        );
+
+        await using var gateway = await TestGateway.StartAsync(server, "cases", application: "edge");
+
+        await gateway.RegisterAsync("cases", "a", backend.Url);
+        await gateway.UntilAsync("/x", text => text.StartsWith("a GET", StringComparison.Ordinal), "the routes work");
+    }
+
+    [Fact]
+    public void An_endpoint_with_the_name_of_a_protocol_does_not_change_the_protocol_of_another_route() =>
+        Assert.Equal(
+            [HttpVersionPolicy.RequestVersionOrLower, HttpVersionPolicy.RequestVersionExact],
+            RouteTranslation
+                .ClustersOf([
+                    Route("named", "/a") with
+                    {
+                        Endpoint = "grpc",
+                    },
+                    Route("real", "/b") with
+                    {
+                        Protocol = GatewayProtocol.Grpc,
+                    },
+                ])
+                .Select(static cluster => cluster.HttpRequest!.VersionPolicy!.Value)
+        );
+
+    [Fact]
     public async Task Where_two_routes_match_the_more_specific_one_wins_and_none_fails()
     {
         await using var backend = await TestBackend.StartAsync("a");
