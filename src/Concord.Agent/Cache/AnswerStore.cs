@@ -615,7 +615,8 @@ internal sealed class AnswerStore
         _files.TryRemove(path, out _);
     }
 
-    private string PathOf(string kind, IMessage question)
+    /// <summary>The file of an answer. The request's own hash is no safe key, because it easily collides.</summary>
+    public string PathOf(string kind, IMessage question)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         hash.AppendData(System.Text.Encoding.UTF8.GetBytes(kind + "\0"));

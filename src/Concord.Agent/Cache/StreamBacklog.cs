@@ -1,7 +1,7 @@
 namespace Concord.Agent.Cache;
 
 /// <summary>
-/// Messages of the servers wait in buffers while a process reads slowly. A view may be withdrawn or forbidden meanwhile,
+/// Messages of the servers wait while a process reads slowly. A view may be withdrawn or forbidden meanwhile,
 /// and a waiting message must not save it again. Messages do not say when they were sent. So a stream counts as behind
 /// from a write that waits for its process until it has waited for the servers. Not thread-safe.
 /// </summary>

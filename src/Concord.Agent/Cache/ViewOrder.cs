@@ -1,15 +1,13 @@
-using Concord.Protocol.V1;
-
 namespace Concord.Agent.Cache;
 
 /// <summary>
 /// All configuration streams save a view in the same file, and each one advances as fast as its process reads. This
 /// keeps a slow stream from saving an older release over a newer one. It knows a view only while a stream follows it.
-/// Thread-safe.
+/// Concurrent single reads use it in the same way, with their numbers as revisions. Thread-safe.
 /// </summary>
 internal sealed class ViewOrder
 {
-    private readonly Dictionary<ViewId, Saved> _views = [];
+    private readonly Dictionary<object, Saved> _views = [];
     private readonly Lock _lock = new();
 
     /// <summary>The number of views that are followed.</summary>
@@ -24,7 +22,8 @@ internal sealed class ViewOrder
         }
     }
 
-    public Follower Follow(ViewId view)
+    /// <param name="view">Equal for all callers that save in one file.</param>
+    public Follower Follow(object view)
     {
         lock (_lock)
         {
@@ -39,7 +38,7 @@ internal sealed class ViewOrder
     }
 
     /// <summary>One subscription. It has to be disposed exactly once.</summary>
-    internal sealed class Follower(ViewOrder order, ViewId view, Saved saved) : IDisposable
+    internal sealed class Follower(ViewOrder order, object view, Saved saved) : IDisposable
     {
         private long _savesBefore = saved.Saves;
 

@@ -25,6 +25,9 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         (int)Math.Clamp(options.CallBytesMax / 8 / LongAnswers.ShortBytes, LongAnswers.PlacesMin, int.MaxValue)
     );
 
+    /// <summary>A long answer can arrive after the answer to a later read, and must not replace that one.</summary>
+    private readonly ViewOrder _order = new();
+    private long _reads;
     private int _isAway;
 
     /// <summary>
@@ -130,12 +133,14 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         }
 
         ConcordException outage;
+        using var place = _order.Follow(store.PathOf(kind, request));
+        var number = Interlocked.Increment(ref _reads);
         try
         {
             var deadline = Deadline(context) is { } asked && asked < soon ? asked : soon;
             var answer = await call(new(Headers, deadline, context.CancellationToken)).ResponseAsync;
             Back();
-            store.Remember(kind, request, answer, era);
+            store.Remember(kind, request, answer, era, isNewest: () => place.TrySave(number));
             return answer;
         }
         catch (ConcordException error) when (IsAway(error))
@@ -145,6 +150,11 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         }
         catch (ConcordException error)
         {
+            if (error is ConcordServerException refusal && !IsTrouble(refusal))
+            {
+                place.TrySave(number);
+            }
+
             Refused(kind, request, error);
             throw Translate(error);
         }

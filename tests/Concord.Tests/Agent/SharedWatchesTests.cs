@@ -258,6 +258,41 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         await call;
     }
 
+    [Theory]
+    [InlineData("new")]
+    [InlineData(null)]
+    public async Task A_late_answer_does_not_replace_the_result_of_a_later_read(string? later)
+    {
+        var late = new TaskCompletionSource<ViewId>();
+        using var asked = new SemaphoreSlim(0);
+        var first = ReadAsync(late.Task);
+        await asked.WaitAsync(Stop);
+        var withdrawn = new ConcordServerException(StatusCode.NotFound, new() { Message = "No." }, null);
+        await Task.WhenAny(
+            ReadAsync(
+                later is null
+                    ? Task.FromException<ViewId>(withdrawn)
+                    : Task.FromResult(new ViewId { Application = later })
+            )
+        );
+
+        late.SetResult(new() { Application = "old" });
+
+        Assert.Equal("old", (await first).Application);
+        Assert.Equal(later, _store.Recall("Read", new ViewId(), ViewId.Parser)?.Application);
+
+        Task<ViewId> ReadAsync(Task<ViewId> answer)
+        {
+            return _upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new Caller("one"));
+
+            AsyncUnaryCall<ViewId> Ask(CallOptions options)
+            {
+                asked.Release();
+                return new(answer, Task.FromResult(Metadata.Empty), () => default, () => [], () => { });
+            }
+        }
+    }
+
     [Fact]
     public async Task Connections_take_turns_for_single_reads()
     {
