@@ -25,7 +25,7 @@ internal static class RouteTranslation
                 .Select(RouteOf),
         ];
 
-    /// <summary>The proxy ignores case in the names of clusters, and refuses all routes if a name occurs twice.</summary>
+    /// <summary>The proxy ignores case in cluster names, and refuses all routes if one is repeated.</summary>
     public static IReadOnlyList<ClusterConfig> ClustersOf(IEnumerable<GatewayRoute> routes) =>
         [.. routes.DistinctBy(ClusterIdOf, StringComparer.OrdinalIgnoreCase).Select(ClusterOf)];
 
