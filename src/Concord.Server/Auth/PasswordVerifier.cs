@@ -10,15 +10,15 @@ namespace Concord.Server.Auth;
 /// <summary>
 /// Hashes and checks passwords, a few at a time. Each takes about fifty milliseconds of processor time, and a starting
 /// fleet sends thousands at once. Correct passwords are remembered for a while, so many clients with the same user need
-/// one check. The others wait in a <see cref="TurnQueue"/>. <see cref="WrongPasswordDelay"/> makes sure that the time
-/// of an answer does not show whether a user exists.
+/// one check. The others wait in <see cref="PasswordTurns"/>, and <see cref="WrongPasswordDelay"/> slows down guesses.
 /// </summary>
 /// <remarks>
 /// The verifier remembers a keyed hash (HMAC) of the name, the bcrypt hash and the password. This process made the key
 /// itself and never shows it. So the verifier keeps no password, and nothing that is useful outside this process. A
 /// changed password has another bcrypt hash, so no remembered value matches it.
 /// </remarks>
-internal sealed class PasswordVerifier(int cost, TimeProvider time) : IDisposable
+/// <param name="typicalCheck">How long a check takes. Null: it is measured.</param>
+internal sealed class PasswordVerifier(int cost, TimeProvider time, TimeSpan? typicalCheck = null) : IDisposable
 {
     /// <summary>
     /// How many calls may wait per check that can run at the same time. That is about ten seconds of work; callers do
@@ -41,24 +41,24 @@ internal sealed class PasswordVerifier(int cost, TimeProvider time) : IDisposabl
     private readonly Recent<(Guid Digest, string Address), bool> _goodFrom = new(RememberedMax, Remembered, time);
 
     private readonly ConcurrentDictionary<Guid, Lazy<Task<WrongPasswordDelay.Verdict>>> _running = [];
-    private readonly TurnQueue _turns = new(Slots, Slots * WaitingPerSlot, static () => new TooManySignInsException());
+    private readonly PasswordTurns _turns = new(Slots, Slots * WaitingPerSlot, () => PasswordHashes.Hash("", cost));
     private readonly WrongPasswordDelay _wrong = new();
     private readonly GuessPace _pace = new(time);
-    private readonly Lazy<Task<TimeSpan>> _typicalCheck = new(() => Task.Run(() => Measure(cost)));
+    private readonly Lazy<Task<TimeSpan>> _typicalCheck = new(() => Task.Run(() => typicalCheck ?? Measure(cost)));
     private long _computed;
 
-    /// <summary>How many checks and hashes were really computed.</summary>
+    /// <summary>How many checks and hashes were computed for real users.</summary>
     public long Computed => Interlocked.Read(ref _computed);
 
     /// <param name="address">The address of the client.</param>
     /// <exception cref="TooManySignInsException">Too many calls wait already.</exception>
     public Task<string> HashAsync(string password, string address) =>
-        ComputeAsync(address, "", () => PasswordHashes.Hash(password, cost));
+        _turns.RunAsync(address, () => Counted(PasswordHashes.Hash(password, cost)));
 
     /// <summary>Whether a hash that somebody else made is the hash of the empty password.</summary>
     /// <inheritdoc cref="HashAsync"/>
     public Task<bool> IsOfEmptyAsync(string hash, string address) =>
-        ComputeAsync(address, "", () => PasswordHashes.Verify("", hash));
+        _turns.RunAsync(address, () => Counted(PasswordHashes.Verify("", hash)));
 
     /// <summary>True if this is the user's password.</summary>
     /// <param name="name">The name as the client has sent it.</param>
@@ -139,26 +139,27 @@ internal sealed class PasswordVerifier(int cost, TimeProvider time) : IDisposabl
         }
 
         var typical = await _typicalCheck.Value.ConfigureAwait(false);
-        var verdict = await _wrong
-            .RunAsync(address, name, typical, async () =>
-                hash.Length > 0
-                && await ComputeAsync(address, name, () => PasswordHashes.Verify(password, hash)).ConfigureAwait(false)
-            )
+        return await _wrong
+            .RunAsync(address, name, typical, () => _turns.Enter<bool>(address, name, hash.Length > 0 ? Check : null))
             .ConfigureAwait(false);
-        if (verdict.IsGood == true)
-        {
-            _good.Set(digest, true);
-        }
 
-        return verdict;
+        bool Check()
+        {
+            var isGood = Counted(PasswordHashes.Verify(password, hash));
+            if (isGood)
+            {
+                _good.Set(digest, true);
+            }
+
+            return isGood;
+        }
     }
 
-    private Task<T> ComputeAsync<T>(string address, string name, Func<T> compute) =>
-        _turns.RunAsync(address, name, () =>
-        {
-            Interlocked.Increment(ref _computed);
-            return compute();
-        });
+    private T Counted<T>(T computed)
+    {
+        Interlocked.Increment(ref _computed);
+        return computed;
+    }
 
     /// <summary>
     /// How long a check takes here: each step of the cost doubles the work. The fastest of several runs is used,

@@ -4,9 +4,8 @@ using Concord.Server.Calls;
 namespace Concord.Server.Auth;
 
 /// <summary>
-/// Decides when a wrong password is answered. For a name that does not exist there is no hash to check, so the answer
-/// would come sooner and show that there is no such user. So the time of the answer depends only on the address, the
-/// name and the number of wrong attempts.
+/// Decides when a wrong password is answered. The time depends only on the address, the name, the number of wrong
+/// attempts and the turn of the attempt. So it does not show whether a user exists, or what its hash costs.
 /// </summary>
 /// <remarks>
 /// It uses the real clock, because it hides how long the processor takes. A wrong password keeps its place until the
@@ -76,18 +75,33 @@ internal sealed class WrongPasswordDelay
 
     /// <summary>The result of a check, and the earliest time at which a client may learn it.</summary>
     /// <param name="IsGood">Null if the check was refused.</param>
-    public readonly record struct Verdict(bool? IsGood, TimeSpan Told = default)
+    /// <param name="Late">The check of a refused attempt. Another turn may still do it.</param>
+    public readonly record struct Verdict(bool? IsGood, TimeSpan Told = default, Task<bool>? Late = null)
     {
         /// <exception cref="TooManySignInsException">The check was refused.</exception>
         public async Task<bool> WaitAsync(CancellationToken cancellation)
+        {
+            var told = UntilToldAsync(cancellation);
+            if (
+                Late is { } late
+                && await Task.WhenAny(late, told).ConfigureAwait(false) == late
+                && await late.ConfigureAwait(false)
+            )
+            {
+                return true;
+            }
+
+            await told.ConfigureAwait(false);
+            return IsGood ?? throw new TooManySignInsException();
+        }
+
+        private async Task UntilToldAsync(CancellationToken cancellation)
         {
             // A timer can end a little early, and the place must be free when the client gets its answer.
             while (Told - Now is var rest && rest > TimeSpan.Zero)
             {
                 await Task.Delay(rest + TimeSpan.FromMilliseconds(1), cancellation).ConfigureAwait(false);
             }
-
-            return IsGood ?? throw new TooManySignInsException();
         }
     }
 
@@ -107,7 +121,12 @@ internal sealed class WrongPasswordDelay
     /// <param name="typical">How long a check takes on this machine.</param>
     /// <exception cref="TooManySignInsException">There are too many passwords for this name from this
     /// address.</exception>
-    public async Task<Verdict> RunAsync(string address, string name, TimeSpan typical, Func<Task<bool>> check)
+    public async Task<Verdict> RunAsync(
+        string address,
+        string name,
+        TimeSpan typical,
+        Func<PasswordTurns.Attempt<bool>> check
+    )
     {
         var began = Now;
         var key = (address, name);
@@ -128,14 +147,25 @@ internal sealed class WrongPasswordDelay
         }
 
         bool? isGood = null;
+        Task<bool>? late = null;
         TimeSpan told;
         try
         {
-            isGood = await check().ConfigureAwait(false);
-        }
-        catch (TooManySignInsException)
-        {
-            // A refused check waits too, because the refusal tells that this is no remembered password.
+            // A correct password need not wait for its turn. A wrong one must, as if its user did not exist.
+            var attempt = check();
+            if (await attempt.IsServedAsync().ConfigureAwait(false) && await attempt.Result.ConfigureAwait(false))
+            {
+                isGood = true;
+            }
+            else if (await attempt.Turn.ConfigureAwait(false))
+            {
+                isGood = false;
+            }
+            else
+            {
+                // A refusal counts too, because it tells that this is no remembered password.
+                (late, began) = (attempt.Result, Now + PasswordTurns.RefusedWait);
+            }
         }
         finally
         {
@@ -149,7 +179,7 @@ internal sealed class WrongPasswordDelay
             }
         }
 
-        return new(isGood, told);
+        return new(isGood, told, late);
     }
 
     private static (string Address, int NameHash) IdOf((string Address, string Name) key) =>

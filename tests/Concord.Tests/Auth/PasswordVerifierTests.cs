@@ -1,6 +1,5 @@
 using Concord.Mvcc.Auth;
 using Concord.Server.Auth;
-using Concord.Server.Calls;
 using Concord.Tests.Mvcc.Access;
 using Microsoft.Extensions.Time.Testing;
 
@@ -64,7 +63,7 @@ public sealed class PasswordVerifierTests
     }
 
     /// <summary>
-    /// A client cannot distinguish an existing name from an unknown one. Only the unknown one costs nothing.
+    /// A client cannot distinguish an existing name from an unknown one.
     /// </summary>
     [Theory]
     [InlineData(true)]
@@ -98,8 +97,7 @@ public sealed class PasswordVerifierTests
     {
         const string Guesser = "10.0.0.1";
 
-        // With this cost, the answers to wrong passwords wait longer than the test runs.
-        using var verifier = new PasswordVerifier(cost: 22, _time);
+        using var verifier = SlowVerifier();
         var alice = User("alice", "secret");
         Assert.True(await verifier.VerifyAsync("alice", alice, "secret", Here));
         Assert.True(await verifier.VerifyAsync("alice", alice, "secret", "10.0.0.2"));
@@ -126,7 +124,7 @@ public sealed class PasswordVerifierTests
     [InlineData("20 characters ~~~~~~", false)]
     public async Task Guesses_from_the_address_of_a_user_delay_only_a_short_password(string password, bool isShort)
     {
-        using var verifier = new PasswordVerifier(cost: 22, _time);
+        using var verifier = SlowVerifier();
         var alice = User("alice", password);
         Assert.True(await verifier.VerifyAsync("alice", alice, password, Here));
         for (var i = 0; i < 16 + 200; i++)
@@ -157,7 +155,7 @@ public sealed class PasswordVerifierTests
     public async Task Attempts_for_different_names_never_share_a_check(bool exists)
     {
         const string Other = "alice\0x";
-        using var verifier = new PasswordVerifier(cost: 22, _time);
+        using var verifier = SlowVerifier();
         var alice = User("alice", "secret");
         Assert.True(await verifier.VerifyAsync("alice", alice, "secret", Here));
 
@@ -183,7 +181,7 @@ public sealed class PasswordVerifierTests
     public async Task A_guess_ends_with_its_client_and_still_counts(bool exists)
     {
         const string Guesser = "10.0.0.1";
-        using var verifier = new PasswordVerifier(cost: 22, _time);
+        using var verifier = SlowVerifier();
         using var leaving = new CancellationTokenSource();
         var alice = User("alice", "secret");
         Assert.True(await verifier.VerifyAsync("alice", alice, "secret", Here));
@@ -224,7 +222,7 @@ public sealed class PasswordVerifierTests
         for (var i = 0; i < 16; i++)
         {
             var guess = await delay.RunAsync(Here, "alice", TimeSpan.FromHours(1), static () =>
-                throw new TooManySignInsException()
+                new(Task.FromResult(false), Turn: Task.FromResult(false))
             );
             Assert.False(guess.WaitAsync(CancellationToken.None).IsCompleted);
         }
@@ -232,46 +230,39 @@ public sealed class PasswordVerifierTests
         Assert.True(delay.IsFull(Here, "alice"));
     }
 
+    /// <summary>Invented names can take all turns of an address, and the user may be behind the same proxy.</summary>
     [Fact]
-    public async Task Turns_go_round_among_addresses_and_among_the_names_of_each()
+    public async Task A_correct_password_that_finds_no_turn_is_accepted_as_soon_as_it_is_checked()
     {
-        var turns = new TurnQueue(places: 1, waitingMax: 100, static () => new TooManySignInsException());
-        using var gate = new ManualResetEventSlim();
-        var order = new List<string>();
-        var first = turns.RunAsync("a", "1", () => Done("first"));
-        string[] waiting = ["a 1", "a 1", "a 1", "a 2", "b 1", "b 1", "c 1"];
-        var all = waiting.Select(one => turns.RunAsync(one[..1], one[2..], () => Done(one))).ToList();
-        gate.Set();
-        await Task.WhenAll([first, .. all]);
-        Assert.Equal(["first", "b 1", "c 1", "a 2", "b 1", "a 1", "a 1", "a 1"], order);
+        var check = new TaskCompletionSource<bool>();
+        var verdict = await new WrongPasswordDelay().RunAsync(Here, "alice", TimeSpan.FromHours(1), () =>
+            new(check.Task, Turn: Task.FromResult(false))
+        );
+        var answer = verdict.WaitAsync(CancellationToken.None);
+        Assert.False(answer.IsCompleted);
 
-        bool Done(string one)
-        {
-            gate.Wait(TestContext.Current.CancellationToken);
-            order.Add(one);
-            return true;
-        }
+        check.SetResult(true);
+
+        Assert.True(await answer);
     }
 
-    [Fact]
-    public async Task When_too_many_wait_the_address_that_sent_most_is_refused()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_a_correct_password_is_answered_before_its_turn(bool isCorrect)
     {
-        var turns = new TurnQueue(places: 1, waitingMax: 10, static () => new TooManySignInsException());
-        using var gate = new ManualResetEventSlim();
-        var running = Run("a", "0");
-        var crowd = Enumerable.Range(1, 20).Select(i => OutcomeAsync(new(Run("a", $"{i}")))).ToList();
-        var other = Run("b", "1");
-        gate.Set();
-        Assert.True(await running);
-        Assert.True(await other);
-        Assert.Equal(9, (await Task.WhenAll(crowd)).Count(static one => one == true));
+        var turn = new TaskCompletionSource<bool>();
+        var verdict = new WrongPasswordDelay().RunAsync(Here, "alice", TimeSpan.Zero, () =>
+            new(Task.FromResult(isCorrect), turn.Task)
+        );
 
-        Task<bool> Run(string address, string name) => turns.RunAsync(address, name, () =>
-            {
-                gate.Wait(TestContext.Current.CancellationToken);
-                return true;
-            });
+        Assert.Equal(isCorrect, verdict.IsCompleted);
+        turn.SetResult(true);
+        Assert.Equal(isCorrect, (await verdict).IsGood);
     }
+
+    /// <summary>Its answers to wrong passwords wait longer than a test runs.</summary>
+    private PasswordVerifier SlowVerifier() => new(PasswordHashes.CostMin, _time, TimeSpan.FromHours(1));
 
     /// <summary>Null if the password was refused without a check.</summary>
     private static async Task<bool?> OutcomeAsync(ValueTask<bool> check)
