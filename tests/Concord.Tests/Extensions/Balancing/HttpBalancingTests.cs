@@ -194,15 +194,11 @@ public sealed class HttpBalancingTests : IAsyncLifetime
     [Fact]
     public async Task Without_budget_there_is_no_hedge_and_the_call_goes_on()
     {
-        var waiting = new TaskCompletionSource();
         var refused = new TaskCompletionSource();
-        _backends.ForEach(one =>
-            one.Does = async _ =>
-            {
-                waiting.TrySetResult();
-                await refused.Task;
-            }
-        );
+        _backends.ForEach(one => one.Does = _ => refused.Task);
+
+        // The listener also hears the refusals of other tests.
+        var isThisTest = new AsyncLocal<bool> { Value = true };
         using var listener = new System.Diagnostics.Metrics.MeterListener();
         listener.InstrumentPublished = (instrument, self) =>
         {
@@ -214,7 +210,7 @@ public sealed class HttpBalancingTests : IAsyncLifetime
         listener.SetMeasurementEventCallback<long>(
             (_, _, _, _) =>
             {
-                if (waiting.Task.IsCompleted)
+                if (isThisTest.Value)
                 {
                     refused.TrySetResult();
                 }
