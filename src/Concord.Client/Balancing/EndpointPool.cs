@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Concord.Client.Balancing.Health;
 using Concord.Client.Balancing.Routing;
 using Concord.Client.Registry;
@@ -39,6 +38,7 @@ public sealed class EndpointPool : IDisposable
     private readonly RouteBuilder _builder;
     private readonly BalancingRandom _random;
     private readonly ILogger _log;
+    private readonly Ejector _ejector;
     private readonly long _origin;
     private readonly ITimer _timer;
     private readonly Dictionary<InstanceKey, PoolEndpoint> _endpoints = [];
@@ -49,14 +49,11 @@ public sealed class EndpointPool : IDisposable
     /// </summary>
     private readonly Dictionary<PoolEndpoint, TimeSpan> _critical = [];
 
-    /// <summary>The endpoints that calls want to eject, with the reasons.</summary>
-    private readonly ConcurrentDictionary<PoolEndpoint, string> _failing = new();
     private readonly TaskCompletionSource _filled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private RouteTable _table = RouteTable.Empty;
     private ServiceView? _view;
     private ServiceView? _held;
     private TimeSpan _heldUntil;
-    private TimeSpan _nextSweep;
     private bool _disposed;
     private bool _isTicking;
 
@@ -75,7 +72,7 @@ public sealed class EndpointPool : IDisposable
         _random = _options.Seed is { } seed ? new(StableHash.Mix(seed)) : new();
         _log = _options.LoggerFactory.CreateLogger("Concord.Balancing");
         _origin = _options.TimeProvider.GetTimestamp();
-        _nextSweep = _options.Outliers.Interval;
+        _ejector = new(Service, _options, _log);
         RetryBudget = new RetryBudget(_options.RetryBudget, () => Now);
         if (_options.Routing is { } routing)
         {
@@ -283,34 +280,7 @@ public sealed class EndpointPool : IDisposable
             }
 
             var now = Now;
-            var rebuild = EjectFailing_NeedsGate(now);
-            foreach (var endpoint in _table.Candidates)
-            {
-                var health = endpoint.Health;
-                if (health.IsEjected && now >= health.EjectedUntil)
-                {
-                    Return_NeedsGate(endpoint, now);
-                    rebuild = true;
-                }
-                else if (health.RampSince is { } since)
-                {
-                    rebuild = true;
-                    if (now - since >= _options.SlowStart.Window)
-                    {
-                        health.RampSince = null;
-                    }
-                }
-            }
-
-            rebuild |=
-                _table.Callable.Any(one => one.Health.IsNeeded && !one.Health.Works(now))
-                || Needed(_table, now).Count > 0;
-            if (now >= _nextSweep)
-            {
-                _nextSweep = now + _options.Outliers.Interval;
-                rebuild |= Sweep_NeedsGate(now);
-            }
-
+            var rebuild = _ejector.Tick(_table, now);
             if (_held is { } empty && now >= _heldUntil)
             {
                 _held = null;
@@ -389,7 +359,7 @@ public sealed class EndpointPool : IDisposable
                 _endpoints[instance.Key] = endpoint = new PoolEndpoint(instance, address);
                 if (!isFirst)
                 {
-                    Begin_NeedsGate(endpoint, now);
+                    _ejector.StartSlowly(endpoint, now);
                 }
 
                 // In panic mode, calls also go to critical instances.
@@ -414,15 +384,7 @@ public sealed class EndpointPool : IDisposable
 
             if (wasCritical && instance.State != InstanceState.Critical)
             {
-                // The registry reports that the instance has recovered. This is newer than the failures that were
-                // counted here.
-                _failing.TryRemove(endpoint, out _);
-                if (endpoint.IsEjected)
-                {
-                    Return_NeedsGate(endpoint, now);
-                }
-
-                Begin_NeedsGate(endpoint, now);
+                _ejector.Recovered(endpoint, now);
             }
         }
 
@@ -472,28 +434,13 @@ public sealed class EndpointPool : IDisposable
                 .FirstOrDefault(one => one is not null);
     }
 
-    private void Begin_NeedsGate(PoolEndpoint endpoint, TimeSpan now)
-    {
-        if (_options.SlowStart.Window > TimeSpan.Zero)
-        {
-            endpoint.Health.RampSince = now;
-        }
-    }
-
     private double Ramp(PoolEndpoint endpoint, TimeSpan now) =>
         endpoint.Health.RampSince is { } since ? _options.SlowStart.Ramp(now - since) : 1;
-
-    private void Return_NeedsGate(PoolEndpoint endpoint, TimeSpan now)
-    {
-        endpoint.Health.Return();
-        Begin_NeedsGate(endpoint, now);
-        ClientLog.Returned(_log, endpoint);
-    }
 
     private void Eject(PoolEndpoint endpoint, string reason)
     {
         var before = Volatile.Read(ref _table);
-        _failing[endpoint] = reason;
+        _ejector.Request(endpoint, reason);
         if (!_gate.TryEnter())
         {
             // The next ejection or tick does it. Thousands of instances can fail at once, and one table covers them.
@@ -503,7 +450,7 @@ public sealed class EndpointPool : IDisposable
         try
         {
             var now = Now;
-            if (!_disposed && EjectFailing_NeedsGate(now))
+            if (!_disposed && _ejector.EjectRequested(_table.Candidates, now))
             {
                 Rebuild_NeedsGate(now);
             }
@@ -514,78 +461,6 @@ public sealed class EndpointPool : IDisposable
         }
 
         AnnounceSince(before);
-    }
-
-    private bool EjectFailing_NeedsGate(TimeSpan now)
-    {
-        var hasEjected = false;
-        foreach (var (endpoint, reason) in _failing.IsEmpty ? [] : _failing.ToArray())
-        {
-            _failing.TryRemove(endpoint, out _);
-            hasEjected |= TryEject_NeedsGate(endpoint, reason, now);
-        }
-
-        return hasEjected;
-    }
-
-    private bool TryEject_NeedsGate(PoolEndpoint endpoint, string reason, TimeSpan now)
-    {
-        // The only endpoint would be used even if it were ejected. An endpoint that was removed meanwhile needs no
-        // ejection.
-        var all = _table.Candidates;
-        if (endpoint.IsEjected || !all.Contains(endpoint))
-        {
-            return false;
-        }
-
-        var ejected = all.Count(one => one.IsEjected);
-        var isFull = ejected >= Math.Max(1, all.Count * _options.Outliers.MaxEjectionPercent / 100);
-        if (
-            isFull && all.FirstOrDefault(one => one.IsEjected && one.Health.IsBetterThan(endpoint.Health)) is { } better
-        )
-        {
-            // One user can make five calls fail in a row, and that must not use up the place of a dead instance.
-            Return_NeedsGate(better, now);
-        }
-        else if (all.Count < 2 || isFull)
-        {
-            endpoint.Health.IsKept = true;
-            if (all.Count > 1 && !endpoint.Health.IsKeptLogged)
-            {
-                ClientLog.NotEjected(_log, endpoint, reason, ejected, all.Count);
-                endpoint.Health.IsKeptLogged = true;
-            }
-
-            return false;
-        }
-
-        endpoint.Health.Eject(now, _options.Outliers);
-        BalancingTelemetry.Ejected(Service);
-        ClientLog.Ejected(_log, endpoint, endpoint.Health.EjectedUntil - now, reason);
-        return true;
-    }
-
-    private bool Sweep_NeedsGate(TimeSpan now)
-    {
-        var rebuild = false;
-        foreach (var (endpoint, rate) in SuccessRates.Outliers(_table.Candidates, _options.Outliers))
-        {
-            rebuild |= TryEject_NeedsGate(
-                endpoint,
-                $"{rate:P1} of its calls succeed, far fewer than those of the others",
-                now
-            );
-        }
-
-        foreach (var endpoint in _table.Candidates)
-        {
-            if (!endpoint.IsEjected)
-            {
-                endpoint.Health.Forgive();
-            }
-        }
-
-        return rebuild;
     }
 
     private void Rebuild_NeedsGate(TimeSpan now)
@@ -608,7 +483,7 @@ public sealed class EndpointPool : IDisposable
         var (before, hadLackedRoom) = (_table, _tables.HasLackedRoom);
         var plan = Plan(candidates);
         var after = Build();
-        if (Needed(after, now) is { Count: > 0 } needed)
+        if (Ejector.Needed(after, now) is { Count: > 0 } needed)
         {
             needed.ForEach(static one => one.Health.IsNeeded = true);
             after = Build();
@@ -643,20 +518,6 @@ public sealed class EndpointPool : IDisposable
             return table;
         }
     }
-
-    /// <summary>
-    /// The ejected endpoints that are better than the critical ones of a panic. One user can make five calls fail in a
-    /// row, and that must not send the calls of all others to a dead host.
-    /// </summary>
-    private static List<PoolEndpoint> Needed(RouteTable table, TimeSpan now) =>
-        table.IsPanic && table.Callable.Any(static one => one.Instance.State == InstanceState.Critical)
-            ?
-            [
-                .. table.Callable.Where(one =>
-                    one.Health is { IsEjected: true, IsNeeded: false } && one.Health.Works(now)
-                ),
-            ]
-            : [];
 
     private RoutingPlan Plan(List<PoolEndpoint> candidates)
     {
