@@ -38,6 +38,30 @@ internal static class PasswordHashes
             ? password
             : password[..(PasswordBytesMax + (char.IsLowSurrogate(password[PasswordBytesMax]) ? 1 : 0))];
 
+    /// <summary>
+    /// The shortest password with the same hash, in UTF-8. bcrypt repeats a password and a NUL character until it has
+    /// <see cref="PasswordBytesMax"/> bytes. So countless spellings of each password are correct.
+    /// </summary>
+    public static byte[] Shortest(string password)
+    {
+        var once = Encoding.UTF8.GetBytes(UsedPart(password) + '\0');
+        var key = new byte[PasswordBytesMax];
+        for (var i = 0; i < key.Length; i++)
+        {
+            key[i] = once[i % once.Length];
+        }
+
+        for (var end = 0; end < key.Length; end++)
+        {
+            if (key[end] == 0 && key.AsSpan().StartsWith(key.AsSpan(end + 1)))
+            {
+                return key[..end];
+            }
+        }
+
+        return key;
+    }
+
     public static string Hash(string password, int cost) => BCrypt.Net.BCrypt.HashPassword(password, cost);
 
     public static bool Verify(string password, string hash)

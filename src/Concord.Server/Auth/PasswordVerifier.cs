@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using System.Text;
 using Concord.Mvcc.Auth;
 using Concord.Server.Calls;
 
@@ -81,9 +82,12 @@ internal sealed class PasswordVerifier(int cost, TimeProvider time, TimeSpan? ty
         }
 
         var hash = user is { HasNoPassword: false } ? user.PasswordHash : "";
-        var digest = Digest(name, hash, password);
+
+        // All spellings count as one. Otherwise a user could get any number of checks, and their times show who exists.
+        var shortest = PasswordHashes.Shortest(password);
+        var digest = Digest(name, hash, shortest);
         var isFull = _wrong.IsFull(address, name);
-        if (isFull && password.Length < GuessPace.LongPassword)
+        if (isFull && Encoding.UTF8.GetCharCount(shortest) < GuessPace.LongPassword)
         {
             await _pace.WaitAsync(address, name, cancellation).ConfigureAwait(false);
         }
@@ -184,15 +188,16 @@ internal sealed class PasswordVerifier(int cost, TimeProvider time, TimeSpan? ty
     /// Attempts with the same digest share a check, and the time of the answer shows that. So it must not depend on the
     /// existence of a user whether two digests are equal. Any character can be in a name, so the parts have lengths.
     /// </summary>
-    private Guid Digest(string name, string hash, string password)
+    private Guid Digest(string name, string hash, byte[] password)
     {
         using var hmac = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, _key);
-        foreach (var part in (ReadOnlySpan<string>)[name, hash, password])
+        foreach (var part in (ReadOnlySpan<string>)[name, hash])
         {
             hmac.AppendData(BitConverter.GetBytes(part.Length));
             hmac.AppendData(MemoryMarshal.AsBytes(part.AsSpan()));
         }
 
+        hmac.AppendData(password);
         return new(hmac.GetHashAndReset().AsSpan(0, 16));
     }
 }

@@ -122,6 +122,7 @@ public sealed class PasswordVerifierTests
     [Theory]
     [InlineData("19 characters ~~~~~", true)]
     [InlineData("20 characters ~~~~~~", false)]
+    [InlineData("short\0short\0short\0short", true)]
     public async Task Guesses_from_the_address_of_a_user_delay_only_a_short_password(string password, bool isShort)
     {
         using var verifier = SlowVerifier();
@@ -228,6 +229,41 @@ public sealed class PasswordVerifierTests
         }
 
         Assert.True(delay.IsFull(Here, "alice"));
+    }
+
+    /// <summary>The time of each check would show the user whether the other waiting names exist.</summary>
+    [Theory]
+    [InlineData("secret")]
+    [InlineData("a\0b")]
+    [InlineData("sécret")]
+    public async Task Other_spellings_of_a_correct_password_get_no_further_check(string password)
+    {
+        using var verifier = SlowVerifier();
+        var alice = User("alice", password);
+        var repeated = string.Concat(Enumerable.Repeat(password + '\0', 20));
+
+        foreach (var spelling in (string[])[$"{password}\0{password}", password, repeated + "1", repeated + "2"])
+        {
+            Assert.True(await verifier.VerifyAsync("alice", alice, spelling, Here));
+        }
+
+        Assert.Equal(1, verifier.Computed);
+    }
+
+    [Fact]
+    public void Two_passwords_have_the_same_shortest_spelling_only_if_bcrypt_cannot_distinguish_them()
+    {
+        var most = new string('x', PasswordHashes.PasswordBytesMax - 1);
+        string[] endings = ["", "\0", "\0y", "x", "xy", "é", "è", "y"];
+        string[] passwords = ["", "\0", "a", "a\0", "a\0a", "a\0b", "aa", .. endings.Select(one => most + one)];
+        foreach (var one in passwords)
+        {
+            var hash = PasswordHashes.Hash(one, PasswordHashes.CostMin);
+            Assert.Equal(
+                passwords.Where(other => PasswordHashes.Verify(other, hash)),
+                passwords.Where(other => PasswordHashes.Shortest(other).SequenceEqual(PasswordHashes.Shortest(one)))
+            );
+        }
     }
 
     /// <summary>Invented names can take all turns of an address, and the user may be behind the same proxy.</summary>
