@@ -35,7 +35,10 @@ public static class TrustedAuthorities
             // Equals would compare only the issuer and the serial number.
             if (authorities.Any(one => one.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span)))
             {
-                return true;
+                // OpenSSL does not check the dates of the last certificate if its issuer is missing.
+                var now = DateTime.UtcNow;
+                return element.Certificate.NotBefore.ToUniversalTime() <= now
+                    && now <= element.Certificate.NotAfter.ToUniversalTime();
             }
         }
 

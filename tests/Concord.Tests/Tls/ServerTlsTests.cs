@@ -186,6 +186,15 @@ public sealed class ServerTlsTests : IDisposable
     }
 
     [Fact]
+    public async Task An_expired_intermediate_authority_in_the_file_is_not_trusted()
+    {
+        using var middle = new TestAuthority("middle", _authority, days: -1);
+        await using var server = await TlsServer.StartAsync(Mutual() with { TrustedCaFile = middle.File });
+
+        await AssertRefusedAsync(server, middle.Issue("ada"), "it is not trusted");
+    }
+
+    [Fact]
     public async Task A_start_between_the_replacement_of_certificate_and_key_waits_for_the_key()
     {
         var (old, next) = (_authority.Issue("old"), _authority.Issue("next"));

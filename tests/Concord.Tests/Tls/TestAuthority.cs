@@ -11,7 +11,8 @@ internal sealed class TestAuthority : IDisposable
     private readonly X509Certificate2 _certificate;
     private readonly TestAuthority? _parent;
 
-    public TestAuthority(string name = "authority", TestAuthority? parent = null)
+    /// <param name="days">An intermediate authority is valid for so many days from now.</param>
+    public TestAuthority(string name = "authority", TestAuthority? parent = null, int days = 170)
     {
         _parent = parent;
         Folder = Directory.CreateTempSubdirectory("concord-test-").FullName;
@@ -24,7 +25,7 @@ internal sealed class TestAuthority : IDisposable
         var from = DateTimeOffset.UtcNow.AddDays(-30);
         _certificate = parent is null
             ? request.CreateSelfSigned(from, from.AddYears(1))
-            : parent.Sign(request, from, from.AddDays(200)).CopyWithPrivateKey(_key);
+            : parent.Sign(request, from, from.AddDays(30 + days)).CopyWithPrivateKey(_key);
         File = Path.Combine(Folder, "ca.pem");
         System.IO.File.WriteAllText(File, _certificate.ExportCertificatePem());
     }
@@ -83,6 +84,13 @@ internal sealed class TestAuthority : IDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
+    /// <summary>Like OpenSSL, it also signs a certificate that is valid for longer than the authority.</summary>
     private X509Certificate2 Sign(CertificateRequest request, DateTimeOffset from, DateTimeOffset until) =>
-        request.Create(_certificate, from, until, RandomNumberGenerator.GetBytes(8));
+        request.Create(
+            _certificate.SubjectName,
+            X509SignatureGenerator.CreateForECDsa(_key),
+            from,
+            until,
+            RandomNumberGenerator.GetBytes(8)
+        );
 }
