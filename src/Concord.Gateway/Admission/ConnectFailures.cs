@@ -17,10 +17,16 @@ internal sealed class ConnectFailures
     /// <summary>By then, all requests from before a failure have ended.</summary>
     private static readonly TimeSpan Kept = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan CleaningInterval = TimeSpan.FromSeconds(1);
+
     private static readonly HttpRequestOptionsKey<Ticket> Key = new("Concord.ConnectFailures");
 
-    /// <summary>The scheme counts, because another service may name the same address with the wrong one.</summary>
-    private readonly ConcurrentDictionary<(string Scheme, DnsEndPoint Address), long> _failedAt = new();
+    /// <summary>
+    /// The scheme counts, because another service may name the same address with the wrong one. The name of TLS counts,
+    /// because a user may choose a wrong one. Its hash takes far less memory than the HTTP client keeps for it.
+    /// </summary>
+    private readonly ConcurrentDictionary<(string Scheme, DnsEndPoint Address, int? Name), long> _failedAt = new();
+    private long _cleanedAt = Stopwatch.GetTimestamp();
 
     /// <summary>Each request of HTTP/1 has its own attempt, so it needs no time.</summary>
     public static void Stamp(HttpRequestMessage request)
@@ -51,7 +57,11 @@ internal sealed class ConnectFailures
             return null;
         }
 
-        var instance = (request.RequestUri!.Scheme, address);
+        var instance = (
+            request.RequestUri!.Scheme,
+            address,
+            TlsNames.Of(request)?.GetHashCode(StringComparison.Ordinal)
+        );
         if (ticket.SentAt < _failedAt.GetValueOrDefault(instance))
         {
             throw new IOException("The connection that the request waited for has failed.");
@@ -66,9 +76,17 @@ internal sealed class ConnectFailures
         };
     }
 
-    private void Failed((string, DnsEndPoint) instance)
+    private void Failed((string, DnsEndPoint, int?) instance)
     {
         _failedAt[instance] = Stopwatch.GetTimestamp();
+
+        // There can be too many names to check them all at each failure.
+        if (Stopwatch.GetElapsedTime(Volatile.Read(ref _cleanedAt)) < CleaningInterval)
+        {
+            return;
+        }
+
+        Volatile.Write(ref _cleanedAt, Stopwatch.GetTimestamp());
         foreach (var old in _failedAt.Where(static one => Stopwatch.GetElapsedTime(one.Value) > Kept))
         {
             _failedAt.TryRemove(old);

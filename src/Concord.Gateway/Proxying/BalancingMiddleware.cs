@@ -29,11 +29,9 @@ internal sealed class BalancingMiddleware(
     {
         var started = time.GetTimestamp();
         var entry = routes.Find(context.GetRouteModel().Config);
-        if (entry.Route.PreserveHost && context.Request.Headers.Host.ToString().Length > HostCharactersMax)
+        if (entry.Route.PreserveHost && FaultOf(context.Request.Headers.Host.ToString()) is { } fault)
         {
-            await Problem
-                .WriteAsync(context, StatusCodes.Status400BadRequest, "The host name is too long.")
-                .ConfigureAwait(false);
+            await Problem.WriteAsync(context, StatusCodes.Status400BadRequest, fault).ConfigureAwait(false);
             telemetry.Ended(entry, context, time.GetElapsedTime(started));
             return;
         }
@@ -79,6 +77,23 @@ internal sealed class BalancingMiddleware(
         {
             telemetry.Ended(entry, context, time.GetElapsedTime(started));
         }
+    }
+
+    /// <summary>
+    /// The web server accepts more hosts than the HTTP client, such as one with port 99999. The client would then use
+    /// the address of the instance as the name of TLS, and would send it as another Host header.
+    /// </summary>
+    /// <returns>Null if the host can be passed on.</returns>
+    private static string? FaultOf(string host)
+    {
+        if (host.Length > HostCharactersMax)
+        {
+            return "The host name is too long.";
+        }
+
+        using var request = new HttpRequestMessage();
+        request.Headers.TryAddWithoutValidation("Host", host);
+        return host.Length > 0 && request.Headers.Host is null ? "The host is invalid." : null;
     }
 
     private async Task SendAsync(HttpContext context, RouteEntry entry)

@@ -27,6 +27,27 @@ public sealed class ConnectFailuresTests
     }
 
     [Fact]
+    public void A_failed_handshake_does_not_concern_the_requests_for_another_name()
+    {
+        var (failures, instance) = (new ConnectFailures(), new DnsEndPoint("a.test", 443));
+        using var right = Named("shop.example.com");
+        using var wrong = Named("other.example.com");
+
+        failures.BeginAttempt(instance, wrong)!();
+
+        Assert.Throws<IOException>(() => failures.BeginAttempt(instance, wrong));
+        Assert.NotNull(failures.BeginAttempt(instance, right));
+
+        static HttpRequestMessage Named(string host)
+        {
+            var request = Stamped(new("https://a.test"));
+            request.Headers.Host = host;
+            new TlsNames().Begin("https://a.test", request)!.Dispose();
+            return request;
+        }
+    }
+
+    [Fact]
     public async Task All_waiting_requests_fail_with_one_handshake()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

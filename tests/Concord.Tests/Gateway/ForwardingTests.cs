@@ -128,6 +128,29 @@ public sealed class ForwardingTests(RestServer server) : IClassFixture<RestServe
     }
 
     [Fact]
+    public async Task The_gateway_itself_refuses_a_malformed_host()
+    {
+        await using var backend = await TestBackend.StartAsync("a");
+        await using var gateway = await TestGateway.StartAsync(server, "malformed");
+        await gateway.RegisterAsync("malformed", "a", backend.Url);
+        await gateway.RouteAsync("routes: { all: { service: malformed, match: { path: / }, preserveHost: true } }");
+
+        Assert.StartsWith("HTTP/1.1 200", await AskAsync("shop.example.com:65535"), StringComparison.Ordinal);
+        Assert.Contains("The host is invalid.", await AskAsync("shop.example.com:65536"), StringComparison.Ordinal);
+        Assert.Contains("The host is invalid.", await AskAsync("a..example.com"), StringComparison.Ordinal);
+
+        async Task<string> AskAsync(string host)
+        {
+            using var user = new TcpClient();
+            await user.ConnectAsync(IPAddress.Loopback, gateway.Http.BaseAddress!.Port, Patience);
+            var request = $"GET / HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n";
+            await user.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request), Patience);
+            using var reader = new StreamReader(user.GetStream());
+            return await reader.ReadToEndAsync(Patience);
+        }
+    }
+
+    [Fact]
     public async Task Headers_with_letters_beyond_ascii_pass_in_both_directions()
     {
         await using var backend = await TestBackend.StartAsync(context =>
