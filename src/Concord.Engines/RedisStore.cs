@@ -14,8 +14,11 @@ namespace Concord.Engines;
 /// </summary>
 internal sealed class RedisStore : EngineStore
 {
-    /// <summary>A server that catches up reads many blocks at once.</summary>
-    private const int AnswerBytesMax = 64 << 20;
+    /// <summary>
+    /// The limit for answers without data of the cluster. Those of INFO have a few kilobytes, and their lines take ten
+    /// times as much memory.
+    /// </summary>
+    private const int ShortAnswerBytesMax = 256 << 10;
 
     /// <summary>
     /// Arguments: the expected version, the next one, the record, and if there is a block, its number and data, and the
@@ -89,7 +92,8 @@ internal sealed class RedisStore : EngineStore
                 _connection,
                 [Text("HMGET"), _record, Text("version"), Text("record"), Text("life")],
                 isRead: true,
-                stop
+                stop,
+                isLong: true
             )
             .ConfigureAwait(false);
         return answer.Items[0].Kind == RespKind.Null
@@ -160,7 +164,8 @@ internal sealed class RedisStore : EngineStore
                 _connection,
                 [Text("XRANGE"), _log, Text(first + 1), Text(end), Text("COUNT"), Text(BlocksPerRead)],
                 isRead: true,
-                stop
+                stop,
+                isLong: true
             )
             .ConfigureAwait(false);
         return Blocks(answer.Items.Select(static entry => entry.Items[1].Items[1].Bytes.ToArray()));
@@ -179,7 +184,8 @@ internal sealed class RedisStore : EngineStore
                 _pieces,
                 [Text("HGET"), Text(_snapshots + snapshot), Text(number)],
                 isRead: true,
-                stop
+                stop,
+                isLong: true
             )
             .ConfigureAwait(false);
         return piece.Kind == RespKind.Null ? null : piece.Bytes.ToArray();
@@ -212,22 +218,29 @@ internal sealed class RedisStore : EngineStore
 
     private static byte[] Text(long number) => Text(number.ToString(CultureInfo.InvariantCulture));
 
-    private static long Number(RespValue value) => long.Parse(value.Text, CultureInfo.InvariantCulture);
+    private static long Number(RespValue value) =>
+        long.TryParse(value.Bytes.Span, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : throw new VoterStoreException("The store has answered with a text instead of a number.");
 
     /// <param name="isRead">The command may be repeated, because Redis or a firewall may have closed a connection that
     /// was silent for a while.</param>
+    /// <param name="isLong">The answer has data of the cluster.</param>
     private Task<RespValue> AskAsync(
         StoreConnection<RespClient> connection,
         IReadOnlyList<ReadOnlyMemory<byte>> command,
         bool isRead,
-        CancellationToken stop
+        CancellationToken stop,
+        bool isLong = false
     )
     {
         return isRead ? connection.ReadAsync(StepAsync, stop) : connection.RunAsync(StepAsync, stop);
 
         async Task<RespValue> StepAsync(RespClient client, CancellationToken timeLimit)
         {
+            client.AnswerBytesMax = isLong ? ReadLimit.EngineBytes : ShortAnswerBytesMax;
             var answer = await client.AskAsync(command, timeLimit).ConfigureAwait(false);
+            client.AnswerBytesMax = ShortAnswerBytesMax;
             if (!answer.IsError)
             {
                 return answer;
@@ -247,7 +260,8 @@ internal sealed class RedisStore : EngineStore
         var client = await RedisLogin.ConnectAsync(_address, cancellation).ConfigureAwait(false);
         try
         {
-            client.AnswerBytesMax = AnswerBytesMax;
+            client.AnswerBytesMax = ShortAnswerBytesMax;
+            client.TooLarge = () => new VoterStoreException($"An answer of {_address} is too large.");
             await RedisLogin.RequireKeepingAsync(_address, client, cancellation).ConfigureAwait(false);
             return client;
         }

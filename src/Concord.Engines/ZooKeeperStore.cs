@@ -140,10 +140,12 @@ internal sealed class ZooKeeperStore : EngineStore
             async (client, timeLimit) =>
             {
                 var count = (int)Math.Min(BlocksPerRead, end - first);
+                client.LimitAnswers(ReadLimit.EngineBytes);
                 var found = await Task.WhenAll(
                         Enumerable.Range(0, count).Select(i => client.GetAsync(BlockPath(first + i), timeLimit))
                     )
                     .ConfigureAwait(false);
+                client.LimitAnswers(long.MaxValue);
 
                 // A server that is behind lacks the last blocks.
                 return Blocks(found.TakeWhile(static node => node is not null).Select(static node => node!.Data ?? []));

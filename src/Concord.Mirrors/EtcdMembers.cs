@@ -19,12 +19,6 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadL
     /// </summary>
     private const int SilentTimeLimits = 2;
 
-    /// <summary>
-    /// This is enough for the blocks that a server asks for at once. After a failure, it asks for a single one.
-    /// </summary>
-    private static readonly int EngineAnswerBytesMax = (int)
-        Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8, 16 << 20, 128 << 20);
-
     /// <summary>The longest answer that a server asks of its engine has a few hundred fields.</summary>
     private const int EngineAnswerFieldsMax = 50_000;
 
@@ -40,7 +34,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadL
                 url,
                 new()
                 {
-                    MaxReceiveMessageSize = mirrorLimit?.Bytes ?? EngineAnswerBytesMax,
+                    MaxReceiveMessageSize = mirrorLimit?.Bytes ?? ReadLimit.EngineBytes,
                     // Like the client, it ignores the host's web proxy, which cannot pass HTTP/2 without TLS.
                     HttpHandler = new SocketsHttpHandler
                     {

@@ -11,6 +11,13 @@ public sealed record ReadLimit(int Bytes)
     /// <summary>For reads of which any number may be in progress.</summary>
     public static ReadLimit Small { get; } = new(256 << 10);
 
+    /// <summary>
+    /// The limit for an answer of an engine. This is enough for the blocks that a server asks for at once. After a
+    /// failure, it asks for a single one. An answer is in memory up to four times while it is read and decoded.
+    /// </summary>
+    internal static int EngineBytes { get; } =
+        (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16, 16 << 20, 128 << 20);
+
     public int Settings => Bytes / BytesPerSetting;
 
     internal MirrorException Exceeded(string key) =>

@@ -84,15 +84,15 @@ internal sealed class RespClient : IAsyncDisposable
         long items;
         while ((taken = ReplyReader.Measure(_buffer.AsSpan(0, _length), out items)) == 0)
         {
+            if (_length >= AnswerBytesMax)
+            {
+                throw TooLarge?.Invoke()
+                    ?? new RespProtocolException($"the answer has more than {AnswerBytesMax} bytes");
+            }
+
             if (_length == _buffer.Length)
             {
-                if (_length >= AnswerBytesMax)
-                {
-                    throw TooLarge?.Invoke()
-                        ?? new RespProtocolException($"the answer has more than {AnswerBytesMax} bytes");
-                }
-
-                Array.Resize(ref _buffer, 2 * _length);
+                Array.Resize(ref _buffer, Math.Min(2 * _length, AnswerBytesMax));
             }
 
             var count = await _stream.ReadAsync(_buffer.AsMemory(_length), cancellation).ConfigureAwait(false);
@@ -110,7 +110,7 @@ internal sealed class RespClient : IAsyncDisposable
         _length -= taken;
         if (taken + _length <= BufferBytesMin)
         {
-            // A connection lives as long as the server, and a catch-up can leave a buffer of 64 MiB.
+            // A connection lives as long as the server, and a catch-up can leave a buffer of many megabytes.
             Array.Resize(ref _buffer, BufferBytesMin);
         }
 

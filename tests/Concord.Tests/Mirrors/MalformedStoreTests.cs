@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Concord.Engines;
 using Concord.Mirrors;
 using Concord.Protocol.Etcd;
@@ -110,6 +111,26 @@ public sealed class MalformedStoreTests
         var error = await Assert.ThrowsAsync<VoterStoreException>(() => store.HasAsync(new byte[1], 1, default));
 
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_Redis_that_is_the_engine_may_send_long_answers_only_with_data(bool isData)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var address = RedisAddress.Parse($"redis://{listener.LocalEndpoint}", out _)!;
+        using var store = new RedisStore(address, "c", static _ => { });
+        var text = new string('x', 300_000);
+
+        Task asking = isData ? Task.Run(() => store.LoadPiece("s", 0)) : store.RisksAsync(default);
+        using var redis = await listener.AcceptTcpClientAsync();
+        var answers = Encoding.ASCII.GetBytes($"*2\r\n+policy\r\n+noeviction\r\n${text.Length}\r\n{text}\r\n");
+        await Task.WhenAny(redis.GetStream().WriteAsync(answers).AsTask());
+
+        var error = await Record.ExceptionAsync(() => asking);
+        Assert.Equal(isData ? null : $"An answer of {address} is too large.", error?.Message);
     }
 
     [Fact]
