@@ -179,6 +179,13 @@ internal sealed class TlsPort
                 .Select(status => status.StatusInformation.Trim())
                 .Where(text => text.Length > 0)
                 .Distinct();
+
+            // The chain does not report the dates of a last certificate whose issuer is missing.
+            if (chain?.ChainElements is [_, .., { Certificate: var last }] && last.NotAfter < DateTime.Now)
+            {
+                reasons = reasons.Prepend($"its authority {last.Subject} has expired");
+            }
+
             return $"it is not trusted: {string.Join("; ", reasons)}";
         }
 

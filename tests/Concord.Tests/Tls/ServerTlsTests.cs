@@ -191,7 +191,7 @@ public sealed class ServerTlsTests : IDisposable
         using var middle = new TestAuthority("middle", _authority, days: -1);
         await using var server = await TlsServer.StartAsync(Mutual() with { TrustedCaFile = middle.File });
 
-        await AssertRefusedAsync(server, middle.Issue("ada"), "it is not trusted");
+        await AssertRefusedAsync(server, middle.Issue("ada"), "it is not trusted: its authority CN=middle has expired");
     }
 
     [Fact]
