@@ -17,6 +17,9 @@ internal sealed record ClusterInfo(
     Membership Membership
 )
 {
+    /// <summary>The names and addresses are by far the largest part.</summary>
+    private const int BytesMax = 2 * MembershipCodec.MaxContextBytes;
+
     public void Encode(FrameBuffer output)
     {
         output.Begin();
@@ -66,7 +69,7 @@ internal sealed record ClusterInfo(
                 []
             );
             using var connection = PeerConnection.Open(url, hello, options, cancellation);
-            return connection.Reader.TryRead(out var payload)
+            return connection.Reader.TryRead(out var payload, BytesMax)
                 ? (Decode(payload), null)
                 : (null, "it closed the connection");
         }

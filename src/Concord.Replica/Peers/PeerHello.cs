@@ -143,7 +143,8 @@ internal sealed record PeerWelcome(PeerRefusal Refusal, string Text, int Version
     /// <exception cref="IOException">The connection broke, or another program answers.</exception>
     public static int Read(FrameReader reader)
     {
-        if (!reader.TryRead(out var answer))
+        // Any program may answer at the address, and the text of a refusal is copied several times for the log.
+        if (!reader.TryRead(out var answer, PeerHello.BytesMax))
         {
             throw new PeerProtocolException(
                 "the connection was closed without an answer; does one side use TLS and the other not?"

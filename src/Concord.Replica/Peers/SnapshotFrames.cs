@@ -41,7 +41,7 @@ internal static class SnapshotFrames
 
     public static long ReadNumber(FrameReader reader)
     {
-        if (!reader.TryRead(out var payload))
+        if (!reader.TryRead(out var payload, PeerHello.BytesMax))
         {
             throw new PeerProtocolException("the other side closed the connection");
         }

@@ -445,6 +445,31 @@ public sealed class PeerNetworkTests
         Assert.Contains("refused", problem, StringComparison.OrdinalIgnoreCase);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_long_answer_at_the_address_of_a_member_is_refused_before_it_is_read(bool isAfterWelcome)
+    {
+        using PeerEnd a = new(1);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var asking = Task.Run(() => ClusterInfo.Ask(new($"http://{listener.LocalEndpoint}"), a.Options, Patience));
+        var frames = new FrameBuffer();
+        if (isAfterWelcome)
+        {
+            new PeerWelcome(PeerRefusal.None, "").Encode(frames);
+        }
+
+        var headerEnd = frames.Length + FrameBuffer.HeaderBytes;
+        new PeerWelcome(PeerRefusal.WrongCluster, new('x', 1 << 20)).Encode(frames);
+
+        using var other = await listener.AcceptSocketAsync(Patience);
+        other.Send(frames.Written[..headerEnd]);
+        other.Shutdown(SocketShutdown.Send);
+
+        Assert.Contains("impossible length", (await asking).Problem, StringComparison.Ordinal);
+    }
+
     private static PeerHello Hello(PeerOptions options, MemberId to) =>
         new(
             PeerVersions.Spoken,
