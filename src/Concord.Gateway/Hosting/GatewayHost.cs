@@ -80,6 +80,7 @@ internal static class GatewayHost
             }
         );
         app.Use(GatewayLimits.WeighAsync);
+        app.Use(HostHeader.RefuseUndecodableAsync);
         if (settings.TrustedProxies.Count > 0)
         {
             app.UseForwardedHeaders(TrustIn(settings.TrustedProxies));
@@ -218,6 +219,7 @@ internal static class GatewayHost
             .AddTransforms(transforms =>
             {
                 transforms.RequestTransforms.Add(ForwardedPath.Of(transforms.Route));
+                transforms.AddRequestTransform(HostHeader.RemoveIfEmpty);
                 // The name of a cluster begins with its service.
                 var service = transforms.Route.ClusterId!.Split('/')[0];
                 transforms.AddRequestTransform(request =>

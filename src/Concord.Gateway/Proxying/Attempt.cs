@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Concord.Client.Balancing;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -16,6 +17,9 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
     /// The instance has answered. The user may decide how long the answer lasts, as with event streams.
     /// </summary>
     public bool HasAnswered { get; private set; }
+
+    /// <summary>The user chooses the name that the certificate of the instance must fit.</summary>
+    public bool PreservesHost { get; init; }
 
     public int Retries { get; private set; }
 
@@ -145,7 +149,7 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
                 : CallOutcome.Abandoned,
 
             // A connection that ends without an answer does not count here, because one user's request can cause that.
-            _ when WasNothingSent(error) => CallOutcome.ConnectionFailure,
+            _ when WasNothingSent(error) && !MayBeWrongName(error) => CallOutcome.ConnectionFailure,
             _ => CallOutcome.Failure,
         };
 
@@ -189,6 +193,13 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
                 or ForwarderError.UpgradeResponseCanceled
                 or ForwarderError.UpgradeResponseClient
                 or ForwarderError.UpgradeActivityTimeout;
+
+    /// <summary>
+    /// A wrong name fails the handshake, and the requests that have waited for it. The instance must not count as
+    /// unreachable then, because it would stay ejected while the others are dead.
+    /// </summary>
+    private bool MayBeWrongName(IForwarderErrorFeature error) =>
+        PreservesHost && error.Exception?.InnerException is not (SocketException or TimeoutException);
 
     private void EndWait()
     {

@@ -19,9 +19,6 @@ internal sealed class BalancingMiddleware(
     ILogger<BalancingMiddleware> log
 )
 {
-    /// <summary>The longest name of DNS with a port. The HTTP client keeps each name that TLS has used.</summary>
-    private const int HostCharactersMax = 260;
-
     /// <summary>How long a request waits if its route is so new that the instances are not known yet.</summary>
     private static readonly TimeSpan ReadyTimeLimit = TimeSpan.FromSeconds(2);
 
@@ -29,7 +26,7 @@ internal sealed class BalancingMiddleware(
     {
         var started = time.GetTimestamp();
         var entry = routes.Find(context.GetRouteModel().Config);
-        if (entry.Route.PreserveHost && FaultOf(context.Request.Headers.Host.ToString()) is { } fault)
+        if (entry.Route.PreserveHost && HostHeader.FaultOf(context.Request.Headers.Host.ToString()) is { } fault)
         {
             await Problem.WriteAsync(context, StatusCodes.Status400BadRequest, fault).ConfigureAwait(false);
             telemetry.Ended(entry, context, time.GetElapsedTime(started));
@@ -79,28 +76,14 @@ internal sealed class BalancingMiddleware(
         }
     }
 
-    /// <summary>
-    /// The web server accepts more hosts than the HTTP client, such as one with port 99999. The client would then use
-    /// the address of the instance as the name of TLS, and would send it as another Host header.
-    /// </summary>
-    /// <returns>Null if the host can be passed on.</returns>
-    private static string? FaultOf(string host)
-    {
-        if (host.Length > HostCharactersMax)
-        {
-            return "The host name is too long.";
-        }
-
-        using var request = new HttpRequestMessage();
-        request.Headers.TryAddWithoutValidation("Host", host);
-        return host.Length > 0 && request.Headers.Host is null ? "The host is invalid." : null;
-    }
-
     private async Task SendAsync(HttpContext context, RouteEntry entry)
     {
         var pool = entry.Backend.Pool;
         pool.RetryBudget.Deposit();
-        var attempt = new Attempt(RequestReplay.Of(context, time), pool.RetryBudget, entry.Route.Retries.Attempts);
+        var attempt = new Attempt(RequestReplay.Of(context, time), pool.RetryBudget, entry.Route.Retries.Attempts)
+        {
+            PreservesHost = entry.Route.PreserveHost,
+        };
         context.Features.Set(attempt);
         var selection = new SelectionContext
         {
@@ -178,7 +161,7 @@ internal sealed class BalancingMiddleware(
             telemetry.Retried(
                 entry,
                 error is null ? "status"
-                    : outcome == CallOutcome.ConnectionFailure ? "connection"
+                    : Attempt.WasNothingSent(error) ? "connection"
                     : "failure"
             );
             (tried ??= []).Add(pick.Endpoint);

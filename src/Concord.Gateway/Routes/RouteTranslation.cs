@@ -98,6 +98,12 @@ internal static class RouteTranslation
         // The headers of the route come later, so they win.
         yield return new() { ["X-Forwarded"] = "Set" };
         yield return new() { ["RequestHeaderOriginalHost"] = route.PreserveHost ? "true" : "false" };
+        if (!route.PreserveHost)
+        {
+            // The proxy removes the header only if it equals the decoded host. So it would keep one with 'xn--'.
+            yield return new() { ["RequestHeaderRemove"] = "Host" };
+        }
+
         foreach (var (header, value) in route.SetHeaders)
         {
             yield return value.Length > 0

@@ -1,4 +1,6 @@
 using System.IO.Pipelines;
+using System.Net.Sockets;
+using System.Security.Authentication;
 using Concord.Client.Balancing;
 using Concord.Gateway.Proxying;
 using Microsoft.AspNetCore.Http;
@@ -75,6 +77,26 @@ public sealed class AttemptTests
         var attempt = new Attempt(RequestReplay.Of(context, TimeProvider.System), pool.RetryBudget, retries: 2);
 
         Assert.Equal(expected, attempt.OutcomeOf(context, new Broken(new HttpRequestException(error))));
+    }
+
+    [Fact]
+    public void A_wrong_name_of_a_user_does_not_make_an_instance_unreachable()
+    {
+        using var pool = new EndpointPool("shop");
+        var context = new DefaultHttpContext();
+        var attempt = new Attempt(RequestReplay.Of(context, TimeProvider.System), pool.RetryBudget, retries: 2)
+        {
+            PreservesHost = true,
+        };
+
+        Assert.Equal(CallOutcome.Failure, Of(HttpRequestError.SecureConnectionError, new AuthenticationException()));
+
+        // This request has waited for the handshake of another one.
+        Assert.Equal(CallOutcome.Failure, Of(HttpRequestError.ConnectionError, new IOException()));
+        Assert.Equal(CallOutcome.ConnectionFailure, Of(HttpRequestError.ConnectionError, new SocketException()));
+
+        CallOutcome Of(HttpRequestError error, Exception cause) =>
+            attempt.OutcomeOf(context, new Broken(new HttpRequestException(error, null, cause)));
     }
 
     private sealed record Broken(Exception? Exception) : IForwarderErrorFeature

@@ -138,15 +138,42 @@ public sealed class ForwardingTests(RestServer server) : IClassFixture<RestServe
         Assert.StartsWith("HTTP/1.1 200", await AskAsync("shop.example.com:65535"), StringComparison.Ordinal);
         Assert.Contains("The host is invalid.", await AskAsync("shop.example.com:65536"), StringComparison.Ordinal);
         Assert.Contains("The host is invalid.", await AskAsync("a..example.com"), StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 400", await AskAsync("xn--shop-.example.com"), StringComparison.Ordinal);
 
-        async Task<string> AskAsync(string host)
+        Task<string> AskAsync(string host) => SendWithHostAsync(gateway, "/", host);
+    }
+
+    [Fact]
+    public async Task The_host_of_the_user_arrives_only_if_the_route_preserves_it()
+    {
+        await using var backend = await TestBackend.StartAsync(context =>
+            context.Response.WriteAsync($"<{context.Request.Headers.Host}>")
+        );
+        await using var gateway = await TestGateway.StartAsync(server, "encoded-host");
+        await gateway.RegisterAsync("encoded-host", "a", backend.Url);
+        await gateway.RouteAsync(
+            """
+            routes:
+              plain: { service: encoded-host, match: { path: /plain } }
+              kept: { service: encoded-host, match: { path: /kept }, preserveHost: true }
+              set: { service: encoded-host, match: { path: /set }, setHeaders: { host: inner.example } }
+            """
+        );
+
+        const string Encoded = "xn--bcher-kva.example";
+        foreach (
+            var (path, sent, expected) in new[]
+            {
+                ("/plain", Encoded, backend.Url.Authority),
+                ("/plain", Encoded + ":99999", backend.Url.Authority),
+                ("/plain", "", backend.Url.Authority),
+                ("/kept", Encoded, Encoded),
+                ("/kept", "", backend.Url.Authority),
+                ("/set", Encoded, "inner.example"),
+            }
+        )
         {
-            using var user = new TcpClient();
-            await user.ConnectAsync(IPAddress.Loopback, gateway.Http.BaseAddress!.Port, Patience);
-            var request = $"GET / HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n";
-            await user.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request), Patience);
-            using var reader = new StreamReader(user.GetStream());
-            return await reader.ReadToEndAsync(Patience);
+            Assert.Contains($"<{expected}>", await SendWithHostAsync(gateway, path, sent), StringComparison.Ordinal);
         }
     }
 
@@ -251,6 +278,16 @@ public sealed class ForwardingTests(RestServer server) : IClassFixture<RestServe
         var limits = gateway.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits;
         Assert.Null(limits.MinRequestBodyDataRate);
         Assert.Null(limits.MinResponseDataRate);
+    }
+
+    private static async Task<string> SendWithHostAsync(TestGateway gateway, string path, string host)
+    {
+        using var user = new TcpClient();
+        await user.ConnectAsync(IPAddress.Loopback, gateway.Http.BaseAddress!.Port, Patience);
+        var request = $"GET {path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n";
+        await user.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request), Patience);
+        using var reader = new StreamReader(user.GetStream());
+        return await reader.ReadToEndAsync(Patience);
     }
 
     /// <summary>Sends the address exactly as it is written.</summary>
