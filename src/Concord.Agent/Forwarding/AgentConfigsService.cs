@@ -232,7 +232,7 @@ internal sealed class AgentConfigsService(
             }
         }
 
-        async ValueTask SeenAsync(WatchConfigResponse response)
+        async ValueTask<bool> SeenAsync(WatchConfigResponse response)
         {
             upstream.RequireToken(response.Refusal?.Error, token);
             if (response.Refusal?.Error is { Code: CallErrors.NoLeader } uncertain)
@@ -270,6 +270,7 @@ internal sealed class AgentConfigsService(
             }
 
             window.Answered(response.Subscription);
+            return true;
         }
 
         Task<EffectiveConfiguration?> RecallAsync(ViewId view) =>

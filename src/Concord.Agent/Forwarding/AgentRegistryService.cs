@@ -29,20 +29,20 @@ internal sealed class AgentRegistryService(
             lifetime.ApplicationStopping
         );
         var token = upstream.Servers.Tokens?.Version ?? 0;
-        using var window = upstream.Requests.Open();
+        using var share = upstream.Requests.Open();
         using var call = _servers.Register(new CallOptions(upstream.Headers, cancellationToken: ending.Token));
+        var window = new RegisterWindow(share, call.RequestStream.WriteAsync);
         try
         {
             await Pump.RunAsync(
                 requestStream,
                 responseStream,
                 call,
-                (request, stop) => window.EnterAsync(request.CalculateSize(), getsAnswer: true, null, stop),
+                window.EnterAsync,
                 response =>
                 {
                     upstream.RequireToken(response.Refused, token);
-                    window.Answered(null);
-                    return ValueTask.CompletedTask;
+                    return new(window.Answered(response));
                 },
                 ending.Token
             );

@@ -5,7 +5,7 @@ namespace Concord.Agent.Forwarding;
 /// <summary>Passes a stream on in both directions, until one side ends it.</summary>
 internal static class Pump
 {
-    /// <param name="seen">Sees each message of the server before it is passed on.</param>
+    /// <param name="seen">Sees each message of the server before it is passed on. False drops it.</param>
     /// <param name="passing">Awaits each write to the process.</param>
     /// <exception cref="RpcException">As the server ended it.</exception>
     public static async Task RunAsync<TRequest, TResponse>(
@@ -13,7 +13,7 @@ internal static class Pump
         IServerStreamWriter<TResponse> responses,
         AsyncDuplexStreamingCall<TRequest, TResponse> server,
         Func<TRequest, CancellationToken, ValueTask> asked,
-        Func<TResponse, ValueTask> seen,
+        Func<TResponse, ValueTask<bool>> seen,
         CancellationToken process,
         Func<Task, Task>? passing = null
     )
@@ -24,7 +24,11 @@ internal static class Pump
         {
             while (await server.ResponseStream.MoveNext(process))
             {
-                await seen(server.ResponseStream.Current);
+                if (!await seen(server.ResponseStream.Current))
+                {
+                    continue;
+                }
+
                 var write = responses.WriteAsync(server.ResponseStream.Current, process);
                 await (passing?.Invoke(write) ?? write);
             }

@@ -244,6 +244,32 @@ public sealed class AgentLimitsTests
     }
 
     [Fact]
+    public async Task A_notice_about_a_lost_instance_lets_no_long_request_pass()
+    {
+        using var share = new RequestWindow().Open();
+        var sent = new TaskCompletionSource<RegisterRequest>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var window = new RegisterWindow(share, (request, _) => Task.FromResult(sent.TrySetResult(request)));
+        var request = new RegisterRequest { Remove = new() { Id = new('x', RequestWindow.StreamBytesMax) } };
+        await window.EnterAsync(new() { Heartbeat = new() }, Stop);
+        var second = window.EnterAsync(request, Stop).AsTask();
+
+        Assert.True(window.Answered(new() { Refused = new() }));
+        Assert.Same(sent.Task, await Task.WhenAny(second, sent.Task));
+        Assert.NotNull((await sent.Task).Heartbeat);
+
+        // The process gets the answer to its own heartbeat, but not that to the agent's.
+        Assert.True(window.Answered(new() { Heartbeat = new() }));
+        Assert.False(second.IsCompleted);
+        Assert.False(window.Answered(new() { Heartbeat = new() }));
+        await second;
+
+        var third = window.EnterAsync(request, Stop).AsTask();
+        Assert.False(third.IsCompleted);
+        Assert.True(window.Answered(new() { Removed = new() }));
+        await third;
+    }
+
+    [Fact]
     public void A_view_counts_until_its_subscription_ends()
     {
         var table = new ConfigTable();
