@@ -245,9 +245,11 @@ internal sealed class SharedReleases(
 
         // The message may already have the maximum length.
         var origin = $" (from region {release.Region})";
-        var message = release.Message[
-            ..Math.Min(release.Message.Length, ConfigLimits.MessageCharacters - origin.Length)
-        ];
+        var room = ConfigLimits.MessageCharacters - origin.Length;
+        var message =
+            release.Message.Length <= room
+                ? release.Message
+                : release.Message[..(char.IsLowSurrogate(release.Message[room]) ? room - 1 : room)];
         var isOld = false;
         try
         {

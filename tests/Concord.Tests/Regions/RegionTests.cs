@@ -332,6 +332,20 @@ public sealed class RegionTests
         Assert.True(await HasAsync(world[0], "11"));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("a")]
+    public async Task A_long_message_of_a_shared_release_is_cut_between_characters(string start)
+    {
+        await using var world = await RegionWorld.StartAsync(2);
+        await PublishAsync(world[0], "limit=10", message: start + string.Concat(Enumerable.Repeat("\U0001F600", 1999)));
+        await world[0].Regions.SpreadReleaseAsync("orders", "prod");
+        await Wait.UntilAsync(() => HasAsync(world[1], "10"), "the release is published");
+
+        var release = Assert.Single((await world[1].Configs.ListReleasesAsync("orders", "prod")).Releases);
+        Assert.Contains("\U0001F600 (from region ", release.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_new_region_gets_the_newest_release_of_an_environment_with_two_names()
     {
@@ -384,14 +398,15 @@ public sealed class RegionTests
         ConcordClient region,
         string text,
         string application = "orders",
-        string environment = "prod"
+        string environment = "prod",
+        string message = ""
     )
     {
         var draft = new ConfigurationDocument(DocumentFormat.Properties, text);
         await region.Configs.PutDraftAsync(new ConfigurationPath(application, environment), draft, "ann");
         await region.Configs.PublishAsync(
             [new ReleaseTarget(application, environment)],
-            new PublishOptions { Author = "ann" }
+            new PublishOptions { Author = "ann", Message = message }
         );
     }
 
