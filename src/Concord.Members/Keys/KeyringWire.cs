@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Concord.Gossip;
 
 namespace Concord.Members.Keys;
 
@@ -27,6 +28,11 @@ internal static class KeyringWire
 {
     private const int ChallengeBytes = 16;
 
+    /// <summary>A call keeps the answers of all members, and there may be tens of thousands.</summary>
+    private const int ErrorCharactersMax = 512;
+
+    private const int FingerprintCharacters = 16;
+
     public static byte[] Challenge() => RandomNumberGenerator.GetBytes(ChallengeBytes);
 
     public static byte[] Encode(KeyringRequest request) =>
@@ -40,8 +46,24 @@ internal static class KeyringWire
         Decode(bytes, KeyringWireJson.Default.KeyringRequest);
 
     /// <exception cref="KeyringException">The bytes are not an answer.</exception>
-    public static KeyringAnswer DecodeAnswer(ReadOnlySpan<byte> bytes) =>
-        Decode(bytes, KeyringWireJson.Default.KeyringAnswer);
+    public static KeyringAnswer DecodeAnswer(ReadOnlySpan<byte> bytes)
+    {
+        var (error, fingerprints) = Decode(bytes, KeyringWireJson.Default.KeyringAnswer);
+        if (
+            fingerprints.Count > PacketKeyring.KeysMax
+            || fingerprints.Any(static one => one is not { Length: FingerprintCharacters })
+        )
+        {
+            throw new KeyringException("the list of keys in the answer is malformed");
+        }
+
+        return new(error is null ? null : Shorten(error), fingerprints);
+    }
+
+    private static string Shorten(string error) =>
+        error.Length <= ErrorCharactersMax
+            ? error
+            : error[..(char.IsLowSurrogate(error[ErrorCharactersMax]) ? ErrorCharactersMax - 1 : ErrorCharactersMax)];
 
     private static T Decode<T>(ReadOnlySpan<byte> bytes, System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> type)
     {
@@ -52,7 +74,7 @@ internal static class KeyringWire
         }
         catch (JsonException error)
         {
-            throw new KeyringException($"a message about keys is malformed: {error.Message}");
+            throw new KeyringException($"a message about keys is malformed: {Shorten(error.Message)}");
         }
     }
 }

@@ -40,6 +40,11 @@ internal static class StreamFrame
     /// </summary>
     public const int BytesMax = 20 << 20;
 
+    /// <summary>
+    /// Real frames about keys have a few hundred bytes. The budget does not count the texts that are made of them.
+    /// </summary>
+    public const int KeyringBytesMax = 16 << 10;
+
     private const int LengthBytes = sizeof(uint);
 
     private const int FirstBytes = 4 << 10;
@@ -119,6 +124,9 @@ internal static class StreamFrame
             );
         }
 
-        return (new Frame((FrameKind)plain[0], plain.AsMemory(1, opened - 1)), LengthBytes + input.Length);
+        var frame = new Frame((FrameKind)plain[0], plain.AsMemory(1, opened - 1));
+        return frame.Kind == FrameKind.Message || frame.Body.Length <= KeyringBytesMax
+            ? (frame, LengthBytes + input.Length)
+            : throw new StreamRefusedException(PacketRefusal.Size, "a message about keys is too long");
     }
 }

@@ -1,6 +1,8 @@
 using System.Text;
 using Concord.Gossip;
 using Concord.Members.Keys;
+using Concord.Members.Streams;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Members;
 
@@ -62,6 +64,39 @@ public sealed class KeyRotationTests : IDisposable
         var late = group.Start("late", File(9, old));
         Assert.Equal(0, await late.JoinAsync([group[0].Address], RealGroup.Patience));
         await group.UntilAsync(() => group[0].Traffic.Refused(PacketRefusal.Seal) > 0, "it is counted");
+    }
+
+    [Fact]
+    public async Task A_long_request_about_keys_is_refused_before_it_is_parsed()
+    {
+        var key = GossipKey.Generate();
+        await using var group = await RealGroup.StartAsync(1, i => File(i, key));
+        var keys = GossipKeys.Of([key]);
+        var client = new StreamClient(
+            new(RealGroup.Cluster, Timeout.InfiniteTimeSpan, () => keys, new(), new(NullLogger.Instance))
+        );
+
+        Assert.False((await AskAsync(StreamFrame.KeyringBytesMax)).IsEmpty);
+        await Assert.ThrowsAsync<IOException>(() => AskAsync(StreamFrame.KeyringBytesMax + 1));
+
+        Task<ReadOnlyMemory<byte>> AskAsync(int bytes) =>
+            client.KeyringAsync(group[0].Address, _ => new byte[bytes], RealGroup.Patience);
+    }
+
+    [Fact]
+    public void Little_is_kept_of_the_answer_of_another_member()
+    {
+        var fingerprint = GossipKey.Generate().Fingerprint;
+        string[] most = [.. Enumerable.Repeat(fingerprint, PacketKeyring.KeysMax)];
+
+        Assert.Equal(most, Decode(null, most).Fingerprints);
+        Assert.Throws<KeyringException>(() => Decode(null, [.. most, fingerprint]));
+        Assert.Throws<KeyringException>(() => Decode(null, [fingerprint + "0"]));
+        Assert.Throws<KeyringException>(() => Decode(null, [null!]));
+        Assert.Equal(new string('x', 512), Decode(new('x', 10_000), []).Error);
+
+        static KeyringAnswer Decode(string? error, string[] fingerprints) =>
+            KeyringWire.DecodeAnswer(KeyringWire.Encode(new KeyringAnswer(error, fingerprints)));
     }
 
     [Theory]
