@@ -188,11 +188,12 @@ internal sealed class AgentConfigsService(
         var member = upstream.Servers.Ring.CurrentIndex;
         room.PassesMessages = true;
         using var window = upstream.Requests.Open(room.Subscriptions);
+        using var unread = upstream.Unread.Open(room.Reset);
         using var call = _servers.Watch(new CallOptions(upstream.Headers, cancellationToken: stop));
         using var table = new ConfigTable(_order);
         var gate = new Lock();
         var backlog = new StreamBacklog(store, time);
-        await Pump.RunAsync(requests, responses, call, AskedAsync, SeenAsync, stop, backlog.PassAsync);
+        await Pump.RunAsync(requests, responses, call, unread, AskedAsync, SeenAsync, stop, backlog.PassAsync);
 
         async ValueTask AskedAsync(WatchConfigRequest request, CancellationToken ending)
         {

@@ -30,6 +30,7 @@ internal sealed class AgentRegistryService(
         );
         var token = upstream.Servers.Tokens?.Version ?? 0;
         using var share = upstream.Requests.Open();
+        using var unread = upstream.Unread.Open(CallRoom.Of(context).Reset);
         using var call = _servers.Register(new CallOptions(upstream.Headers, cancellationToken: ending.Token));
         var window = new RegisterWindow(share, call.RequestStream.WriteAsync);
         try
@@ -38,6 +39,7 @@ internal sealed class AgentRegistryService(
                 requestStream,
                 responseStream,
                 call,
+                unread,
                 window.EnterAsync,
                 response =>
                 {

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace Concord.Agent.Forwarding;
@@ -12,17 +13,19 @@ internal static class Pump
         IAsyncStreamReader<TRequest> requests,
         IServerStreamWriter<TResponse> responses,
         AsyncDuplexStreamingCall<TRequest, TResponse> server,
+        UnreadRequests.Share unread,
         Func<TRequest, CancellationToken, ValueTask> asked,
         Func<TResponse, ValueTask<bool>> seen,
         CancellationToken process,
         Func<Task, Task>? passing = null
     )
+        where TRequest : IMessage
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(process);
-        var up = UpAsync(requests, server.RequestStream, asked, ending.Token);
+        var up = UpAsync(requests, server.RequestStream, unread, asked, ending.Token);
         try
         {
-            while (await server.ResponseStream.MoveNext(process))
+            while (await unread.ReceiveAsync(server.ResponseStream.MoveNext(process)))
             {
                 if (!await seen(server.ResponseStream.Current))
                 {
@@ -30,7 +33,7 @@ internal static class Pump
                 }
 
                 var write = responses.WriteAsync(server.ResponseStream.Current, process);
-                await (passing?.Invoke(write) ?? write);
+                await unread.PassAsync(passing?.Invoke(write) ?? write);
             }
         }
         finally
@@ -43,13 +46,16 @@ internal static class Pump
     private static async Task UpAsync<TRequest>(
         IAsyncStreamReader<TRequest> requests,
         IClientStreamWriter<TRequest> server,
+        UnreadRequests.Share unread,
         Func<TRequest, CancellationToken, ValueTask> asked,
         CancellationToken stop
     )
+        where TRequest : IMessage
     {
         while (await requests.MoveNext(stop))
         {
             await asked(requests.Current, stop);
+            unread.Send(requests.Current.CalculateSize());
             await server.WriteAsync(requests.Current, stop);
         }
 

@@ -38,6 +38,8 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
 
     public RequestWindow Requests { get; } = new();
 
+    public UnreadRequests Unread { get; } = new(client.Options.TimeProvider);
+
     /// <summary>Fails over between the servers and retries reads.</summary>
     public CallInvoker Invoker => client.Invoker;
 
