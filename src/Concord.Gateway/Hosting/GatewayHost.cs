@@ -75,19 +75,28 @@ internal static class GatewayHost
             static context => context.Features.Get<AdminConnection>() is not null,
             admin =>
             {
+                admin.Use(HostHeader.RefuseUndecodable);
                 admin.Use(new AdminGate(settings.AdminUrl, instances).Guard);
                 AdminPages.Map(admin);
             }
         );
         app.Use(GatewayLimits.WeighAsync);
-        app.Use(HostHeader.RefuseUndecodableAsync);
+        app.Use(HostHeader.RefuseUndecodable);
         if (settings.TrustedProxies.Count > 0)
         {
-            app.UseForwardedHeaders(TrustIn(settings.TrustedProxies));
+            var options = Options.Create(TrustIn(settings.TrustedProxies));
+            var loggers = app.Services.GetRequiredService<ILoggerFactory>();
+            app.Use(next =>
+                HostHeader.RefuseUndecodable(
+                    next,
+                    new ForwardedHeadersMiddleware(next, loggers, options).ApplyForwarders
+                )
+            );
         }
 
         app.Use(app.Services.GetRequiredService<GatewayLimits>().AdmitAsync);
         app.Use(ForwardedPath.KeepSegmentsAsync);
+        app.Use(Upgrades.RouteAsGetAsync);
         app.UseRouting();
         app.UseRequestTimeouts();
         app.MapReverseProxy(static proxy => proxy.UseMiddleware<BalancingMiddleware>());

@@ -23,8 +23,19 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
 
     public int Retries { get; private set; }
 
-    /// <summary>Protects the connection of the present attempt, until that attempt ends.</summary>
-    public IDisposable? Connection { get; set; }
+    /// <summary>
+    /// Protects the connection of the present attempt. A new value ends the former protection. The proxy makes two
+    /// requests in one attempt if an instance has no WebSockets over HTTP/2.
+    /// </summary>
+    public IDisposable? Connection
+    {
+        get;
+        set
+        {
+            field?.Dispose();
+            field = value;
+        }
+    }
 
     /// <summary>The instance has not answered, and is not expected to.</summary>
     public bool IsGivenUp { get; private set; }
@@ -143,6 +154,9 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
         error switch
         {
             _ when IsGivenUp => CallOutcome.Failure,
+
+            // The proxy itself has refused the request, such as a WebSocket without a key.
+            null when !HasAnswered => CallOutcome.Abandoned,
             null => OutcomeOf(context.Response.StatusCode),
             _ when IsClients(error.Error) || context.RequestAborted.IsCancellationRequested => HasAnswered
                 ? OutcomeOf(context.Response.StatusCode)

@@ -121,7 +121,6 @@ internal sealed class BalancingMiddleware(
             }
             finally
             {
-                attempt.Connection?.Dispose();
                 attempt.Connection = null;
                 if (attempt.IsUsersFault(outcome, error))
                 {

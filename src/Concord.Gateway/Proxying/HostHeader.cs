@@ -12,21 +12,26 @@ internal static class HostHeader
     private const int CharactersMax = 260;
 
     /// <summary>The middleware before all that read the host. They fail if they cannot decode an 'xn--'.</summary>
-    public static Task RefuseUndecodableAsync(HttpContext context, RequestDelegate next)
-    {
-        try
-        {
-            _ = context.Request.Host;
-        }
-        catch (ArgumentException)
-        {
-            // The answer has no body, because the request does not count towards the limits yet.
-            context.Response.StatusCode = StatusCodes.Status400BadRequest;
-            return Task.CompletedTask;
-        }
+    public static RequestDelegate RefuseUndecodable(RequestDelegate next) =>
+        RefuseUndecodable(next, static context => _ = context.Request.Host);
 
-        return next(context);
-    }
+    /// <param name="decode">A step that reads a host, such as the one from a trusted proxy.</param>
+    public static RequestDelegate RefuseUndecodable(RequestDelegate next, Action<HttpContext> decode) =>
+        context =>
+        {
+            try
+            {
+                decode(context);
+            }
+            catch (ArgumentException)
+            {
+                // The answer has no body, because the request does not count towards the limits yet.
+                context.Response.StatusCode = StatusCodes.Status400BadRequest;
+                return Task.CompletedTask;
+            }
+
+            return next(context);
+        };
 
     /// <summary>
     /// The web server accepts more hosts than the HTTP client, such as one with port 99999. The client would then use

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Concord.Client.Balancing;
+using Concord.Gateway.Admission;
 using Concord.Gateway.Proxying;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -97,6 +98,35 @@ public sealed class AttemptTests
 
         CallOutcome Of(HttpRequestError error, Exception cause) =>
             attempt.OutcomeOf(context, new Broken(new HttpRequestException(error, null, cause)));
+    }
+
+    [Fact]
+    public void A_request_that_the_proxy_refuses_is_no_success_of_the_instance()
+    {
+        using var pool = new EndpointPool("shop");
+        var context = new DefaultHttpContext { Response = { StatusCode = StatusCodes.Status400BadRequest } };
+        var attempt = new Attempt(RequestReplay.Of(context, TimeProvider.System), pool.RetryBudget, retries: 2);
+
+        Assert.Equal(CallOutcome.Abandoned, attempt.OutcomeOf(context, error: null));
+
+        attempt.Answers();
+        Assert.Equal(CallOutcome.Success, attempt.OutcomeOf(context, error: null));
+    }
+
+    [Fact]
+    public void An_attempt_with_two_requests_leaves_no_name_of_TLS()
+    {
+        using var pool = new EndpointPool("shop");
+        using var request = new HttpRequestMessage();
+        var names = new TlsNames();
+        var attempt = new Attempt(RequestReplay.Of(new DefaultHttpContext(), TimeProvider.System), pool.RetryBudget, 2);
+
+        attempt.Connection = names.Begin("https://shop.example", request);
+        attempt.Connection = names.Begin("https://shop.example", request);
+        Assert.Equal(1, names.RequestsOf(TlsNames.Of(request)!));
+
+        attempt.Connection = null;
+        Assert.Equal(0, names.RequestsOf(TlsNames.Of(request)!));
     }
 
     private sealed record Broken(Exception? Exception) : IForwarderErrorFeature

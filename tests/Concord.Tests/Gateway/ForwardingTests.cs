@@ -195,6 +195,24 @@ public sealed class ForwardingTests(RestServer server) : IClassFixture<RestServe
     }
 
     [Fact]
+    public async Task An_undecodable_host_is_also_refused_from_a_load_balancer_and_for_health()
+    {
+        await using var gateway = await TestGateway.StartAsync(
+            server,
+            "undecodable",
+            trusted: new IPNetwork(IPAddress.Loopback, 32)
+        );
+
+        foreach (var (client, header) in new[] { (gateway.Http, "X-Forwarded-Host"), (gateway.Admin, "Host") })
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, "/livez");
+            request.Headers.TryAddWithoutValidation(header, "xn--shop-.example.com");
+            using var answer = await client.SendAsync(request, Patience);
+            Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        }
+    }
+
+    [Fact]
     public async Task A_trusted_load_balancer_says_who_the_user_is_and_nobody_else()
     {
         await using var backend = await TestBackend.StartAsync(context =>
