@@ -276,9 +276,15 @@ internal sealed class MirrorKeeper(
         CancellationToken cancellation
     )
     {
+        // A former leader that was paused may have stored its outdated state since.
+        var isStored = StateSince(name, asked)?.TimeUnixMs == before?.TimeUnixMs;
         if (
             now is null
-            || (before is not null && now with { TimeUnixMs = before.TimeUnixMs, Member = before.Member } == before)
+            || (
+                before is not null
+                && isStored
+                && now with { TimeUnixMs = before.TimeUnixMs, Member = before.Member } == before
+            )
         )
         {
             return before;

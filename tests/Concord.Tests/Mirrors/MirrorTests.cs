@@ -86,6 +86,27 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
         await HoldsAsync(url, "a=3 d=4");
     }
 
+    [Fact]
+    public async Task The_late_state_of_a_former_leader_is_corrected()
+    {
+        await using var other = await RedisPortServer.StartAsync();
+        await using var concord = await RedisPortServer.StartAsync();
+        await concord.ReleaseAsync("orders/prod", "a=1");
+        await AddAsync(concord, $"etcd://127.0.0.1:{other.Server.ClientUrls[0].Port}");
+        var right = await StateAsync(concord, static state => state is { Revision: > 0, Error: null });
+
+        var late = right with { Error = "It did not answer.", Member = "former", TimeUnixMs = right.TimeUnixMs - 1 };
+        var key = Encoding.UTF8.GetBytes(MirrorRecords.StatePrefix + "orders-prod");
+        await concord.Server.Replica.ProposeAsync(
+            new WriteCommand(new PutOperation(key, MirrorRecords.Encode(late))),
+            default
+        );
+
+        // Any release begins the next comparison at once.
+        await concord.ReleaseAsync("shop/prod", "b=1");
+        Assert.Equal(right.Revision, (await StateAsync(concord, static state => state.Error is null)).Revision);
+    }
+
     [Theory]
     [InlineData("redis")]
     [InlineData("etcd")]
