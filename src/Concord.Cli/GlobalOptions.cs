@@ -110,15 +110,26 @@ internal sealed class GlobalOptions
         }
     }
 
+    /// <summary>
+    /// Earlier builds had <c>--key</c> for <c>--store-key</c>. It keeps that meaning without <c>--cert</c>.
+    /// </summary>
+    public string? StoreKeyOf(ParseResult parsed) =>
+        parsed.CommandResult.Command is IStoreCommand command
+        && command.LacksStoreKey(parsed)
+        && parsed.GetValue(CertificateFile) is null
+            ? parsed.GetValue(KeyFile)
+            : null;
+
     public ConcordTlsOptions TlsOf(ParseResult parsed, CliHost host)
     {
+        var keyFile = StoreKeyOf(parsed) is null ? parsed.GetValue(KeyFile) : null;
         var tls = new ConcordTlsOptions
         {
             CaFile = Set(parsed.GetValue(CaFile) ?? host.Variable(ConcordTlsOptions.CaFileVariable)),
             CertificateFile = Set(
                 parsed.GetValue(CertificateFile) ?? host.Variable(ConcordTlsOptions.CertificateFileVariable)
             ),
-            KeyFile = Set(parsed.GetValue(KeyFile) ?? host.Variable(ConcordTlsOptions.KeyFileVariable)),
+            KeyFile = Set(keyFile ?? host.Variable(ConcordTlsOptions.KeyFileVariable)),
             SkipVerification =
                 parsed.GetValue(SkipVerification)
                 || host.Variable(ConcordTlsOptions.SkipVerificationVariable) is { } text

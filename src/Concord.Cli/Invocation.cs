@@ -51,6 +51,9 @@ internal sealed class Invocation : IAsyncDisposable
 
     public T? Get<T>(Option<T> option) => Parsed.GetValue(option);
 
+    /// <summary>The value of <c>--store-key</c>, or of its older spelling.</summary>
+    public string? GetStoreKey(Option<string?> option) => Get(option) ?? _global.StoreKeyOf(Parsed);
+
     /// <summary>The value of a required argument. The parser has checked that it is there.</summary>
     public T Get<T>(Argument<T> argument) => Parsed.GetRequiredValue(argument);
 

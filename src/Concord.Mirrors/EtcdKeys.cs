@@ -243,7 +243,7 @@ public sealed class EtcdKeys : IMirrorStore
                 "A release changes more keys than one transaction allows: "
                     + "raise --max-txn-ops of etcd above the number of settings.",
             _ when IsAnswerTooLarge(status) =>
-                "There is far more under this prefix than one configuration. Choose another --key.",
+                "There is far more under this prefix than one configuration. Choose another --store-key.",
             { Detail: var text }
                 when text.Contains("request is too large", StringComparison.Ordinal)
                     || text.Contains("larger than max", StringComparison.Ordinal) =>

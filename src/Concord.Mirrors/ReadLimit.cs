@@ -23,7 +23,7 @@ public sealed record ReadLimit(int Bytes)
     internal MirrorException Exceeded(string key) =>
         new(
             $"'{key}' holds more than {Bytes} bytes or {Settings} settings.",
-            "There is far more under this key than one configuration. Choose another --key."
+            "There is far more under this key than one configuration. Choose another --store-key."
         )
         {
             IsTooLarge = true,

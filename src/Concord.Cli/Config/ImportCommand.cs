@@ -17,7 +17,7 @@ internal sealed record ImportedFile(string File, ConfigurationPath Path, IReadOn
 
 internal sealed record FailedFile(string File, ErrorJson Error);
 
-internal sealed class ImportCommand : CliCommand
+internal sealed class ImportCommand : CliCommand, IStoreCommand
 {
     /// <summary>A note with more keys would be hard to read.</summary>
     private const int KeysShown = 5;
@@ -90,11 +90,16 @@ internal sealed class ImportCommand : CliCommand
         "concord config import redis://127.0.0.1:6379 orders/prod --dry-run",
     ];
 
+    public bool LacksStoreKey(ParseResult parsed) => NamesStore(parsed) && parsed.GetValue(_store.Key) is null;
+
+    private bool NamesStore(ParseResult parsed) =>
+        !parsed.GetValue(_springCloud) && StoreImport.IsStore(parsed.GetRequiredValue(_source));
+
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var scope = call.Get(_scope);
         var (source, isSpringCloud) = (call.Get(_source), call.Get(_springCloud));
-        if (!isSpringCloud && StoreImport.IsStore(source))
+        if (NamesStore(call.Parsed))
         {
             return await _store.RunAsync(
                 call,
@@ -109,7 +114,7 @@ internal sealed class ImportCommand : CliCommand
         {
             throw new CommandException(
                 ExitCode.Usage,
-                "--key, --separator and --dry-run are for stores.",
+                "--store-key, --separator and --dry-run are for stores.",
                 "Files become drafts: "
                     + "review them with 'concord config diff', or delete them with 'concord config discard'."
             );

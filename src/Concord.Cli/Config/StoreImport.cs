@@ -14,7 +14,7 @@ internal sealed partial class StoreImport
     private const int KeysPerEdit = 1000;
 
     public Option<string?> Key { get; } =
-        new("--key")
+        new("--store-key")
         {
             HelpName = "KEY",
             Description = "For a store: the hash, prefix or node to import. Default: the application's name",
@@ -38,7 +38,7 @@ internal sealed partial class StoreImport
         CancellationToken stop
     )
     {
-        var key = call.Get(Key) ?? scope.Application!;
+        var key = call.GetStoreKey(Key) ?? scope.Application!;
         if (MirrorStores.Problem(url, key) is { } problem)
         {
             throw new CommandException(
@@ -221,7 +221,7 @@ internal sealed partial class StoreImport
                 throw new CommandException(
                     ExitCode.NotFound,
                     $"There is no data in '{key}' at {MirrorStores.Show(url)}.",
-                    "Name the hash, prefix or node with --key ('redis-cli --scan', "
+                    "Name the hash, prefix or node with --store-key ('redis-cli --scan', "
                         + "'etcdctl get --prefix --keys-only /' and 'zkCli.sh ls -R /' list the existing ones)."
                 );
             }

@@ -19,7 +19,7 @@ internal static class MirrorCommands
     public static KvBytes KeyOf(string name) => MirrorRecords.Prefix + name;
 }
 
-internal sealed class MirrorAddCommand : CliCommand
+internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
 {
     private readonly Argument<string> _url = new("URL")
     {
@@ -40,7 +40,7 @@ internal sealed class MirrorAddCommand : CliCommand
         Description = "The environment",
         DefaultValueFactory = static _ => "default",
     };
-    private readonly Option<string?> _key = new("--key")
+    private readonly Option<string?> _key = new("--store-key")
     {
         HelpName = "KEY",
         Description =
@@ -77,14 +77,16 @@ internal sealed class MirrorAddCommand : CliCommand
     public override IReadOnlyList<string> Examples { get; } =
     [
         "concord mirror add redis://127.0.0.1:6379 --app orders --env prod",
-        "concord mirror add etcd://127.0.0.1:2379 --app orders --env prod --key /config/orders",
+        "concord mirror add etcd://127.0.0.1:2379 --app orders --env prod --store-key /config/orders",
         "concord mirror add zookeeper://127.0.0.1:2181/config --app orders --env prod",
     ];
+
+    public bool LacksStoreKey(ParseResult parsed) => parsed.GetValue(_key) is null;
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var url = call.Get(_url);
-        if (MirrorStores.Problem(url, call.Get(_key) ?? call.Get(_application)!) is { } problem)
+        if (MirrorStores.Problem(url, call.GetStoreKey(_key) ?? call.Get(_application)!) is { } problem)
         {
             throw new CommandException(
                 ExitCode.Usage,
@@ -110,7 +112,7 @@ internal sealed class MirrorAddCommand : CliCommand
             url,
             application,
             environment,
-            call.Get(_key) ?? application,
+            call.GetStoreKey(_key) ?? application,
             call.Get(_separator) ?? MirrorStores.SeparatorOf(url),
             call.Get(_replace),
             call.Get(_document)
@@ -138,7 +140,7 @@ internal sealed class MirrorAddCommand : CliCommand
             throw new CommandException(
                 ExitCode.Conflict,
                 $"The mirror '{rival}' writes there already.",
-                "Choose a --key that is neither above nor below that of the other mirror, or remove that mirror."
+                "Choose a --store-key that is neither above nor below that of the other mirror, or remove that mirror."
             );
         }
 

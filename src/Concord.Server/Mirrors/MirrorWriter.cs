@@ -207,12 +207,12 @@ internal sealed class MirrorWriter(
         throw found.Source.Length == 0
             ? new MirrorException(
                 $"'{record.Key}' holds {found.Values.Count} settings that Concord did not write.",
-                "Choose another --key. Or import them first if they are needed ('concord config import'), "
+                "Choose another --store-key. Or import them first if they are needed ('concord config import'), "
                     + "and add the mirror again with --replace."
             )
             : new MirrorException(
                 $"'{record.Key}' is the mirror of {owner}{(isOurs ? "" : " in another Concord")}.",
-                "Choose another --key. "
+                "Choose another --store-key. "
                     + "Or remove that mirror if it is not needed, and add this one again with --replace."
             );
     }

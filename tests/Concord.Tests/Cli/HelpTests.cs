@@ -29,6 +29,22 @@ public sealed class HelpTests
         );
     }
 
+    /// <summary>The command's own option would get the value, and the common one would be lost.</summary>
+    [Theory]
+    [MemberData(nameof(Commands))]
+    public void No_option_has_the_name_of_a_common_one(string command)
+    {
+        var root = new ConcordCommand(80);
+        var found = command
+            .Split(' ')
+            .Aggregate((Command)root, (at, name) => at.Subcommands.Single(one => one.Name == name));
+
+        Assert.Empty(NamesOf(found.Options).Intersect(NamesOf(root.Options.Where(static one => one.Recursive))));
+
+        static IEnumerable<string> NamesOf(IEnumerable<Option> options) =>
+            options.SelectMany(static one => one.Aliases.Append(one.Name));
+    }
+
     /// <summary>The parser must accept each example. The server may still refuse it.</summary>
     [Theory]
     [MemberData(nameof(Commands))]

@@ -41,6 +41,30 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    public async Task Commands_that_can_name_a_key_in_a_store_take_the_key_of_a_certificate_too()
+    {
+        await using var server = await StartAsync();
+        var issued = _authority.Issue("ada");
+        var start = new CliStart { Endpoint = server.Url.Authority };
+        string[] tls = ["--cacert", _authority.File, "--cert", issued.File, "--key", issued.KeyFile];
+        var file = Path.Combine(_authority.Folder, "application.json");
+        await File.WriteAllTextAsync(file, """{ "a": 1 }""");
+
+        await RunAsync("config", "import", file, "orders/prod");
+        await RunAsync("config", "publish", "orders/prod", "-m", "First");
+        await RunAsync("mirror", "add", "redis://127.0.0.1:1", "--app", "orders", "--env", "prod");
+
+        Assert.DoesNotContain(issued.KeyFile, await RunAsync("mirror", "list", "-o", "json"), StringComparison.Ordinal);
+
+        async Task<string> RunAsync(params string[] words)
+        {
+            var run = await start.RunAsync([.. words, .. tls]);
+            Assert.True(run.ExitCode == 0, run.Error);
+            return run.Out;
+        }
+    }
+
+    [Fact]
     public async Task An_untrusted_server_is_reported_with_the_remedy()
     {
         await using var server = await StartAsync();

@@ -41,7 +41,7 @@ public sealed class MirrorInputTests
         await RefusesAsync(
             concord,
             "There is no data in 'nosuch'",
-            ["config", "import", store, "orders/dev", "--key", "nosuch"]
+            ["config", "import", store, "orders/dev", "--store-key", "nosuch"]
         );
     }
 

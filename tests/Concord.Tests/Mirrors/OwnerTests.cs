@@ -145,10 +145,12 @@ public sealed class OwnerTests
             }
         );
         await concord.ReleaseAsync("orders/prod", "a=1");
-        await MirrorTests.AddAsync(concord, firstUrl, "--key", firstKey, "--name", "one");
+        await MirrorTests.AddAsync(concord, firstUrl, "--store-key", firstKey, "--name", "one");
 
         var cli = new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() };
-        var run = await cli.RunAsync($"mirror add {url} --app orders --env prod --key {key} --name {name}".Split(' '));
+        var run = await cli.RunAsync(
+            $"mirror add {url} --app orders --env prod --store-key {key} --name {name}".Split(' ')
+        );
 
         Assert.Equal(refusal is null, run.ExitCode == 0);
         Assert.Contains(refusal ?? "", run.Error, StringComparison.Ordinal);

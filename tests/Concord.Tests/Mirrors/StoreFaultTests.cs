@@ -64,7 +64,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         Assert.True(kind != "redis" || await whole.ReplaceAsync(new(1, "c", values)));
 
         var refused = await Assert.ThrowsAsync<MirrorException>(() => whole.ReadAsync(default));
-        Assert.Contains("Choose another --key", refused.Remedy, StringComparison.Ordinal);
+        Assert.Contains("Choose another --store-key", refused.Remedy, StringComparison.Ordinal);
     }
 
     /// <summary>The connection would keep each call that it cannot send.</summary>

@@ -27,7 +27,7 @@ public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
 
         await using var concord = await RedisPortServer.StartAsync();
         var cli = new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() };
-        string[] import = ["config", "import", other.Url, "orders/dev", "--key", "imported"];
+        string[] import = ["config", "import", other.Url, "orders/dev", "--store-key", "imported"];
         Assert.Equal(
             "Greeting = $${name}\nPricing:Discount = 0.25\n"
                 + "2 settings for orders/dev/application; nothing was written\n",
@@ -64,7 +64,7 @@ public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
         Assert.Contains("'db.host' becomes 'db:host'", run.Error, StringComparison.Ordinal);
 
         // Some users keep all settings in one text.
-        run = await cli.RunAsync("config", "import", url, "orders/dev", "--key", "document", "--dry-run");
+        run = await cli.RunAsync("config", "import", url, "orders/dev", "--store-key", "document", "--dry-run");
         Assert.Contains("A document in json", run.Out, StringComparison.OrdinalIgnoreCase);
     }
 
