@@ -25,7 +25,7 @@ internal sealed class ConnectFailures
     /// The scheme counts, because another service may name the same address with the wrong one. The name of TLS counts,
     /// because a user may choose a wrong one. Its hash takes far less memory than the HTTP client keeps for it.
     /// </summary>
-    private readonly ConcurrentDictionary<(string Scheme, DnsEndPoint Address, int? Name), long> _failedAt = new();
+    private readonly ConcurrentDictionary<Target, long> _failedAt = new();
     private long _cleanedAt = Stopwatch.GetTimestamp();
 
     /// <summary>Each request of HTTP/1 has its own attempt, so it needs no time.</summary>
@@ -48,20 +48,25 @@ internal sealed class ConnectFailures
         return new(context.PlaintextStream);
     }
 
+    /// <summary>
+    /// The first handshake for a WebSocket offers only HTTP/2, and an instance with only HTTP/1 may refuse it. That
+    /// concerns no other kind of request. The WebSockets that have waited for it should go on with HTTP/1.
+    /// </summary>
+    public bool ShouldFallBack(DnsEndPoint address, HttpRequestMessage request) =>
+        IsTlsWebSocket(request)
+        && request.Options.TryGetValue(Key, out var ticket)
+        && ticket.SentAt < _failedAt.GetValueOrDefault(TargetOf(address, request) with { IsOnlyForWebSockets = true });
+
     /// <returns>The action for the end of the socket. The HTTP client has no other sign of failed TLS.</returns>
     /// <exception cref="IOException">An attempt has failed while the request waited.</exception>
-    public Action? BeginAttempt(DnsEndPoint address, HttpRequestMessage request)
+    public Action? BeginAttempt(DnsEndPoint address, HttpRequestMessage request, CancellationToken timeout)
     {
         if (!request.Options.TryGetValue(Key, out var ticket))
         {
             return null;
         }
 
-        var instance = (
-            request.RequestUri!.Scheme,
-            address,
-            TlsNames.Of(request)?.GetHashCode(StringComparison.Ordinal)
-        );
+        var instance = TargetOf(address, request);
         if (ticket.SentAt < _failedAt.GetValueOrDefault(instance))
         {
             throw new IOException("The connection that the request waited for has failed.");
@@ -71,12 +76,23 @@ internal sealed class ConnectFailures
         {
             if (!ticket.HasConnected)
             {
-                Failed(instance);
+                Failed(
+                    instance with
+                    {
+                        IsOnlyForWebSockets = IsTlsWebSocket(request) && !timeout.IsCancellationRequested,
+                    }
+                );
             }
         };
     }
 
-    private void Failed((string, DnsEndPoint, int?) instance)
+    private static bool IsTlsWebSocket(HttpRequestMessage request) =>
+        request.Method == HttpMethod.Connect && request.RequestUri!.Scheme == Uri.UriSchemeHttps;
+
+    private static Target TargetOf(DnsEndPoint address, HttpRequestMessage request) =>
+        new(request.RequestUri!.Scheme, address, TlsNames.Of(request)?.GetHashCode(StringComparison.Ordinal));
+
+    private void Failed(Target instance)
     {
         _failedAt[instance] = Stopwatch.GetTimestamp();
 
@@ -92,6 +108,13 @@ internal sealed class ConnectFailures
             _failedAt.TryRemove(old);
         }
     }
+
+    private readonly record struct Target(
+        string Scheme,
+        DnsEndPoint Address,
+        int? Name,
+        bool IsOnlyForWebSockets = false
+    );
 
     private sealed record Ticket(long SentAt)
     {

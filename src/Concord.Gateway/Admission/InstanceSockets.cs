@@ -66,7 +66,13 @@ internal sealed class InstanceSockets(int most)
 
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
-        var ended = _failures.BeginAttempt(context.DnsEndPoint, context.InitialRequestMessage);
+        var ended = _failures.BeginAttempt(context.DnsEndPoint, context.InitialRequestMessage, cancellation);
+        if (_failures.ShouldFallBack(context.DnsEndPoint, context.InitialRequestMessage))
+        {
+            // The handshake fails at once on an empty stream. After an exception here, the proxy would not try HTTP/1.
+            return new MemoryStream();
+        }
+
         try
         {
             var addresses = await Lookups

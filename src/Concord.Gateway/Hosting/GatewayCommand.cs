@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Net;
 using Concord.Client;
 using Concord.Client.Configs;
@@ -33,6 +34,13 @@ internal static class GatewayCommand
             "The address of /health, /livez, /readyz and /metrics",
             "http://localhost:8081"
         );
+        admin.Validators.Add(static result =>
+        {
+            if (result.Tokens.Count > 0 && !WordsOf(result).Any())
+            {
+                result.AddError("--listen-admin-url is empty: write http://HOST:PORT or https://HOST:PORT.");
+            }
+        });
         var trusted = Networks(
             "--trusted-proxies",
             "Load balancers in front of this gateway, such as 10.0.0.0/8,192.0.2.7: "
@@ -46,7 +54,7 @@ internal static class GatewayCommand
         networks.Validators.Add(static result =>
         {
             // An unset variable in a script must not open all networks.
-            if (result.Tokens.Count > 0 && result.Tokens.All(static one => one.Value.AsSpan().Trim(", ").IsEmpty))
+            if (result.Tokens.Count > 0 && !WordsOf(result).Any())
             {
                 result.AddError("--instance-networks is empty: write a network such as 10.0.0.0/8.");
             }
@@ -80,6 +88,12 @@ internal static class GatewayCommand
             foreach (var token in result.Tokens.Where(token => token.Value.IndexOf('=', StringComparison.Ordinal) <= 0))
             {
                 result.AddError($"--label '{token.Value}': write NAME=VALUE.");
+            }
+
+            var names = result.Tokens.CountBy(static token => token.Value.Split('=')[0]);
+            foreach (var (name, _) in names.Where(static one => one.Value > 1))
+            {
+                result.AddError($"--label '{name}' is repeated: give each name once.");
             }
         });
         var register = Text("--register", "SERVICE", "Register the gateway itself as a service with this name");
@@ -125,10 +139,11 @@ internal static class GatewayCommand
         };
         root.Validators.Add(result =>
         {
-            var isSecure = (result.GetValue(listen) ?? [])
-                .Concat(result.GetValue(admin) ?? [])
-                .Any(url => url.Scheme == "https");
-            if (isSecure != result.GetValue(certificate) is not null || isSecure != result.GetValue(key) is not null)
+            // GetValue would throw an exception for an option with an error.
+            var isSecure = new[] { listen, listenHttp2, admin }
+                .SelectMany(option => WordsOf(result.GetResult(option)))
+                .Any(static url => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase));
+            if (isSecure != result.GetResult(certificate) is not null || isSecure != result.GetResult(key) is not null)
             {
                 result.AddError(
                     isSecure
@@ -137,7 +152,7 @@ internal static class GatewayCommand
                 );
             }
 
-            if (result.GetValue(endpoints) is { } text && FaultOf(text) is { } fault)
+            if (result.GetResult(endpoints)?.Tokens is [var token] && FaultOf(token.Value) is { } fault)
             {
                 result.AddError($"--endpoints: {fault}");
             }
@@ -182,11 +197,7 @@ internal static class GatewayCommand
             CustomParser = result =>
             {
                 var urls = new List<Uri>();
-                foreach (
-                    var text in result.Tokens.SelectMany(token =>
-                        token.Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-                    )
-                )
+                foreach (var text in WordsOf(result))
                 {
                     if (
                         Uri.TryCreate(text, UriKind.Absolute, out var url)
@@ -215,11 +226,7 @@ internal static class GatewayCommand
             CustomParser = result =>
             {
                 var networks = new List<IPNetwork>();
-                foreach (
-                    var text in result.Tokens.SelectMany(token =>
-                        token.Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-                    )
-                )
+                foreach (var text in WordsOf(result))
                 {
                     if (IPNetwork.TryParse(text, out var network))
                     {
@@ -246,6 +253,11 @@ internal static class GatewayCommand
                 return [.. networks];
             },
         };
+
+    private static IEnumerable<string> WordsOf(SymbolResult? result) =>
+        (result?.Tokens ?? []).SelectMany(static token =>
+            token.Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+        );
 
     private static Option<string?> Text(string name, string helpName, string description) =>
         new(name) { HelpName = helpName, Description = description };

@@ -18,6 +18,9 @@ internal static class Upgrades
         if (IsPassedOn(context))
         {
             context.Request.Method = HttpMethods.Get;
+
+            // The proxy sends no body. With a length, the request would fail and count against the instance.
+            context.Request.ContentLength = null;
         }
         else
         {

@@ -15,15 +15,16 @@ public sealed class ConnectFailuresTests
         using var request = Stamped(new("http://a.test"));
         using var withTls = Stamped(new("https://a.test:80"));
 
-        failures.BeginAttempt(instance, request)!();
+        failures.BeginAttempt(instance, request, Cancellation)!();
 
         Assert.IsType<IOException>(ErrorOf(instance));
         Assert.Null(ErrorOf(new("b.test", 80)));
-        Assert.NotNull(failures.BeginAttempt(instance, withTls));
+        Assert.NotNull(failures.BeginAttempt(instance, withTls, Cancellation));
         ConnectFailures.Stamp(request);
         Assert.Null(ErrorOf(instance));
 
-        Exception? ErrorOf(DnsEndPoint target) => Record.Exception(() => failures.BeginAttempt(target, request));
+        Exception? ErrorOf(DnsEndPoint target) =>
+            Record.Exception(() => failures.BeginAttempt(target, request, Cancellation));
     }
 
     [Fact]
@@ -33,10 +34,10 @@ public sealed class ConnectFailuresTests
         using var right = Named("shop.example.com");
         using var wrong = Named("other.example.com");
 
-        failures.BeginAttempt(instance, wrong)!();
+        failures.BeginAttempt(instance, wrong, Cancellation)!();
 
-        Assert.Throws<IOException>(() => failures.BeginAttempt(instance, wrong));
-        Assert.NotNull(failures.BeginAttempt(instance, right));
+        Assert.Throws<IOException>(() => failures.BeginAttempt(instance, wrong, Cancellation));
+        Assert.NotNull(failures.BeginAttempt(instance, right, Cancellation));
 
         static HttpRequestMessage Named(string host)
         {
@@ -75,6 +76,56 @@ public sealed class ConnectFailuresTests
                 error.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError
             );
         }
+    }
+
+    [Fact]
+    public async Task A_refused_handshake_for_a_WebSocket_leaves_HTTP_1_to_all_waiting_requests()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var address = new Uri($"https://{listener.LocalEndpoint}");
+        using var http = ClientOf(new(10));
+        using var ordinary = Stamped(address);
+        using var first = WebSocket();
+        using var second = WebSocket();
+
+        var refused = FailAsync(first);
+        (await listener.AcceptSocketAsync(Cancellation)).Dispose();
+
+        // The proxy asks again with HTTP/1 only after an error with this mark.
+        Assert.True((await refused).Data.Contains("HTTP2_ENABLED"));
+        Assert.True((await FailAsync(second)).Data.Contains("HTTP2_ENABLED"));
+        Assert.False(listener.Pending());
+
+        var (own, accepted) = (FailAsync(ordinary), listener.AcceptSocketAsync(Cancellation).AsTask());
+        Assert.Same(accepted, await Task.WhenAny(own, accepted));
+        (await accepted).Dispose();
+        await own;
+
+        Task<HttpRequestException> FailAsync(HttpRequestMessage request) =>
+            Assert.ThrowsAsync<HttpRequestException>(() => http.SendAsync(request, Cancellation));
+
+        HttpRequestMessage WebSocket()
+        {
+            var request = Stamped(address);
+            (request.Method, request.VersionPolicy) = (HttpMethod.Connect, HttpVersionPolicy.RequestVersionExact);
+            request.Headers.Protocol = "websocket";
+            return request;
+        }
+    }
+
+    [Fact]
+    public void A_timeout_for_a_WebSocket_concerns_all_waiting_requests()
+    {
+        var (failures, instance) = (new ConnectFailures(), new DnsEndPoint("a.test", 443));
+        using var ordinary = Stamped(new("https://a.test"));
+        using var webSocket = Stamped(new("https://a.test"));
+        webSocket.Method = HttpMethod.Connect;
+
+        failures.BeginAttempt(instance, webSocket, new(canceled: true))!();
+
+        Assert.Throws<IOException>(() => failures.BeginAttempt(instance, ordinary, Cancellation));
+        Assert.Throws<IOException>(() => failures.BeginAttempt(instance, webSocket, Cancellation));
     }
 
     [Fact]

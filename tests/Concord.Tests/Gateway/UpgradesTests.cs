@@ -2,8 +2,10 @@ using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text;
+using Concord.Gateway.Proxying;
 using Concord.Tests.Configs.Rest;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Concord.Tests.Gateway;
 
@@ -50,6 +52,17 @@ public sealed class UpgradesTests(RestServer server) : IClassFixture<RestServer>
     }
 
     [Fact]
+    public async Task A_WebSocket_announces_no_body_to_the_instance()
+    {
+        var context = new DefaultHttpContext { Request = { ContentLength = 20 } };
+        context.Features.Set<IHttpExtendedConnectFeature>(new WebSocketConnect());
+
+        await Upgrades.RouteAsGetAsync(context, static _ => Task.CompletedTask);
+
+        Assert.Null(context.Request.ContentLength);
+    }
+
+    [Fact]
     public async Task A_WebSocket_over_HTTP_2_takes_the_route_for_GET()
     {
         await using var backend = await TestBackend.StartAsync(async context =>
@@ -82,5 +95,14 @@ public sealed class UpgradesTests(RestServer server) : IClassFixture<RestServer>
         await user.ReceiveAsync(new byte[16], Patience);
 
         Assert.Equal("hello get", user.CloseStatusDescription);
+    }
+
+    private sealed class WebSocketConnect : IHttpExtendedConnectFeature
+    {
+        public bool IsExtendedConnect => true;
+
+        public string Protocol => "websocket";
+
+        public ValueTask<Stream> AcceptAsync() => throw new NotSupportedException();
     }
 }
