@@ -373,6 +373,10 @@ internal sealed class ConcordServer : IAsyncDisposable
         // server reads it as a whole.
         kestrel.Limits.MaxRequestBodySize = (8L * options.MaxRequestBytes) + (1 << 20);
 
+        // Kestrel would close a whole connection for one unread stream, and all processes of an agent share one. Unread
+        // answers count for their calls instead.
+        kestrel.Limits.MinResponseDataRate = null;
+
         // A client process has many watches on one connection. A stream costs little, and at a limit the client would
         // wait forever.
         kestrel.Limits.Http2.MaxStreamsPerConnection = options.MaxConcurrentStreams;

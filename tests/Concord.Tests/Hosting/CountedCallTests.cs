@@ -81,6 +81,16 @@ public sealed class CountedCallTests
     }
 
     [Fact]
+    public async Task An_unread_stream_has_no_time_limit_that_would_close_its_connection()
+    {
+        await using var server = await AuthServer.StartAsync();
+
+        var kestrel = server.Server.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
+
+        Assert.Null(kestrel.Limits.MinResponseDataRate);
+    }
+
+    [Fact]
     public async Task Lists_of_leases_and_of_their_keys_count_with_their_objects()
     {
         const int Count = 1_000;
@@ -598,11 +608,6 @@ public sealed class CountedCallTests
         // A call counts for a moment after its answer. A test must not take that for the count of its own call.
         var memory = server.Server.Services.GetRequiredService<CallMemory>();
         await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
-
-        // The web server disconnects a client that reads nothing for some seconds. A busy machine may need longer for
-        // the calls of a test.
-        var kestrel = server.Server.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
-        kestrel.Limits.MinResponseDataRate = null;
         return server;
     }
 

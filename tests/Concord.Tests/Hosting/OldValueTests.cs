@@ -10,9 +10,7 @@ using Concord.Server.Redis;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Google.Protobuf;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 
 namespace Concord.Tests.Hosting;
 
@@ -368,10 +366,6 @@ public sealed class OldValueTests
         await ReplaceAsync(server, Keys);
         var memory = server.Server.Services.GetRequiredService<CallMemory>();
         await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
-
-        // Otherwise the web server gives up the client after some seconds.
-        var kestrel = server.Server.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
-        kestrel.Limits.MinResponseDataRate = null;
         return server;
     }
 
