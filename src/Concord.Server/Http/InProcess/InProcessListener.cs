@@ -24,7 +24,7 @@ internal sealed class InProcessListener
     public EndPoint EndPoint => InProcessEndPoint.Instance;
 
     /// <summary>
-    /// The calls of all clients share a connection. Kestrel would close it if one of them is read too slowly. It has
+    /// The calls of all clients share a connection. Kestrel would close it if one of them misses a time limit. It has
     /// no setting for a single address, but it checks its time limits at each heartbeat. So these connections get none.
     /// The limits still apply to the connections of the clients.
     /// </summary>
