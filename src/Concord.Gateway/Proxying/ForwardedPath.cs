@@ -32,7 +32,10 @@ internal sealed class ForwardedPath(string stripPrefix, string addPrefix) : Requ
     public override ValueTask ApplyAsync(RequestTransformContext context)
     {
         var request = context.HttpContext.Request;
-        if (PathOf(context.HttpContext.Features.Get<IHttpRequestFeature>()?.RawTarget) is { } path)
+        var written = context.HttpContext.Features.Get<IHttpRequestFeature>()?.RawTarget;
+
+        // The proxy sends 'OPTIONS *' as a request for '/', so that needs the prefix too.
+        if (PathOf(written == "*" ? "/" : written) is { } path)
         {
             var kept =
                 _strippedParts > 0 && request.Path.StartsWithSegments(_strip)
@@ -49,13 +52,14 @@ internal sealed class ForwardedPath(string stripPrefix, string addPrefix) : Requ
     }
 
     /// <summary>
-    /// The middleware before the router. In the absolute form, the web server takes '%2F' for a slash. The route would
-    /// then be chosen by other segments than those that the service gets.
+    /// The middleware before the router. In the absolute form, the web server takes '%2F' for a slash. With HTTP/2, it
+    /// takes a letter beyond ASCII for one byte of UTF-8 if the path has a '%'. The route would then be chosen by other
+    /// segments than those that the service gets.
     /// </summary>
     public static Task KeepSegmentsAsync(HttpContext context, RequestDelegate next)
     {
         var target = context.Features.Get<IHttpRequestFeature>()?.RawTarget;
-        if (target is [not '/', ..] && PathOf(target) is { } path)
+        if ((target is [not '/', ..] || !Ascii.IsValid(target)) && PathOf(target) is { } path)
         {
             context.Request.Path = new(
                 string.Join(

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Net.Http.Headers;
 
 namespace Concord.Gateway.Proxying;
 
@@ -48,7 +49,16 @@ internal sealed class RequestReplay
             || features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true }
         )
         {
-            return new(request, null, isKept: false);
+            var empty = new RequestReplay(request, null, isKept: false);
+            if (!empty.IsIdempotent)
+            {
+                // If the connection ends without an answer, the HTTP client repeats each request without content, and
+                // each one that waits for status 100. With a length, the proxy gives it an empty content.
+                request.ContentLength = 0;
+                request.Headers.Remove(HeaderNames.Expect);
+            }
+
+            return empty;
         }
 
         var body = new TrackedRequestBody(request.Body, time);

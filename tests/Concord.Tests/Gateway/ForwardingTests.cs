@@ -87,27 +87,77 @@ public sealed class ForwardingTests(RestServer server) : IClassFixture<RestServe
         Assert.Equal("/a%0Db?%09%7F", await GetAsync(gateway, "/a\rb?\t\u007f"));
 
         // Only HTTP/2 can bring the others. They once made the gateway send parts of an earlier request.
-        using var client = new TcpClient();
-        await client.ConnectAsync(IPAddress.Loopback, gateway.Http2Url.Port, Patience);
-        var stream = client.GetStream();
-        var target = "/a b?é c"u8.ToArray();
-        // HPACK: GET, http, the authority and the path.
-        byte[] headers = [0x82, 0x86, 1, 1, (byte)'h', 4, (byte)target.Length, .. target];
-        byte[] settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
-        byte[] head = [0, 0, (byte)headers.Length, 1, 5, 0, 0, 0, 1];
-        await stream.WriteAsync(
-            (byte[])[.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. settings, .. head, .. headers],
-            Patience
-        );
-        byte[] content;
-        do
-        {
-            await stream.ReadExactlyAsync(head, Patience);
-            content = new byte[(head[1] << 8) + head[2]];
-            await stream.ReadExactlyAsync(content, Patience);
-        } while (head[3] is not (0 or 3) && (head[3], head[4] & 1) != (1, 1));
+        Assert.Equal("/a%20b?%C3%A9%20c", await GetWithHttp2Async(gateway, "/a b?é c"));
+    }
 
-        Assert.Equal("/a%20b?%C3%A9%20c", Encoding.UTF8.GetString(content));
+    [Fact]
+    public async Task A_path_with_letters_beyond_ascii_takes_the_route_of_its_encoded_form()
+    {
+        await using var backend = await TestBackend.StartAsync(context =>
+            context.Response.WriteAsync(context.Request.Headers["x-route"].ToString())
+        );
+        await using var gateway = await TestGateway.StartAsync(server, "raw-letters");
+        await gateway.RegisterAsync("raw-letters", "a", backend.Url);
+        await gateway.RouteAsync(
+            """
+            routes:
+              office: { service: raw-letters, match: { path: "/büro/{**rest}" }, setHeaders: { x-route: office } }
+              other: { service: raw-letters, match: { path: "/{**rest}" }, setHeaders: { x-route: other } }
+            """
+        );
+
+        foreach (var path in (string[])["/b%C3%BCro/a", "/büro/a", "/büro/%61", "/x/../b%C3%BCro/a?é"])
+        {
+            Assert.Equal("office", await GetWithHttp2Async(gateway, path));
+        }
+
+        Assert.Equal("other", await GetWithHttp2Async(gateway, "/bÃ¼ro/%61"));
+        Assert.Equal("other", await GetWithHttp2Async(gateway, "/büro%2Fa"));
+    }
+
+    [Fact]
+    public async Task A_request_without_a_path_gets_the_prefix_too()
+    {
+        await using var backend = await TestBackend.StartAsync(context =>
+            context.Response.WriteAsync($"<{context.Request.Path}>")
+        );
+        await using var gateway = await TestGateway.StartAsync(server, "asterisk");
+        await gateway.RegisterAsync("asterisk", "a", backend.Url);
+        await gateway.RouteAsync("routes: { all: { service: asterisk, match: { hosts: [h] }, addPrefix: /inner } }");
+
+        Assert.Contains("</inner/>", await SendAsync(gateway, "*", method: "OPTIONS"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_POST_without_a_body_is_not_repeated_when_the_instance_closes_the_connection()
+    {
+        using var instance = new TcpListener(IPAddress.Loopback, 0);
+        instance.Start();
+        await using var gateway = await TestGateway.StartAsync(server, "once");
+        await gateway.RegisterAsync("once", "a", new($"http://{instance.LocalEndpoint}"));
+        await gateway.RouteAsync("routes: { all: { service: once, match: { path: /pay } } }");
+
+        var accepted = instance.AcceptTcpClientAsync(Patience).AsTask();
+        foreach (var headers in (string[])["", "Content-Length: 0\r\nExpect: 100-continue\r\n"])
+        {
+            var answer = SendAsync(gateway, "/pay", headers, "POST");
+            var arrivals = 0;
+            while (await Task.WhenAny(answer, accepted) != answer)
+            {
+                // Unread bytes would reset the connection, and the HTTP client repeats nothing then.
+                using var connection = await accepted;
+                using var reader = new StreamReader(connection.GetStream());
+                while (await reader.ReadLineAsync(Patience) is { Length: > 0 } line)
+                {
+                    arrivals += line.StartsWith("POST", StringComparison.Ordinal) ? 1 : 0;
+                }
+
+                accepted = instance.AcceptTcpClientAsync(Patience).AsTask();
+            }
+
+            Assert.StartsWith("HTTP/1.1 502", await answer, StringComparison.Ordinal);
+            Assert.Equal(1, arrivals);
+        }
     }
 
     [Fact]
@@ -298,6 +348,32 @@ public sealed class ForwardingTests(RestServer server) : IClassFixture<RestServe
         Assert.Null(limits.MinResponseDataRate);
     }
 
+    /// <summary>The HTTP client would encode the path.</summary>
+    private static async Task<string> GetWithHttp2Async(TestGateway gateway, string path)
+    {
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, gateway.Http2Url.Port, Patience);
+        var stream = client.GetStream();
+        var target = Encoding.UTF8.GetBytes(path);
+        // HPACK: GET, http, the authority and the path.
+        byte[] headers = [0x82, 0x86, 1, 1, (byte)'h', 4, (byte)target.Length, .. target];
+        byte[] settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+        byte[] head = [0, 0, (byte)headers.Length, 1, 5, 0, 0, 0, 1];
+        await stream.WriteAsync(
+            (byte[])[.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. settings, .. head, .. headers],
+            Patience
+        );
+        byte[] content;
+        do
+        {
+            await stream.ReadExactlyAsync(head, Patience);
+            content = new byte[(head[1] << 8) + head[2]];
+            await stream.ReadExactlyAsync(content, Patience);
+        } while (head[3] is not (0 or 3) && (head[3], head[4] & 1) != (1, 1));
+
+        return Encoding.UTF8.GetString(content);
+    }
+
     private static async Task<string> SendWithHostAsync(TestGateway gateway, string path, string host)
     {
         using var user = new TcpClient();
@@ -309,13 +385,18 @@ public sealed class ForwardingTests(RestServer server) : IClassFixture<RestServe
     }
 
     /// <summary>Sends the address exactly as it is written.</summary>
-    private static async Task<string> SendAsync(TestGateway gateway, string target, string headers = "")
+    private static async Task<string> SendAsync(
+        TestGateway gateway,
+        string target,
+        string headers = "",
+        string method = "GET"
+    )
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, gateway.Http.BaseAddress!.Port, Patience);
         var stream = client.GetStream();
         await stream.WriteAsync(
-            Encoding.UTF8.GetBytes($"GET {target} HTTP/1.1\r\nHost: h\r\n{headers}Connection: close\r\n\r\n"),
+            Encoding.UTF8.GetBytes($"{method} {target} HTTP/1.1\r\nHost: h\r\n{headers}Connection: close\r\n\r\n"),
             Patience
         );
         return await new StreamReader(stream).ReadToEndAsync(Patience);
