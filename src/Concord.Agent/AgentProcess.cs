@@ -142,6 +142,9 @@ internal sealed class AgentProcess : IAsyncDisposable
 
                     // In a burst, a body may wait behind the headers of many other calls. Its call counts meanwhile.
                     kestrel.Limits.MinRequestBodyDataRate = null;
+
+                    // Kestrel would close a whole connection for one unread stream. Its answers count instead.
+                    kestrel.Limits.MinResponseDataRate = null;
                     kestrel.Listen(options.Listen, listen =>
                     {
                         listen.Protocols = HttpProtocols.Http2;

@@ -9,8 +9,10 @@ using Concord.Tests.Client;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
 using ConfigsClient = Concord.Protocol.V1.Configs.ConfigsClient;
 
 namespace Concord.Tests.Agent;
@@ -51,6 +53,14 @@ public sealed class AgentPortTests : IAsyncLifetime
         await _agent.DisposeAsync();
         await _server.DisposeAsync();
         _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public void An_unread_stream_has_no_time_limit_that_would_close_its_connection()
+    {
+        var kestrel = _agent.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
+
+        Assert.Null(kestrel.Limits.MinResponseDataRate);
     }
 
     [Fact]
