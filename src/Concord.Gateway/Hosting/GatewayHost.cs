@@ -229,6 +229,7 @@ internal static class GatewayHost
             {
                 transforms.RequestTransforms.Add(ForwardedPath.Of(transforms.Route));
                 transforms.AddRequestTransform(HostHeader.RemoveIfEmpty);
+                transforms.AddRequestTransform(ExpectHeader.RemoveForHttp2);
                 // The name of a cluster begins with its service.
                 var service = transforms.Route.ClusterId!.Split('/')[0];
                 transforms.AddRequestTransform(request =>
@@ -249,7 +250,7 @@ internal static class GatewayHost
                     )
                     {
                         attempt.Answers();
-                        response.SuppressResponseBody = attempt.TryDrop((int)answer.StatusCode);
+                        response.SuppressResponseBody = attempt.TryDrop((int)answer.StatusCode, answer.Version);
                     }
 
                     return default;

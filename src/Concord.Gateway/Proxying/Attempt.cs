@@ -101,9 +101,11 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
     }
 
     /// <summary>Called when the headers of an answer have arrived and nothing was passed on yet.</summary>
-    public bool TryDrop(int status)
+    /// <param name="version">With HTTP/2, the proxy may still read the body after the answer.</param>
+    public bool TryDrop(int status, Version version)
     {
-        IsAnswerDropped = IsElsewhereBetter(status) && replay is { IsIdempotent: true, IsWhole: true } && TryTake();
+        var isWhole = version.Major < 2 ? replay.IsWhole : replay.StaysWhole;
+        IsAnswerDropped = IsElsewhereBetter(status) && replay.IsIdempotent && isWhole && TryTake();
         return IsAnswerDropped;
     }
 
@@ -125,6 +127,13 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
         if (IsGivenUp)
         {
             Reset(context);
+            if (!replay.IsWhole)
+            {
+                // The proxy has begun to read the body just before the cancellation.
+                context.Response.StatusCode = StatusCodes.Status502BadGateway;
+                return false;
+            }
+
             return true;
         }
 

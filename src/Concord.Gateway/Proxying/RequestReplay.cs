@@ -37,6 +37,9 @@ internal sealed class RequestReplay
     /// <summary>The body can be sent from its beginning.</summary>
     public bool IsWhole => _isKept || _body is not { IsTouched: true };
 
+    /// <summary>The proxy cannot harm the body any more. A cancelled read would break even one that is kept.</summary>
+    public bool StaysWhole => _body is null || (_isKept && _body.ReadBytes == _request.ContentLength);
+
     public bool WaitsForUser => _body is { WaitsForUser: true };
 
     /// <summary>Prepares a request for more than one attempt.</summary>

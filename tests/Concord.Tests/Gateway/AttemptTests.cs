@@ -129,6 +129,65 @@ public sealed class AttemptTests
         Assert.Equal(0, names.RequestsOf(TlsNames.Of(request)!));
     }
 
+    /// <summary>The next instance once got the rest of the body, and stored it as the whole.</summary>
+    [Theory]
+    [InlineData(2, null, false, false)]
+    [InlineData(2, 100_000, false, false)]
+    [InlineData(2, 1, false, false)]
+    [InlineData(2, 1, true, true)]
+    [InlineData(1, null, false, true)]
+    public async Task An_answer_is_not_dropped_while_the_body_can_still_get_lost(
+        int version,
+        int? length,
+        bool isRead,
+        bool expected
+    )
+    {
+        using var pool = new EndpointPool("files");
+        var context = Put(length);
+        var attempt = new Attempt(RequestReplay.Of(context, TimeProvider.System), pool.RetryBudget, retries: 2);
+        if (isRead)
+        {
+            await context.Request.Body.CopyToAsync(Stream.Null, TestContext.Current.CancellationToken);
+        }
+
+        Assert.Equal(expected, attempt.TryDrop(StatusCodes.Status503ServiceUnavailable, new(version, 0)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_request_that_is_given_up_is_repeated_only_with_its_whole_body(bool isRead)
+    {
+        using var pool = new EndpointPool("files");
+        var context = Put(length: null);
+        var attempt = new Attempt(RequestReplay.Of(context, TimeProvider.System), pool.RetryBudget, retries: 2);
+
+        await attempt.WaitAsync(
+            context,
+            _ => isRead ? context.Request.Body.CopyToAsync(Stream.Null, CancellationToken.None) : Task.CompletedTask,
+            givenUp: new(canceled: true)
+        );
+
+        Assert.Equal(!isRead, attempt.TryAgain(context, new Left()));
+        Assert.Equal(isRead, context.Response.StatusCode == StatusCodes.Status502BadGateway);
+    }
+
+    private static DefaultHttpContext Put(int? length)
+    {
+        var context = new DefaultHttpContext
+        {
+            Request =
+            {
+                Method = HttpMethods.Put,
+                ContentLength = length,
+                Body = new MemoryStream([1]),
+            },
+        };
+        context.Features.Set<IHttpRequestBodyDetectionFeature>(new WithBody());
+        return context;
+    }
+
     private sealed record Broken(Exception? Exception) : IForwarderErrorFeature
     {
         public ForwarderError Error => ForwarderError.Request;

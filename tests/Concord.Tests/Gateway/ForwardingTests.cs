@@ -128,6 +128,39 @@ public sealed class ForwardingTests(RestServer server) : IClassFixture<RestServe
         Assert.Contains("</inner/>", await SendAsync(gateway, "*", method: "OPTIONS"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("http", HttpProtocols.Http1, "<100-continue body>")]
+    [InlineData("grpc", HttpProtocols.Http2, "< body>")]
+    public async Task Only_an_instance_with_HTTP_1_decides_when_the_body_begins(
+        string protocol,
+        HttpProtocols offered,
+        string expected
+    )
+    {
+        await using var backend = await TestBackend.StartAsync(
+            static async context =>
+            {
+                using var reader = new StreamReader(context.Request.Body);
+                var body = await reader.ReadToEndAsync(context.RequestAborted);
+                await context.Response.WriteAsync($"<{context.Request.Headers.Expect} {body}>");
+            },
+            offered
+        );
+        var name = $"expect-{protocol}";
+        await using var gateway = await TestGateway.StartAsync(server, name);
+        await gateway.RegisterAsync(name, "a", backend.Url, scheme: protocol);
+        await gateway.RouteAsync(
+            $"routes: {{ all: {{ service: {name}, protocol: {protocol}, match: {{ path: /a }} }} }}"
+        );
+        await gateway.UntilAsync("/a", static text => text == "< >", "the route works");
+
+        using var request = new HttpRequestMessage(HttpMethod.Put, "/a") { Content = new StringContent("body") };
+        request.Headers.ExpectContinue = true;
+        using var answer = await gateway.Http.SendAsync(request, Patience);
+
+        Assert.Equal(expected, await answer.Content.ReadAsStringAsync(Patience));
+    }
+
     [Fact]
     public async Task A_POST_without_a_body_is_not_repeated_when_the_instance_closes_the_connection()
     {
