@@ -60,13 +60,16 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
     )
     {
         var call = continuation(request, context);
-        return new(
-            CountAsync(call.ResponseAsync),
-            call.ResponseHeadersAsync,
-            call.GetStatus,
-            call.GetTrailers,
-            call.Dispose
+        var counted = CountAsync(call.ResponseAsync);
+
+        // A page shows its first error and leaves its other calls. Their errors must not be logged as the server's own.
+        _ = counted.ContinueWith(
+            static failed => failed.Exception,
+            CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
         );
+        return new(counted, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
     }
 
     private async Task<TResponse> CountAsync<TResponse>(Task<TResponse> answering)

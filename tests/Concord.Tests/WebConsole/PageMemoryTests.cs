@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
@@ -15,6 +16,7 @@ using Concord.Tests.Configs;
 using Concord.WebConsole.Pages.Documents;
 using Concord.WebConsole.Shared;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.WebConsole;
@@ -23,6 +25,37 @@ namespace Concord.Tests.WebConsole;
 public sealed class PageMemoryTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public void The_error_of_a_call_that_its_page_has_left_is_no_failed_background_task()
+    {
+        var error = new RpcException(new(StatusCode.ResourceExhausted, "no room"));
+        var isReported = false;
+        TaskScheduler.UnobservedTaskException += Note;
+        try
+        {
+            CallAndLeave();
+            GC.Collect();
+            GC.WaitForPendingFinalizers();
+        }
+        finally
+        {
+            TaskScheduler.UnobservedTaskException -= Note;
+        }
+
+        Assert.False(isReported);
+
+        void Note(object? sender, UnobservedTaskExceptionEventArgs failed) =>
+            isReported |= failed.Exception.InnerException == error;
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        void CallAndLeave() =>
+            new PageMemory(new DefaultHttpContext())
+                .AsyncUnaryCall<string, string>("", default, (_, _) =>
+                    new(Task.FromException<string>(error), null!, null!, null!, static () => { })
+                )
+                .Dispose();
+    }
 
     [Fact]
     public async Task Many_short_answers_count_together()
