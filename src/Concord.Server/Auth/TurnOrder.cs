@@ -10,7 +10,7 @@ internal sealed class TurnOrder<T>(int waitingMax)
     where T : class
 {
     /// <summary>
-    /// The number of addresses and names whose last turn is remembered. Unknown ones go first, which does no harm.
+    /// The number of addresses and names whose last turn is remembered. Unknown ones go first.
     /// </summary>
     private const int ServedMax = 16_384;
 
@@ -87,5 +87,7 @@ internal sealed class TurnOrder<T>(int waitingMax)
         return waiter;
     }
 
-    private long Served(string address, int? nameHash) => _served.TryGet((address, nameHash), out var turn) ? turn : 0;
+    /// <summary>Old turns do not count. Otherwise a stream of new names or addresses would always go first.</summary>
+    private long Served(string address, int? nameHash) =>
+        _served.TryGet((address, nameHash), out var turn) && _turn - turn < waitingMax / 2 ? turn : 0;
 }

@@ -23,6 +23,27 @@ public sealed class PasswordTurnsTests : IDisposable
         Assert.Equal(["a 1", "b 1", "c 1", "a 2", "b 1", "a 1", "a 1", "a 1"], _done);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void New_names_and_addresses_do_not_keep_a_known_one_waiting(bool hasNewAddresses)
+    {
+        const int WaitingMax = 10;
+        var order = new TurnOrder<string>(WaitingMax);
+        order.Add("a", "alice", "first");
+        order.TakeNext();
+        order.Add("a", "alice", "second");
+
+        var taken = new List<string?>();
+        for (var i = 0; i <= WaitingMax; i++)
+        {
+            order.Add(hasNewAddresses ? $"b{i}" : "a", $"name{i}", $"new{i}");
+            taken.Add(order.TakeNext());
+        }
+
+        Assert.Contains("second", taken);
+    }
+
     [Fact]
     public async Task When_too_many_wait_the_address_that_sent_most_is_refused()
     {
