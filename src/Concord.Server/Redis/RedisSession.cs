@@ -392,6 +392,9 @@ internal sealed class RedisSession(
 
     public async ValueTask<AuthRefusal> SignInAsync(string user, string password)
     {
+        // A wrong password waits. Behind a long pipeline, only a write shows that the client has gone meanwhile.
+        await outbox.FlushAsync().ConfigureAwait(false);
+
         // While access is not checked, passwords are not checked either, as on the port for clients.
         var refusal = redisPort.View().Auth.IsEnabled
             ? await caller.SignInAsync(user, password, Gone).ConfigureAwait(false)

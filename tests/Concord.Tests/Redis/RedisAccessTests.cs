@@ -8,6 +8,7 @@ using Concord.Client.Users;
 using Concord.Server.Errors;
 using Concord.Server.Redis;
 using Concord.Tests.Auth;
+using Concord.Tests.Client;
 using Concord.Tests.Tls;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
@@ -54,6 +55,21 @@ public sealed class RedisAccessTests
         using var client = await ConnectAsync(server);
         await client.SendAsync(first + string.Concat(Enumerable.Repeat("AUTH x\r\n", 3_000)) + "QUIT\r\n");
         Assert.DoesNotContain("'default'.\r\n+OK", await client.ReadRestAsync(), StringComparison.Ordinal);
+    }
+
+    /// <summary>The server reads only 64 KiB ahead, so it does not get to the end of such a connection.</summary>
+    [Fact]
+    public async Task A_closed_connection_ends_also_behind_a_long_pipeline_of_wrong_passwords()
+    {
+        await using var server = await StartAsync();
+        var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
+        using (var client = await ConnectAsync(server))
+        {
+            Assert.Equal("+OK\r\n", await client.AskAsync("AUTH alice alice"));
+            await client.SendAsync(string.Concat(Enumerable.Repeat("AUTH x\r\n", 40_000)));
+        }
+
+        await Wait.UntilAsync(() => redisPort.Connections == 0, "the connection has ended");
     }
 
     [Fact]
