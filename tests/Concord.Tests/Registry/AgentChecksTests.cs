@@ -424,6 +424,31 @@ public sealed class AgentChecksTests : IAsyncDisposable
         await stream.SignOfLifeAsync();
     }
 
+    /// <summary>Any caller can name a host. Its checks must not keep the agent from learning the others.</summary>
+    [Fact]
+    public async Task A_list_of_long_checks_needs_room_for_only_one_message()
+    {
+        const int Count = 400;
+        _listener.Start();
+        var check = Target with { Kind = HealthCheckKind.Http, Target = $"http://127.0.0.1/{new string('a', 18_000)}" };
+        for (var n = 0; n < Count; n++)
+        {
+            var instance = RegistryCentre.Instance("web", $"i{n}", persistent: true, check: check);
+            await Agent("host-a").RegisterAsync(instance, 0, 0, default);
+        }
+
+        _board.Set(Enumerable.Range(0, Count).Select(n => _centre.Find("web", $"i{n}")!));
+        using var call = new CallReservation(new(4 << 20), "here");
+        using var stream = new CheckStream(new("host-a", _board, _centre.Store, _centre.Time, share: call), () => { });
+        List<WatchChecksResponse> parts = [await stream.NextAsync()];
+        while (parts[^1].More)
+        {
+            parts.Add(await stream.NextAsync());
+        }
+
+        Assert.Equal(Count, parts.SelectMany(static one => one.Set).DistinctBy(static one => one.Id).Count());
+    }
+
     [Fact]
     public async Task An_agent_reports_only_on_its_own_instances_and_their_current_generation()
     {

@@ -34,6 +34,9 @@ internal sealed class AgentChecks(
     /// <summary>Instances in one message: some hundred kilobytes.</summary>
     private const int PageInstances = 500;
 
+    /// <summary>A message with so many bytes gets no further instance. A URL can take 18 KB.</summary>
+    private const int PageBytes = 256 << 10;
+
     /// <summary>The places of an instance in the tables of one stream.</summary>
     private const long ToldBytes = 128;
 
@@ -41,6 +44,12 @@ internal sealed class AgentChecks(
     private const long NewsBytes = 512;
 
     private readonly Dictionary<(string Service, string Id), long> _told = [];
+
+    /// <summary>
+    /// The instances that the next messages bring. Only one message is made at a time. Otherwise a caller could name
+    /// this host in so many long checks that its list would never have room.
+    /// </summary>
+    private readonly Queue<(string Service, string Id)> _due = [];
     private int _hidden;
 
     /// <exception cref="RegistryException">The caller is not accepted, or is no longer accepted.</exception>
@@ -57,13 +66,8 @@ internal sealed class AgentChecks(
 
             // Any caller may name any host, so a stream without room must end before it has read the instances.
             Hold(0);
-            var news = await store.Places.RunAsync(store, _ => instances.Count, CountedNews, cancellation);
-            if (isFirst || news.Set.Count + news.Removed.Count > 0 || news.Hidden != _hidden)
+            if (await TellAsync())
             {
-                news.Full = isFirst;
-                _hidden = news.Hidden;
-                await WriteAsync(news, output, cancellation);
-                news.Set.Clear();
                 await Task.Delay(RegistryFollower.Window, time, cancellation);
             }
 
@@ -85,9 +89,40 @@ internal sealed class AgentChecks(
                 await output.WriteAsync(new() { Hidden = _hidden }, cancellation);
             }
 
-            WatchChecksResponse CountedNews(RegistryState state)
+            // The stream keeps no message while it waits for the next change.
+            async Task<bool> TellAsync()
             {
-                var made = News(state, instances);
+                var news = await store.Places.RunAsync(
+                    store,
+                    _ => instances.Count,
+                    state => Counted(state, News(state, instances)),
+                    cancellation
+                );
+                if (!isFirst && news.Set.Count + news.Removed.Count == 0 && news.Hidden == _hidden)
+                {
+                    return false;
+                }
+
+                (news.Full, _hidden) = (isFirst, news.Hidden);
+                await output.WriteAsync(news, cancellation);
+                while (_due.Count > 0)
+                {
+                    news = await store.Places.RunAsync(
+                        store,
+                        _ => Math.Min(_due.Count, PageInstances),
+                        state => Counted(state, new() { Hidden = _hidden }),
+                        cancellation
+                    );
+                    await output.WriteAsync(news, cancellation);
+                }
+
+                _due.TrimExcess();
+                return true;
+            }
+
+            WatchChecksResponse Counted(RegistryState state, WatchChecksResponse made)
+            {
+                Fill(state, made);
                 Hold((NewsBytes * made.Set.Count) + (sizeof(char) * (long)made.CalculateSize()));
                 return made;
             }
@@ -110,10 +145,7 @@ internal sealed class AgentChecks(
         var gone = _told.Keys.ToHashSet();
         foreach (var (service, id) in instances)
         {
-            if (
-                state.Instance(service, id) is not { Record: { Persistent: true, Check.Spec: not null } record } one
-                || record.Node != node
-            )
+            if (Find(state, service, id) is not { } one)
             {
                 // It has just changed; the board will report it in a moment.
                 continue;
@@ -129,8 +161,7 @@ internal sealed class AgentChecks(
             gone.Remove((service, id));
             if (_told.GetValueOrDefault((service, id)) != one.Revision)
             {
-                _told[(service, id)] = one.Revision;
-                news.Set.Add(RegistryMessages.Assigned(one));
+                _due.Enqueue((service, id));
             }
         }
 
@@ -143,34 +174,28 @@ internal sealed class AgentChecks(
         return news;
     }
 
-    private static async Task WriteAsync(
-        WatchChecksResponse news,
-        IServerStreamWriter<WatchChecksResponse> output,
-        CancellationToken cancellation
-    )
+    /// <summary>Adds the next instances. The next round handles those that have left the list meanwhile.</summary>
+    private void Fill(RegistryState state, WatchChecksResponse page)
     {
-        var pages = news.Set.Chunk(PageInstances).ToList();
-        for (var page = 0; page < Math.Max(1, pages.Count); page++)
+        var bytes = 0;
+        while (page.Set.Count < PageInstances && bytes < PageBytes && _due.TryDequeue(out var key))
         {
-            var message = new WatchChecksResponse
+            if (Find(state, key.Service, key.Id) is { } one && state.Rights.MayRegister(key.Service, key.Id))
             {
-                Full = news.Full && page == 0,
-                More = page < pages.Count - 1,
-                Hidden = news.Hidden,
-            };
-            if (pages.Count > 0)
-            {
-                message.Set.Add(pages[page]);
+                _told[key] = one.Revision;
+                page.Set.Add(RegistryMessages.Assigned(one));
+                bytes += page.Set[^1].CalculateSize();
             }
-
-            if (page == 0)
-            {
-                message.Removed.Add(news.Removed);
-            }
-
-            await output.WriteAsync(message, cancellation);
         }
+
+        page.More = _due.Count > 0;
     }
+
+    private RegistryInstance? Find(RegistryState state, string service, string id) =>
+        state.Instance(service, id) is { Record: { Persistent: true, Check.Spec: not null } record } one
+        && record.Node == node
+            ? one
+            : null;
 }
 
 /// <summary>The check of one registration.</summary>
