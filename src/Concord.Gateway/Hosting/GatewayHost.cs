@@ -20,6 +20,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging.Console;
 using Microsoft.Extensions.Options;
 using Yarp.ReverseProxy.Configuration;
+using Yarp.ReverseProxy.Forwarder;
 using Yarp.ReverseProxy.Transforms;
 
 namespace Concord.Gateway.Hosting;
@@ -27,12 +28,6 @@ namespace Concord.Gateway.Hosting;
 /// <summary>Builds a gateway.</summary>
 internal static class GatewayHost
 {
-    /// <summary>
-    /// Within a data centre, connecting takes milliseconds; the system repeats a lost packet after one second. With the
-    /// proxy's default of 15 s, every request to a vanished machine would wait that long.
-    /// </summary>
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
-
     /// <exception cref="ArgumentException">A setting cannot work.</exception>
     public static WebApplication Build(GatewaySettings settings)
     {
@@ -213,18 +208,9 @@ internal static class GatewayHost
         services.AddSingleton<StalledUploads>();
         services.AddSingleton<GatewayTelemetry>();
         services.AddSingleton<MetricsPage>();
+        services.AddSingleton<IForwarderHttpClientFactory, InstanceClients>();
         services
             .AddReverseProxy()
-            .ConfigureHttpClient(
-                (_, handler) =>
-                {
-                    handler.ConnectTimeout = ConnectTimeout;
-                    instances.Serve(handler);
-                    // Cookies and file names are not always ASCII. The server has read the request's headers as UTF-8.
-                    handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
-                    handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1;
-                }
-            )
             .AddTransforms(transforms =>
             {
                 transforms.RequestTransforms.Add(ForwardedPath.Of(transforms.Route));

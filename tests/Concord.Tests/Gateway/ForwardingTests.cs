@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Concord.Gateway.Admission;
 using Concord.Tests.Configs.Rest;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -159,6 +160,48 @@ public sealed class ForwardingTests(RestServer server) : IClassFixture<RestServe
         using var answer = await gateway.Http.SendAsync(request, Patience);
 
         Assert.Equal(expected, await answer.Content.ReadAsStringAsync(Patience));
+    }
+
+    /// <summary>The stream once ended as usual, and the instance stored the part as the whole.</summary>
+    [Fact]
+    public async Task An_instance_with_HTTP_2_learns_that_the_idle_timeout_has_cut_a_body()
+    {
+        var pause = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var reading = new TaskCompletionSource<Exception?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var backend = await TestBackend.StartAsync(
+            async context =>
+            {
+                if (HttpMethods.IsGet(context.Request.Method))
+                {
+                    await context.Response.WriteAsync("ready");
+                    return;
+                }
+
+                await context.Response.CompleteAsync();
+                await pause.Task.WaitAsync(Patience);
+                reading.SetResult(await Record.ExceptionAsync(() => context.Request.Body.CopyToAsync(Stream.Null)));
+            },
+            HttpProtocols.Http2
+        );
+        await using var gateway = await TestGateway.StartAsync(server, "cut");
+        await gateway.RegisterAsync("cut", "a", backend.Url, scheme: "grpc");
+        await gateway.RouteAsync(
+            "routes: { all: { service: cut, protocol: grpc, match: { path: /a }, idleTimeout: 1s } }"
+        );
+        await gateway.UntilAsync("/a", static text => text == "ready", "the route works");
+
+        // The body is longer than the window of the instance.
+        using var request = new HttpRequestMessage(HttpMethod.Put, "/a")
+        {
+            Content = new ByteArrayContent(new byte[2 << 20]),
+        };
+        request.Headers.TransferEncodingChunked = true;
+        using var answer = await gateway.Http.SendAsync(request, Patience);
+        var requests = gateway.Services.GetRequiredService<GatewayLimits>().Requests;
+        await Client.Wait.UntilAsync(() => Task.FromResult(requests.Open == 0), "the request has ended");
+        pause.SetResult();
+
+        Assert.NotNull(await reading.Task.WaitAsync(Patience));
     }
 
     [Fact]
