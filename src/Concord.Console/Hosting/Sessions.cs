@@ -83,6 +83,8 @@ internal static class Sessions
                 throw new InvalidDataException($"Send it as {FormType}.");
             }
 
+            // Browsers send UTF-8, like the page. In UTF-16, the framework takes seconds for one long field.
+            visit.Http.Request.ContentType = FormType;
             await visit.Http.Request.ReadFormAsync(FormLimits, visit.Aborted);
         }
 

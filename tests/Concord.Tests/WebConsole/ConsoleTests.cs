@@ -112,6 +112,21 @@ public sealed partial class ConsoleTests(RestServer server) : IClassFixture<Rest
         Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
     }
 
+    /// <summary>The framework is very slow with UTF-16, and fails with UTF-7.</summary>
+    [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-7")]
+    [InlineData("iso-8859-1")]
+    public async Task A_form_is_always_read_as_UTF8(string charset)
+    {
+        using var form = new ByteArrayContent("user=somebody"u8.ToArray());
+        form.Headers.ContentType = new("application/x-www-form-urlencoded", charset);
+        using var answer = await server.Http.PostAsync("/console/signin", form, _cancellation);
+
+        var page = await answer.Content.ReadAsStringAsync(_cancellation);
+        Assert.Contains("value=\"somebody\"", page, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_form_cannot_make_the_server_repeat_a_long_address_in_a_header()
     {
