@@ -167,6 +167,8 @@ internal sealed class Attempt(RequestReplay replay, RetryBudget budget, int retr
             // The proxy itself has refused the request, such as a WebSocket without a key.
             null when !HasAnswered => CallOutcome.Abandoned,
             null => OutcomeOf(context.Response.StatusCode),
+            // An instance may stop an upload when it has answered, for example with status 401 or 413.
+            { Error: ForwarderError.RequestBodyDestination } when HasAnswered => OutcomeOf(context.Response.StatusCode),
             _ when IsClients(error.Error) || context.RequestAborted.IsCancellationRequested => HasAnswered
                 ? OutcomeOf(context.Response.StatusCode)
                 : CallOutcome.Abandoned,

@@ -37,6 +37,28 @@ public sealed class AttemptTests
         Assert.Equal(expected, attempt.OutcomeOf(context, new Left()));
     }
 
+    /// <summary>A user once got a healthy instance ejected with five uploads that it refused.</summary>
+    [Theory]
+    [InlineData(true, 413, CallOutcome.Success)]
+    [InlineData(true, 500, CallOutcome.Failure)]
+    [InlineData(false, 200, CallOutcome.Failure)]
+    public void The_status_counts_if_an_instance_stops_an_upload_after_its_answer(
+        bool hasAnswered,
+        int status,
+        CallOutcome expected
+    )
+    {
+        using var pool = new EndpointPool("uploads");
+        var context = new DefaultHttpContext { Response = { StatusCode = status } };
+        var attempt = new Attempt(RequestReplay.Of(context, TimeProvider.System), pool.RetryBudget, retries: 0);
+        if (hasAnswered)
+        {
+            attempt.Answers();
+        }
+
+        Assert.Equal(expected, attempt.OutcomeOf(context, new StoppedUpload()));
+    }
+
     [Theory]
     [InlineData("POST", true)]
     [InlineData("POST", false)]
@@ -201,6 +223,13 @@ public sealed class AttemptTests
     private sealed class Left : IForwarderErrorFeature
     {
         public ForwarderError Error => ForwarderError.ResponseBodyCanceled;
+
+        public Exception? Exception => null;
+    }
+
+    private sealed class StoppedUpload : IForwarderErrorFeature
+    {
+        public ForwarderError Error => ForwarderError.RequestBodyDestination;
 
         public Exception? Exception => null;
     }
