@@ -235,9 +235,10 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
         {
             RpcException status => $"gRPC status {status.StatusCode}",
 
-            // The message of .NET would contain the line that it could not read.
+            // These messages would contain the line or the header that could not be read.
             HttpIOException { HttpRequestError: HttpRequestError.InvalidResponse }
             or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } => "the answer is not HTTP",
+            InvalidOperationException when error is RpcException => "the answer is not gRPC",
             _ => string.Concat(cause.Message.Select(static one => char.IsControl(one) ? ' ' : one)),
         };
     }

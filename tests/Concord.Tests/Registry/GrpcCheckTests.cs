@@ -71,6 +71,21 @@ public sealed class GrpcCheckTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_reason_does_not_quote_a_malformed_status()
+    {
+        await ServeAsync(map: app =>
+            app.Run(context =>
+            {
+                context.Response.ContentType = "application/grpc";
+                context.Response.Headers.GrpcStatus = "secret";
+                return Task.CompletedTask;
+            })
+        );
+
+        Assert.Equal(ProbeResult.Critical("the answer is not gRPC"), await GrpcAsync(""));
+    }
+
+    [Fact]
     public async Task Over_tls_a_certificate_that_is_not_trusted_is_critical_and_says_so()
     {
         await ServeAsync(_authority.Issue("target"));
