@@ -5,13 +5,13 @@ namespace Concord.Server.Auth;
 /// hash. So neither the end of a turn nor the load of the processor shows whether a user exists.
 /// </summary>
 /// <remarks>
-/// An attempt for an unknown name has no work. Its turn does the work of another attempt, also of one that has got no
-/// turn. So invented names cannot keep real users waiting. Only if no work waits, the turn computes a useless hash.
+/// An attempt for an unknown name has no work. Its turn does the work of another attempt, even a refused one. So
+/// invented names cannot keep real users waiting. The turn computes a useless hash only if no work waits.
 /// </remarks>
 /// <param name="useless">Takes as long as the check of a password.</param>
 internal sealed class PasswordTurns(int places, int waitingMax, Action useless)
 {
-    /// <summary>How long an attempt without a turn hopes that another turn does its work.</summary>
+    /// <summary>How long a refused attempt waits for another turn to do its work.</summary>
     public static readonly TimeSpan RefusedWait = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();

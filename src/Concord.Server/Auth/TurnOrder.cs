@@ -9,9 +9,7 @@ namespace Concord.Server.Auth;
 internal sealed class TurnOrder<T>(int waitingMax)
     where T : class
 {
-    /// <summary>
-    /// The number of addresses and names whose last turn is remembered. Unknown ones go first.
-    /// </summary>
+    /// <summary>The number of addresses and names whose last turn is remembered. Unknown ones go first.</summary>
     private const int ServedMax = 16_384;
 
     private static readonly TimeSpan ServedKept = TimeSpan.FromMinutes(1);
@@ -19,7 +17,7 @@ internal sealed class TurnOrder<T>(int waitingMax)
     /// <summary>The waiters, in the order of their arrival. A search costs little compared with a turn.</summary>
     private readonly List<Waiter> _waiting = [];
 
-    /// <summary>The number of waiters of each address. A refusal costs no turn, so it must not count them.</summary>
+    /// <summary>The number of waiters of each address. Refusals can be frequent, so they must be cheap.</summary>
     private readonly Dictionary<string, int> _counts = [];
 
     /// <summary>Strangers choose the names, so only their hashes are kept.</summary>

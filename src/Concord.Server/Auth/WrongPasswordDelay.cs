@@ -5,7 +5,7 @@ namespace Concord.Server.Auth;
 
 /// <summary>
 /// Decides when a wrong password is answered. The time depends only on the address, the name, the number of wrong
-/// attempts and the turn of the attempt. So it does not show whether a user exists, or what its hash costs.
+/// attempts and the turn of the attempt. So it does not show whether a user exists, if all hashes cost the same.
 /// </summary>
 /// <remarks>
 /// It uses the real clock, because it hides how long the processor takes. A wrong password keeps its place until the
