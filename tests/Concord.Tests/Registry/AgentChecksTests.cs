@@ -308,6 +308,40 @@ public sealed class AgentChecksTests : IAsyncDisposable
         Assert.Equal(InstanceState.Starting, _centre.Find("hers", "a")!.State);
     }
 
+    /// <summary>Otherwise it could fill the history by opening and closing streams.</summary>
+    [Fact]
+    public async Task A_user_who_may_check_nothing_on_the_host_gets_no_key()
+    {
+        _centre.Change(
+            new AddUser("root", "hash", HasNoPassword: false),
+            new GrantRole("root", "root"),
+            new AddUser("mallory", "hash", HasNoPassword: false),
+            new EnableAuth(new byte[32], 1)
+        );
+        using var presence = new AgentPresence(_centre.Store, _centre.Time, NullLogger<AgentPresence>.Instance);
+        await presence.StartAsync(default);
+        await StartAsync();
+        await RegisterAsync("a", "host-a");
+        await UntilAsync(() => _board.Count == 1);
+
+        using var stranger = Open("mallory");
+        await stranger.NextAsync();
+        await PassAsync(TimeSpan.FromSeconds(5));
+        using var agent = Open("root");
+        await agent.NextAsync();
+        await UntilAsync(() => HasKey("root"));
+
+        Assert.False(HasKey("mallory"));
+
+        bool HasKey(string user) => _centre.View.Get(RegistryKeys.Agent("host-a", user).Span) is not null;
+
+        CheckStream Open(string user) =>
+            new(
+                new AgentChecks("host-a", _board, _centre.Store.For(new(user, long.MaxValue)), _centre.Time, presence),
+                () => _centre.Time.Advance(TimeSpan.FromMilliseconds(50))
+            );
+    }
+
     /// <summary>The agent gossips but reaches no server, so the only stream is that of the other user.</summary>
     [Fact]
     public async Task A_user_without_rights_cannot_take_checks_from_an_agent_that_has_no_stream()

@@ -73,9 +73,9 @@ internal sealed class AgentChecks(
 
             Hold(0);
 
-            // This is reported even if the agent may check none of the instances. The servers must know that they have
-            // to check them.
-            presence?.Looks(instances.Count > 0);
+            // Only instances that the caller may register count. Otherwise a user without permissions could fill the
+            // history with keys, by opening and closing streams.
+            presence?.Looks(_told.Count > 0);
 
             // WhenAny stays registered with its tasks until one of them completes. Without the third one, each
             // heartbeat would take memory until the next change, which may be months away.
@@ -371,8 +371,7 @@ internal sealed class AgentCheckIndex
 /// Tells all servers which agents run their checks, because this server sends them the list. Gossip says the same, but
 /// does not reach all servers at all times: some may not gossip yet, or have another key than the agent. Those servers
 /// would run the checks too, perhaps from a place where the instance cannot be reached. Their results would alternate
-/// with those of the agent. There is one key for each agent and user whose host has something to check, all on one
-/// lease.
+/// with those of the agent. There is one key for each agent and user that has something to check, all on one lease.
 /// </summary>
 internal sealed class AgentPresence(
     RegistryStore store,
@@ -544,7 +543,7 @@ internal sealed class AgentPresence(
     {
         private bool _looks;
 
-        /// <param name="looks">There are instances to check on the host.</param>
+        /// <param name="looks">The host has instances that the user of the stream may check.</param>
         public void Looks(bool looks)
         {
             if (looks != _looks)

@@ -275,10 +275,10 @@ internal sealed class CheckRunner(
 /// <summary>
 /// Decides whether the agent or the servers check an instance. The agent checks it if some server sends it the instance
 /// (<see cref="AgentPresence"/>), which depends on the rights of its user. The user in its gossip counts in the same
-/// way, because the agent keeps checking while it reaches no server. Gossip without a user counts only if no server
-/// has a stream for the host. If the agent is missing, the servers wait for a while, because it may be restarting, and
-/// this server may have started a moment ago. Without gossip, they wait only for agents that were there before. Not
-/// thread-safe, except <see cref="IsDead"/>.
+/// way, because the agent keeps checking while it reaches no server. Gossip without a user counts only while access
+/// control is off. If the agent is missing, the servers wait for a while, because it may be restarting, and this server
+/// may have started a moment ago. Without gossip, they wait only for agents that were there before. Not thread-safe,
+/// except <see cref="IsDead"/>.
 /// </summary>
 /// <param name="agentsOf">Returns the rights of the streams of a host, and of the user that its agent names.</param>
 internal sealed class CheckOwnership(
@@ -349,16 +349,11 @@ internal sealed class CheckOwnership(
     {
         if (!_agents.TryGetValue(node, out var agents))
         {
-            var announced = _view.Checking.Contains(node) ? _view.Users.GetValueOrDefault(node) : null;
+            var announced = _view.Checking.Contains(node) ? _view.Users.GetValueOrDefault(node, "") : null;
             _agents.Add(node, agents = agentsOf(node, announced));
         }
 
-        return !_view.Dead.Contains(node)
-            && (
-                agents.Count > 0
-                    ? agents.Any(may => may.MayRegister(instance.Service, instance.Id))
-                    : _view.Checking.Contains(node)
-            );
+        return !_view.Dead.Contains(node) && agents.Any(may => may.MayRegister(instance.Service, instance.Id));
     }
 
     /// <summary>

@@ -107,7 +107,9 @@ internal sealed class RegistryState(KeySpaceView store, RegistryRights rights, l
     /// that it may register. Any client can claim to be the agent of a host, so it must not count as the agent of other
     /// instances. Empty if no server has the stream of an agent.
     /// </summary>
-    /// <param name="announced">The user that the agent names in its gossip. It counts even without a stream.</param>
+    /// <param name="announced">
+    /// The user that the agent names in its gossip, or empty if it names none. It counts even without a stream.
+    /// </param>
     public IReadOnlyList<RegistryRights> AgentsOf(string node, string? announced = null)
     {
         var agents = new List<RegistryRights>();
