@@ -236,16 +236,18 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
 
     /// <summary>The error as the process would have got it from the server.</summary>
     public static RpcException Translate(ConcordException error) =>
-        error.InnerException is RpcException { Status.DebugException: null } answered && error is ConcordServerException
+        IsOutdated(error) ? SignInAgain()
+        : error.InnerException is RpcException { Status.DebugException: null } answered
+        && error is ConcordServerException
             ? new(new Status(answered.StatusCode, answered.Status.Detail), answered.Trailers)
-            : new(
-                new Status(
-                    error is ConcordUnavailableException { TimedOut: true }
-                        ? StatusCode.DeadlineExceeded
-                        : StatusCode.Unavailable,
-                    error.Message
-                )
-            );
+        : new(
+            new Status(
+                error is ConcordUnavailableException { TimedOut: true }
+                    ? StatusCode.DeadlineExceeded
+                    : StatusCode.Unavailable,
+                error.Message
+            )
+        );
 
     private async Task<bool> TryEnterAsync(FairPlaces? own, ServerCallContext context)
     {
@@ -280,15 +282,27 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     /// </summary>
     private static bool IsTrouble(ConcordServerException refusal) =>
         refusal.IsTransient
+        || IsOutdated(refusal)
         || LongAnswers.IsTooLong(refusal)
         || refusal.Status is StatusCode.Internal or StatusCode.Unknown or StatusCode.DataLoss
         || refusal.Code is "unreadable" or "too_large";
 
+    /// <summary>
+    /// Each change of any user or role outdates a JWT, so a burst of changes can outdate the second one of a call too.
+    /// That says nothing about the rights of the agent.
+    /// </summary>
+    private static bool IsOutdated(ConcordException error) =>
+        error is ConcordServerException refusal
+        && refusal.Detail.Message.EndsWith(TokenSource.Outdated, StringComparison.Ordinal);
+
     public static bool IsAboutRights(ConcordServerException refusal) =>
-        refusal.Status is StatusCode.PermissionDenied or StatusCode.Unauthenticated
-        || refusal.Code is "permission_denied" or CallErrors.Unauthenticated
-        || TokenSource.IsRefusal(refusal.Message)
-        || refusal.Message.Contains("etcdserver: authentication failed", StringComparison.Ordinal);
+        !IsOutdated(refusal)
+        && (
+            refusal.Status is StatusCode.PermissionDenied or StatusCode.Unauthenticated
+            || refusal.Code is "permission_denied" or CallErrors.Unauthenticated
+            || TokenSource.IsRefusal(refusal.Message)
+            || refusal.Message.Contains("etcdserver: authentication failed", StringComparison.Ordinal)
+        );
 
     private static DateTime? Deadline(ServerCallContext context) =>
         context.Deadline < DateTime.MaxValue ? context.Deadline : null;

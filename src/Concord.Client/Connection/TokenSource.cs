@@ -12,10 +12,12 @@ internal sealed class TokenSource(ConcordCredentials credentials, CallInvoker an
 {
     public const string Header = "authorization";
 
+    public const string Outdated = "etcdserver: revision of auth store is old";
+
     private static readonly string[] Refusals =
     [
         "etcdserver: invalid auth token",
-        "etcdserver: revision of auth store is old",
+        Outdated,
         "etcdserver: user name is empty",
     ];
 

@@ -85,6 +85,32 @@ public sealed class AgentAccessTests : IAsyncLifetime
         await Wait.UntilAsync(() => !Directory.EnumerateFiles(answers).Any(), "nothing is remembered");
     }
 
+    /// <summary>With JWT, a burst of changes to other users can outdate both tokens of one call.</summary>
+    [Theory]
+    [InlineData("etcdserver: revision of auth store is old", true)]
+    [InlineData("etcdserver: user name is empty", false)]
+    public async Task An_outdated_token_is_no_loss_of_rights(string reason, bool isKept)
+    {
+        await using var client = _server.Client("alice", "alice");
+        var store = _folder.OpenStore(Options("alice"));
+        var upstream = new Upstream(client, Options("alice"), store, new(NullLogger<AgentLog>.Instance));
+        store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
+        var refusal = new ConcordServerException(
+            StatusCode.InvalidArgument,
+            new() { Message = reason },
+            new RpcException(new Status(StatusCode.InvalidArgument, reason))
+        );
+
+        upstream.Refused("ConfigView", new ViewId(), refusal);
+
+        Assert.Equal(isKept, store.Recall("ConfigView", new ViewId(), EffectiveConfiguration.Parser) is not null);
+        Assert.Equal(!isKept, Upstream.IsAboutRights(refusal));
+        Assert.Equal(
+            isKept ? StatusCode.Unavailable : StatusCode.InvalidArgument,
+            Upstream.Translate(refusal).StatusCode
+        );
+    }
+
     [Theory]
     [InlineData("permission")]
     [InlineData("role")]
