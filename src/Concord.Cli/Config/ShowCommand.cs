@@ -49,6 +49,12 @@ internal sealed class ShowCommand : CliCommand
     {
         var (screen, release) = (call.Screen, details.Release);
         screen.Line(Ink.Strong($"Release {release.Number}"), Ink.Dim($"  revision {release.Revision}"));
+        if (release.Items.Count == 0)
+        {
+            screen.Line("You may not see what this release changed.");
+            return;
+        }
+
         screen.Line(Ink.Dim("by    "), Visible.Of(release.Author));
         screen.Line(
             Ink.Dim("at    "),

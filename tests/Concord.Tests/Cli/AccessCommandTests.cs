@@ -139,6 +139,20 @@ public sealed class AccessCommandTests
         Assert.Contains("readwrite  /concord/config/heads/orders/*", shown, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_hidden_release_is_not_shown_as_one_without_changes()
+    {
+        await using var server = await AuthServer.StartAsync();
+        await OkAsync(server, "config", "put", "orders/prod", "a=1");
+        await OkAsync(server, "config", "publish", "orders/prod", "-m", "first");
+        await OkAsync(server, "user", "add", "guest:pw");
+        await OkAsync(server, "auth", "enable", "--root-password", "secret");
+
+        var shown = await OkAsync(server, "config", "show", "1", "--user", "guest:pw");
+
+        Assert.Equal("You may not see what this release changed.", Assert.Single(shown.TrimEnd().Split('\n')[1..]));
+    }
+
     private static Task<CliRun> RunAsync(AuthServer server, params string[] args) =>
         new CliStart { Endpoint = server.Url }.RunAsync(args);
 
