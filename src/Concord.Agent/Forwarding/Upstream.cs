@@ -198,9 +198,9 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     /// <exception cref="RpcException">The stream has to be opened again.</exception>
     public void RequireToken(ErrorDetail? refusal, int token)
     {
-        if (refusal?.Code == CallErrors.Unauthenticated && Servers.Tokens is { } tokens)
+        if (refusal?.Code == CallErrors.Unauthenticated && (Servers.Tokens is not null || Servers.HasCertificate))
         {
-            tokens.Invalidate(token);
+            Servers.Tokens?.Invalidate(token);
             throw SignInAgain();
         }
     }
@@ -210,7 +210,7 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     /// the process: it only has to open the stream again.
     /// </summary>
     public RpcException TranslateEnd(ConcordException error) =>
-        error is ConcordServerException { IsTokenRefusal: true } && Servers.Tokens is not null ? SignInAgain()
+        error is ConcordServerException refusal && NeedsNewStream(refusal) ? SignInAgain()
         : LongAnswers.IsTooLong(error) ? CallRoom.NoRoom()
         : Translate(error);
 
@@ -272,6 +272,14 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
             return false;
         }
     }
+
+    /// <summary>
+    /// If a certificate names no user, a new stream is refused with another status. So the process gets that refusal.
+    /// </summary>
+    private bool NeedsNewStream(ConcordServerException refusal) =>
+        Servers.Tokens is not null
+            ? refusal.IsTokenRefusal
+            : Servers.HasCertificate && refusal.Status == StatusCode.Unauthenticated;
 
     private static RpcException SignInAgain() =>
         new(new Status(StatusCode.Unavailable, "The agent has to sign in again."));

@@ -42,6 +42,9 @@ internal sealed class FailoverInvoker(
 
     public TokenSource? Tokens => tokens;
 
+    /// <summary>The servers may take the name in the certificate as the user.</summary>
+    public bool HasCertificate => options.Tls.CertificateFile is not null;
+
     public EndpointProbe? Pulse => pulse;
 
     public ConcordClientOptions Options => options;

@@ -70,9 +70,6 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
 
     protected TimeProvider Time => Options.TimeProvider;
 
-    /// <summary>True if the calls are made as a user. Then the client can sign in again.</summary>
-    protected bool HasUserName => Invoker.Tokens is not null;
-
     /// <summary>The name of the stream in the log.</summary>
     protected abstract string Name { get; }
 

@@ -34,6 +34,12 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
 
     protected ConcordClientOptions Options => invoker.Options;
 
+    /// <summary>
+    /// True if a new stream may be accepted after the user of this one was refused. A stream keeps the user that it had
+    /// at its start, or none if access control was off. A certificate gets one more try, because it may name no user.
+    /// </summary>
+    protected bool MaySignInAgain => invoker.Tokens is not null || (invoker.HasCertificate && Failures == 0);
+
     /// <summary>The endpoint of the last message.</summary>
     protected Uri Endpoint => _visit!.Endpoint;
 
@@ -170,12 +176,12 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
             ring.MoveOnFrom(visit.At);
         }
 
+        var needsToken = MaySignInAgain && end.Reason is ConcordServerException { IsTokenRefusal: true };
         await EndAsync().ConfigureAwait(false);
         (_hasMessage, Failures) = (false, Failures + 1);
 
         // With a new token the stream opens again at once. Meanwhile it looks broken to the server, and so do the
         // instances that are registered on it.
-        var needsToken = invoker.Tokens is not null && end.Reason is ConcordServerException { IsTokenRefusal: true };
         var most = PauseMax;
         _pause =
             needsToken && Failures == 1

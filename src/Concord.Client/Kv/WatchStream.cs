@@ -118,7 +118,7 @@ internal sealed class WatchStream(FailoverInvoker invoker, ConcordClientOptions 
         {
             // The token has expired, or the user's password was changed. The token belongs to the stream, so all
             // watches continue on a new one.
-            if (HasUserName && answer.Canceled && TokenSource.IsRefusal(answer.CancelReason))
+            if (MaySignInAgain && answer.Canceled && TokenSource.IsRefusal(answer.CancelReason))
             {
                 throw CallErrors.TokenRefused(answer.CancelReason);
             }

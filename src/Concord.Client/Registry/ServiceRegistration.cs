@@ -373,7 +373,7 @@ internal sealed class RegistrationStream : ReconnectingDuplexStream<V1.RegisterR
                             or StatusCode.InvalidArgument
                             or StatusCode.Unimplemented
                     } refusal
-                && !(HasUserName && refusal.IsTokenRefusal)
+                && !lost.NeedsToken
             )
             {
                 End_NeedsGate(refusal);
@@ -433,12 +433,12 @@ internal sealed class RegistrationStream : ReconnectingDuplexStream<V1.RegisterR
     {
         switch (error.Code)
         {
-            case CallErrors.Unauthenticated when HasUserName && _isKnown && !_isLeaving:
+            case CallErrors.Unauthenticated when MaySignInAgain && _isKnown && !_isLeaving:
                 // Access control was switched on a moment ago, or the token has expired. The stream still keeps the
                 // instance registered. Opening it again would make the instance critical for a moment.
                 _ = ReportByCallAsync(_stream, _saying, _instance);
                 break;
-            case CallErrors.Unauthenticated when HasUserName:
+            case CallErrors.Unauthenticated when MaySignInAgain:
                 throw CallErrors.TokenRefused(error.Message);
             case "unknown_instance" or "expired" or "contention":
                 // The instance was removed, or its time to live was over. It is alive, so it registers again.

@@ -629,7 +629,7 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
 
     protected override void OnAnswer(V1.WatchConfigResponse answer, Uri endpoint)
     {
-        if (HasUserName && answer.Refusal?.Error is { Code: CallErrors.Unauthenticated } refusal)
+        if (MaySignInAgain && answer.Refusal?.Error is { Code: CallErrors.Unauthenticated } refusal)
         {
             // The server has begun to check access, or the token has expired. The token belongs to the stream, so all
             // subscriptions continue on a new one.
