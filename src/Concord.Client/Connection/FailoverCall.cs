@@ -123,7 +123,12 @@ internal sealed class FailoverCall<TRequest, TResponse>(
             }
             catch (RpcException error)
             {
-                if (!_disposed && !hasSignedInAgain && owner.Tokens is { } tokens && TokenSource.IsRefusal(error))
+                if (
+                    !_disposed
+                    && !hasSignedInAgain
+                    && owner.Tokens is { } tokens
+                    && (TokenSource.IsRefusal(error) || (owner.HasCertificate && tokens.WasMissed(error, ended.Token)))
+                )
                 {
                     // The call was refused before anything was done, so even a write may be repeated.
                     tokens.Invalidate(ended.Token);

@@ -41,6 +41,14 @@ internal sealed class TokenSource(ConcordCredentials credentials, CallInvoker an
     public static bool IsRefusal(string text) =>
         Refusals.Any(refusal => text.EndsWith(refusal, StringComparison.Ordinal));
 
+    /// <summary>
+    /// True if the call may have had no token, because access control was off at the last sign-in. A server then takes
+    /// the certificate as the user. So it denies the permission, and does not ask for a user.
+    /// </summary>
+    /// <param name="version">The version that the call was made with.</param>
+    public bool WasMissed(RpcException error, int version) =>
+        error.StatusCode == StatusCode.PermissionDenied && (_signed is { Token: null } || version != Version);
+
     /// <summary>The result adds a token to all its calls.</summary>
     public CallInvoker Authorize(CallInvoker invoker) => new AuthorizedInvoker(this, invoker);
 

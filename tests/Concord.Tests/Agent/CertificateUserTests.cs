@@ -101,6 +101,18 @@ public sealed class CertificateUserTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task A_client_with_a_password_signs_in_when_the_user_of_its_certificate_is_refused()
+    {
+        await StartServerAsync(namesUsers: true);
+        await using var client = Client("stranger", new("root", "root"));
+        await client.Kv.PutAsync("a", "1", cancellationToken: Patience);
+
+        await _root.Users.EnableAsync(Patience);
+
+        await client.Kv.PutAsync("a", "2", cancellationToken: Patience);
+    }
+
     private async Task StartServerAsync(bool namesUsers)
     {
         var issued = _authority.Issue("server");
