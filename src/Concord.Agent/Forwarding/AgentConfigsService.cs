@@ -193,18 +193,43 @@ internal sealed class AgentConfigsService(
         using var table = new ConfigTable(_order);
         var gate = new Lock();
         var backlog = new StreamBacklog(store, time);
-        await Pump.RunAsync(requests, responses, call, unread, AskedAsync, SeenAsync, stop, backlog.PassAsync);
+
+        // The unanswered subscriptions that name the saved revision. The window of requests limits them.
+        Dictionary<int, WatchConfigRequest.Types.Subscribe> raised = [];
+        try
+        {
+            await Pump.RunAsync(requests, responses, call, unread, AskedAsync, SeenAsync, stop, backlog.PassAsync);
+        }
+        catch (ConcordException error) when (Upstream.IsAway(error))
+        {
+            // A member that is behind ends the stream. A starting process would mistake that for an outage, and have no
+            // settings.
+            foreach (var (subscription, asked) in raised)
+            {
+                if (await RecallAsync(asked.View ?? new()) is { } saved && saved.Revision >= asked.KnownRevision)
+                {
+                    await responses.WriteAsync(new() { Subscription = subscription, Full = saved }, stop);
+                }
+            }
+
+            throw;
+        }
 
         async ValueTask AskedAsync(WatchConfigRequest request, CancellationToken ending)
         {
             var subscription = request.Subscribe?.Subscription ?? request.Unsubscribe?.Subscription;
             await window.EnterAsync(request.CalculateSize(), request.Subscribe is not null, subscription, ending);
             var era = store.Era;
-            var known = request.Subscribe is { KnownVersion.Length: > 0 }
-                ? await RecallAsync(request.Subscribe.View ?? new())
-                : null;
+            var known = request.Subscribe is null ? null : await RecallAsync(request.Subscribe.View ?? new());
             lock (gate)
             {
+                if (request.Subscribe is { } behind && behind.KnownRevision < known?.Revision)
+                {
+                    // Otherwise a member that is cut off would send an older release, which would be saved too.
+                    behind.KnownRevision = known.Revision;
+                    raised[behind.Subscription] = behind;
+                }
+
                 table.Asked(request);
                 if (!room.TryHoldViews(table.Bytes))
                 {
@@ -247,6 +272,7 @@ internal sealed class AgentConfigsService(
             lock (gate)
             {
                 missing = table.MissingFor(response);
+                raised.Remove(response.Subscription);
             }
 
             var era = backlog.Arrived();

@@ -78,6 +78,33 @@ public sealed class AgentOutageTests : IDisposable
         await server.NextAsync(static request => request.Subscribe?.KnownVersion.Length > 0);
     }
 
+    /// <summary>A member that is cut off refuses a subscription only if it names a newer revision.</summary>
+    [Theory]
+    [InlineData("", 0, 9)]
+    [InlineData("older", 5, 9)]
+    [InlineData("newer", 12, 12)]
+    public async Task A_process_gets_no_older_release_than_the_saved_one(string version, long own, long asked)
+    {
+        using var patience = new CancellationTokenSource(Wait.Bound);
+        await using var server = await FakeConfigServer.StartAsync(("a", "1"));
+        server.FallSilent();
+        var (options, view) = (Options(server.Endpoint), new ViewId { Application = "orders", Environment = "dev" });
+        _folder.Save(options, "ConfigView", view, new EffectiveConfiguration { Version = "saved", Revision = 9 });
+        await using var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, patience.Token);
+        agent.Services.GetRequiredService<Concord.Agent.Cache.AnswerStore>().SoonMax = Wait.Bound;
+        await using var process = new ConcordClient($"http://{agent.Address}");
+        var known = own == 0 ? null : new SettingsSnapshot(new Dictionary<string, string>(), version, 1, own, []);
+
+        await using var subscription = process.Subscribe(TestClients.Orders, new() { Known = known });
+
+        var request = await server.NextAsync(static request => request.Subscribe is not null);
+        Assert.Equal(asked, request.Subscribe.KnownRevision);
+        Assert.Equal(known is null, request.Subscribe.KnownVersion.Length == 0);
+        server.FailStreams(Grpc.Core.StatusCode.Unavailable);
+        await subscription.FirstAttempt.WaitAsync(patience.Token);
+        Assert.Equal(asked, subscription.Current?.Revision);
+    }
+
     [Fact]
     public async Task A_process_does_not_go_back_to_older_instances()
     {

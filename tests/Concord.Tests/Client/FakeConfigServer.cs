@@ -78,6 +78,8 @@ internal sealed class FakeConfigServer : IAsyncDisposable
 
     public void BreakStreams() => _centre.BreakStreams();
 
+    public void FailStreams(StatusCode status) => _centre.BreakStreams(new(new Status(status, "The stream fails.")));
+
     /// <summary>The next report that arrives.</summary>
     public async Task<WatchConfigRequest.Types.Report> NextReportAsync() =>
         (await NextAsync(request => request.Report is not null)).Report;
@@ -205,13 +207,13 @@ internal sealed class FakeConfigServer : IAsyncDisposable
             }
         }
 
-        public void BreakStreams()
+        public void BreakStreams(RpcException? error = null)
         {
             lock (_gate)
             {
                 foreach (var stream in _streams)
                 {
-                    stream.Outbox.Writer.TryComplete();
+                    stream.Outbox.Writer.TryComplete(error);
                 }
             }
         }
