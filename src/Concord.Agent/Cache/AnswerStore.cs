@@ -53,6 +53,12 @@ internal sealed class AnswerStore
     /// <summary>The waiting changes that the disk has refused. Only a retry tries them again.</summary>
     private readonly HashSet<string> _refused = [];
 
+    /// <summary>
+    /// The running reads that further streams may join. With a read each, the last streams of a burst would miss their
+    /// time limit. A member that is cut off would then give them an older release.
+    /// </summary>
+    private readonly Dictionary<string, Task> _recalling = [];
+
     /// <summary>Requests that the agent's user has no permission for.</summary>
     private readonly HashSet<string> _forbidden = [];
 
@@ -270,8 +276,11 @@ internal sealed class AnswerStore
         return era == Era ? answer : null;
     }
 
-    /// <summary>The same for a caller that can ask the servers instead. A slow disk gives it null.</summary>
-    public async Task<T?> RecallSoonAsync<T>(
+    /// <summary>
+    /// The same for a caller that can ask the servers instead. A slow disk gives it null. Concurrent callers share the
+    /// answer, so they must not change it.
+    /// </summary>
+    public Task<T?> RecallSoonAsync<T>(
         string kind,
         IMessage question,
         MessageParser<T> parser,
@@ -279,16 +288,37 @@ internal sealed class AnswerStore
     )
         where T : class, IMessage<T>
     {
-        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeLimit.CancelAfter(_isSlow && Volatile.Read(ref _reads) >= ReadsMax ? TimeSpan.Zero : SoonMax);
-        try
+        var path = PathOf(kind, question);
+        lock (_lock)
         {
-            return await RecallAsync(kind, question, parser, timeLimit.Token);
+            if (_recalling.GetValueOrDefault(path) is not Task<T?> shared)
+            {
+                _recalling[path] = shared = Task.Run(RecallInTimeAsync, CancellationToken.None);
+            }
+
+            return shared.WaitAsync(cancellation);
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+
+        async Task<T?> RecallInTimeAsync()
         {
-            _isSlow = true;
-            return null;
+            using var timeLimit = new CancellationTokenSource();
+            timeLimit.CancelAfter(_isSlow && Volatile.Read(ref _reads) >= ReadsMax ? TimeSpan.Zero : SoonMax);
+            try
+            {
+                return await RecallAsync(kind, question, parser, timeLimit.Token);
+            }
+            catch (OperationCanceledException)
+            {
+                _isSlow = true;
+                return null;
+            }
+            finally
+            {
+                lock (_lock)
+                {
+                    _recalling.Remove(path);
+                }
+            }
         }
     }
 
@@ -377,6 +407,7 @@ internal sealed class AnswerStore
         _waiting.Clear();
         _refused.Clear();
         _recalled.Clear();
+        _recalling.Clear();
         _hasForbiddenFiles = _isRetryDue = true;
     }
 
@@ -384,6 +415,7 @@ internal sealed class AnswerStore
     /// <param name="bytes">The new answer. Null deletes the file.</param>
     private void Change(string path, byte[]? bytes)
     {
+        _recalling.Remove(path);
         var wasWaiting = _waiting.Remove(path);
         if (
             _waiting.Count < FilesMax

@@ -128,6 +128,38 @@ public sealed class AgentMemoryTests : IDisposable
         Assert.Equal(3, (await recalling)?.Release);
     }
 
+    /// <summary>With a read each, the last streams of a burst would miss the limit and get an older release.</summary>
+    [Fact]
+    public async Task Streams_that_begin_together_share_a_read_until_the_answer_changes()
+    {
+        var (view, parser, stop) = (new ViewId(), EffectiveConfiguration.Parser, TestContext.Current.CancellationToken);
+        var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.MessageBytesPerPlace) };
+        _folder.Save(Options(), "ConfigView", view, saved);
+        using var answers = new LongAnswers(0, TimeProvider.System);
+        var store = new AnswerStore(Options(), new(NullLogger.Instance), answers) { SoonMax = Wait.Bound };
+        Task<EffectiveConfiguration?> first,
+            second;
+
+        using (await answers.EnterSavedAsync(long.MaxValue, stop))
+        {
+            (first, second) = (RecallAsync(), RecallAsync());
+        }
+
+        Assert.Equal(saved, await first);
+        Assert.Same(await first, await second);
+
+        using (await answers.EnterSavedAsync(long.MaxValue, stop))
+        {
+            first = RecallAsync();
+            store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 2 });
+            Assert.Equal(2, (await RecallAsync())?.Release);
+        }
+
+        await first;
+
+        Task<EffectiveConfiguration?> RecallAsync() => store.RecallSoonAsync("ConfigView", view, parser, stop);
+    }
+
     [Fact]
     public async Task A_very_long_saved_answer_waits_for_the_places_of_long_answers()
     {
