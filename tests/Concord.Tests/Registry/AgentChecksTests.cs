@@ -308,6 +308,20 @@ public sealed class AgentChecksTests : IAsyncDisposable
         Assert.Equal(InstanceState.Starting, _centre.Find("hers", "a")!.State);
     }
 
+    [Fact]
+    public async Task A_member_without_a_leader_sends_no_list()
+    {
+        _board.Set([]);
+        _centre.Bare.IsWithoutLeader = true;
+        using var patience = new CancellationTokenSource(Wait.Bound);
+        var checks = new AgentChecks("host-a", _board, _centre.Store, _centre.Time);
+
+        // A write to the missing output would throw another exception.
+        var refusal = await Assert.ThrowsAsync<StoreException>(() => checks.RunAsync(null!, patience.Token));
+
+        Assert.Equal(StoreFailure.NoLeader, refusal.Failure);
+    }
+
     /// <summary>Otherwise it could fill the history by opening and closing streams.</summary>
     [Fact]
     public async Task A_user_who_may_check_nothing_on_the_host_gets_no_key()

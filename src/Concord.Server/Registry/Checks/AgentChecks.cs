@@ -53,10 +53,16 @@ internal sealed class AgentChecks(
     private int _hidden;
 
     /// <exception cref="RegistryException">The caller is not accepted, or is no longer accepted.</exception>
+    /// <exception cref="StoreException">This member has no leader.</exception>
     public async Task RunAsync(IServerStreamWriter<WatchChecksResponse> output, CancellationToken cancellation)
     {
         await board.Ready.WaitAsync(cancellation);
-        await store.ReadToServeAsync(cancellation);
+        if (!(await store.ReadIfKnownAsync(cancellation)).IsNewest)
+        {
+            // The agent has its last list, and an older one would end the checks of newer instances.
+            throw StoreFailures.LeaderLost();
+        }
+
         using var following = board.Follow(node);
         using var presence = agents?.Begin(node, store.User);
         for (var isFirst = true; ; isFirst = false)
