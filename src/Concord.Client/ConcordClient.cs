@@ -83,6 +83,7 @@ public sealed partial class ConcordClient : IAsyncDisposable
         await _leaseStream.DisposeAsync().ConfigureAwait(false);
         await _watchStream.DisposeAsync().ConfigureAwait(false);
         await _configStreams.DisposeAsync().ConfigureAwait(false);
+        _invoker.IsDisposed = true;
         _channels.Dispose();
     }
 }

@@ -81,6 +81,9 @@ public sealed class SoakTests(ITestOutputHelper output)
             Usage.Middle(samples[^(Samples / 5)..])
         );
         output.WriteLine($"early   {early}\nlate    {late}");
+
+        // A server without load would pass all the other checks.
+        Assert.InRange(Changes(samples[^(Samples / 5)..]), Changes(samples[..(Samples / 5)]) / 2, double.MaxValue);
         Assert.InRange(late.HeapBytes, 0, (early.HeapBytes * GrowthMax) + (8 << 20));
         Assert.InRange(late.MemoryBytes, 0, (early.MemoryBytes * GrowthMax) + (32 << 20));
         Assert.InRange(late.Threads, 0, early.Threads + 4);
@@ -89,6 +92,8 @@ public sealed class SoakTests(ITestOutputHelper output)
         // Segments of the log have 64 MiB each.
         Assert.InRange(late.DiskBytes, 0, early.DiskBytes + (80 << 20));
     }
+
+    private static double Changes(List<Usage> some) => some[^1].Revision - some[0].Revision;
 
     private static async Task RepeatAsync(int milliseconds, Func<Task> act, CancellationToken stop)
     {
@@ -187,7 +192,8 @@ public sealed class SoakTests(ITestOutputHelper output)
         double MemoryBytes,
         double Threads,
         double Descriptors,
-        double DiskBytes
+        double DiskBytes,
+        double Revision
     )
     {
         private static readonly HttpClient Http = new();
@@ -205,7 +211,8 @@ public sealed class SoakTests(ITestOutputHelper output)
                 Read("process_resident_memory_bytes"),
                 Read("process_threads"),
                 Read("process_open_fds"),
-                new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(LengthOf)
+                new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(LengthOf),
+                Read("etcd_debugging_mvcc_current_revision")
             );
         }
 
@@ -215,14 +222,16 @@ public sealed class SoakTests(ITestOutputHelper output)
                 Middle(some.Select(one => one.MemoryBytes)),
                 Middle(some.Select(one => one.Threads)),
                 Middle(some.Select(one => one.Descriptors)),
-                Middle(some.Select(one => one.DiskBytes))
+                Middle(some.Select(one => one.DiskBytes)),
+                Middle(some.Select(one => one.Revision))
             );
 
         public override string ToString() =>
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"heap {HeapBytes / (1 << 20), 6:0.0} MiB  memory {MemoryBytes / (1 << 20), 6:0.0} MiB  threads "
-                    + $"{Threads, 3:0}  descriptors {Descriptors, 4:0}  disk {DiskBytes / (1 << 20), 6:0.0} MiB"
+                    + $"{Threads, 3:0}  descriptors {Descriptors, 4:0}  disk {DiskBytes / (1 << 20), 6:0.0} MiB  "
+                    + $"revision {Revision}"
             );
 
         private static double Middle(IEnumerable<double> values) =>

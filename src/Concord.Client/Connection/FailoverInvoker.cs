@@ -38,6 +38,15 @@ internal sealed class FailoverInvoker(
         .. Enumerable.Range(0, ring.Count).Select(at => tokens?.Authorize(endpoints(at)) ?? endpoints(at)),
     ];
 
+    private volatile bool _isDisposed;
+
+    /// <summary>The client is disposed. Streams that have outlived it must not try again.</summary>
+    public bool IsDisposed
+    {
+        get => _isDisposed;
+        set => _isDisposed = value;
+    }
+
     public EndpointRing Ring => ring;
 
     public TokenSource? Tokens => tokens;

@@ -112,6 +112,9 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
     /// <summary>Called when the stream is lost or could not be opened.</summary>
     protected abstract void OnLost(LostStream lost);
 
+    /// <summary>Called if the stream has outlived its client. It is not opened again.</summary>
+    protected virtual void OnClientDisposed() { }
+
     /// <summary>Called for the first answer after a loss.</summary>
     protected virtual void OnBack(Uri endpoint, int failures) { }
 
@@ -234,6 +237,11 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
         catch (ConcordException reason)
         {
             lost = await LeaveAsync(reason, stop).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException) when (Invoker.IsDisposed)
+        {
+            OnClientDisposed();
+            return false;
         }
         catch (Exception error) when (error is not OperationCanceledException || !stop.IsCancellationRequested)
         {

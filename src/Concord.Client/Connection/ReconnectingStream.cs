@@ -80,6 +80,7 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
 
     /// <summary>Returns the next message, or how the stream was lost.</summary>
     /// <exception cref="OperationCanceledException">The reader has stopped.</exception>
+    /// <exception cref="ObjectDisposedException">The client is disposed.</exception>
     protected async Task<(T? Message, LostStream? Lost)> ReadAsync(CancellationToken stop)
     {
         if (_hasMessage)
@@ -129,6 +130,7 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
         }
 
         stop.ThrowIfCancellationRequested();
+        ObjectDisposedException.ThrowIf(invoker.IsDisposed, typeof(ConcordClient));
         return (null, await LoseAsync(reason).ConfigureAwait(false));
     }
 

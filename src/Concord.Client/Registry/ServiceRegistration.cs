@@ -44,7 +44,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
 
     /// <summary>
     /// Completes when the registration has ended: after a stop, or with an exception if the server refuses it, for
-    /// example because another process registers the same id.
+    /// example because another process registers the same id. It also fails if the client is disposed first.
     /// </summary>
     public Task Completion => _stream.Completion;
 
@@ -115,7 +115,8 @@ public sealed class ServiceRegistration : IAsyncDisposable
                 IsDeregistered = true;
             }
         }
-        catch (Exception error) when (error is OperationCanceledException or ConcordException)
+        catch (Exception error)
+            when (error is OperationCanceledException or ConcordException or ObjectDisposedException)
         {
             ClientLog.NotDeregistered(_log, Instance.Service, Instance.Id, error.Message);
         }
@@ -381,6 +382,16 @@ internal sealed class RegistrationStream : ReconnectingDuplexStream<V1.RegisterR
         }
     }
 
+    protected override void OnClientDisposed()
+    {
+        lock (Gate)
+        {
+            End_NeedsGate(
+                new ConcordUnavailableException("The registration has ended, because its client is disposed.")
+            );
+        }
+    }
+
     protected override void LogLost(LogLevel level, LostStream lost) =>
         ClientLog.RegistrationLost(
             Log,
@@ -536,7 +547,7 @@ internal sealed class RegistrationStream : ReconnectingDuplexStream<V1.RegisterR
     }
 
     /// <summary>The registration has ended permanently, by request or because it was refused.</summary>
-    private void End_NeedsGate(ConcordServerException? refusal)
+    private void End_NeedsGate(ConcordException? refusal)
     {
         _isKnown = false;
         if (refusal is null)

@@ -33,6 +33,26 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
 
     public ValueTask DisposeAsync() => _client!.DisposeAsync();
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Registrations_and_watches_end_with_their_client(int endpoints)
+    {
+        var service = $"outlived{endpoints}";
+        Uri[] urls = [server.Url, new UriBuilder(server.Url) { Host = "localhost" }.Uri];
+        var client = new ConcordClient(new ConcordClientOptions { Endpoints = urls[..endpoints] });
+        var registration = await client.Registry.RegisterAsync(Instance(service, "a"), cancellationToken: Patience);
+        await using var watch = client.Registry.WatchAsync(InstanceFilter.Of(service)).GetAsyncEnumerator(Patience);
+        await NextAsync<ServiceWatchEvent.Full>(watch);
+
+        await client.DisposeAsync();
+
+        await Assert.ThrowsAsync<ConcordUnavailableException>(() => registration.Completion.WaitAsync(Patience));
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await watch.MoveNextAsync());
+        await registration.StopAsync();
+        Assert.False(registration.IsDeregistered);
+    }
+
     [Fact]
     public async Task A_registration_is_listed_updated_drained_and_removed()
     {
