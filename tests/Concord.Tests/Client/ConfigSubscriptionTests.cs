@@ -182,7 +182,7 @@ public sealed class ConfigSubscriptionTests
     [Fact]
     public async Task A_silent_server_is_left_after_three_missed_heartbeats_and_not_before()
     {
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimers();
         await using var silent = await FakeConfigServer.StartAsync(("a", "1"));
         await using var other = await FakeConfigServer.StartAsync(("a", "1"));
 
@@ -205,6 +205,9 @@ public sealed class ConfigSubscriptionTests
         await silent.NextReportAsync();
         Assert.True(subscription.State.Connected);
         silent.FallSilent();
+
+        // The report can arrive before the reader waits again, and silence counts only from then.
+        await Wait.UntilAsync(() => time.IsOneSetTo(TimeSpan.FromSeconds(45)), "the reader waits");
         time.Advance(TimeSpan.FromSeconds(46));
         var lost = await states.NextAsync(state => !state.Connected);
 
