@@ -11,7 +11,15 @@ namespace Concord.Server.Tls;
 /// </summary>
 internal sealed class RevocationList
 {
-    private readonly HashSet<(string Issuer, string Serial)> _revoked = [];
+    private const string AuthorityKeyOid = "2.5.29.35";
+    private const byte SequenceTag = 0x30;
+
+    /// <summary>
+    /// An authority is known by the text of its name, and by the id of its key. The bytes of the name would not do:
+    /// cfssl encodes the name again, sorts its parts, and leaves out those that it does not know.
+    /// </summary>
+    private readonly HashSet<(string Issuer, string Serial)> _byName = [];
+    private readonly HashSet<(string KeyId, string Serial)> _byKey = [];
     private int _lists;
 
     private RevocationList() { }
@@ -19,7 +27,7 @@ internal sealed class RevocationList
     /// <summary>The time at which the oldest part should have been replaced.</summary>
     public DateTimeOffset? NextUpdate { get; private set; }
 
-    /// <param name="content">One list in DER, or any number of them in PEM.</param>
+    /// <param name="content">Any number of lists, in DER or in PEM.</param>
     /// <exception cref="CryptographicException">The content is neither of them.</exception>
     public static RevocationList Parse(byte[] content)
     {
@@ -29,7 +37,13 @@ internal sealed class RevocationList
             var rest = content.AsSpan();
             if (!PemEncoding.TryFindUtf8(rest, out var fields))
             {
-                list.Add(content);
+                var lists = new AsnReader(content, AsnEncodingRules.DER);
+                for (var at = 0; at < content.Length && content[at] == SequenceTag; )
+                {
+                    var one = lists.ReadEncodedValue();
+                    list.Add(one);
+                    at += one.Length;
+                }
             }
 
             for (; PemEncoding.TryFindUtf8(rest, out fields); rest = rest[fields.Location.End..])
@@ -45,17 +59,35 @@ internal sealed class RevocationList
             throw new CryptographicException($"it holds no list of revoked certificates: {error.Message}", error);
         }
 
+        // The search for PEM skips a damaged list, and the certificates in it would be accepted.
+        if (content.AsSpan().Count("-----BEGIN X509 CRL"u8) > list._lists)
+        {
+            throw new CryptographicException("it holds a damaged list of revoked certificates (X509 CRL)");
+        }
+
         return list._lists > 0
             ? list
             : throw new CryptographicException("it holds no list of revoked certificates (X509 CRL)");
     }
 
-    public bool Contains(X509Certificate2 certificate) =>
-        _revoked.Contains(
-            (Convert.ToHexString(certificate.IssuerName.RawData), Number(certificate.SerialNumberBytes.Span))
-        );
+    /// <summary>The first revoked certificate of a chain, or null.</summary>
+    /// <param name="chain">Each certificate is followed by its issuer.</param>
+    public X509Certificate2? FindIn(IReadOnlyList<X509Certificate2> chain) =>
+        chain.Where((certificate, i) => Contains(certificate, chain.ElementAtOrDefault(i + 1))).FirstOrDefault();
 
-    private void Add(byte[] der)
+    private bool Contains(X509Certificate2 certificate, X509Certificate2? issuer)
+    {
+        var serial = Number(certificate.SerialNumberBytes.Span);
+        var key = certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier
+            ?? issuer
+                ?.Extensions.OfType<X509SubjectKeyIdentifierExtension>()
+                .FirstOrDefault()
+                ?.SubjectKeyIdentifierBytes;
+        return _byName.Contains((certificate.IssuerName.Name, serial))
+            || (key is { } id && _byKey.Contains((Convert.ToHexString(id.Span), serial)));
+    }
+
+    private void Add(ReadOnlyMemory<byte> der)
     {
         var list = new AsnReader(
             new AsnReader(der, AsnEncodingRules.DER).ReadSequence().ReadEncodedValue(),
@@ -67,22 +99,53 @@ internal sealed class RevocationList
         }
 
         list.ReadSequence();
-        var issuer = Convert.ToHexString(list.ReadEncodedValue().Span);
+        var issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
         ReadTime(list);
         if (IsTime(list) && ReadTime(list) is var next && !(next > NextUpdate))
         {
             NextUpdate = next;
         }
 
+        List<string> serials = [];
         if (list.HasData && list.PeekTag().HasSameClassAndValue(Asn1Tag.Sequence))
         {
             for (var entries = list.ReadSequence(); entries.HasData; )
             {
-                _revoked.Add((issuer, Number(entries.ReadSequence().ReadIntegerBytes().Span)));
+                serials.Add(Number(entries.ReadSequence().ReadIntegerBytes().Span));
             }
         }
 
+        _byName.UnionWith(serials.Select(serial => (issuer, serial)));
+        if (list.HasData && KeyId(list.ReadSequence(new(TagClass.ContextSpecific, 0)).ReadSequence()) is { } key)
+        {
+            _byKey.UnionWith(serials.Select(serial => (key, serial)));
+        }
+
         _lists++;
+    }
+
+    /// <summary>The id of the key that has signed a list, or null if the list does not name it.</summary>
+    private static string? KeyId(AsnReader extensions)
+    {
+        while (extensions.HasData)
+        {
+            var extension = extensions.ReadSequence();
+            if (extension.ReadObjectIdentifier() != AuthorityKeyOid)
+            {
+                continue;
+            }
+
+            if (extension.PeekTag().HasSameClassAndValue(Asn1Tag.Boolean))
+            {
+                extension.ReadBoolean();
+            }
+
+            return new X509AuthorityKeyIdentifierExtension(extension.ReadOctetString()).KeyIdentifier is { } id
+                ? Convert.ToHexString(id.Span)
+                : null;
+        }
+
+        return null;
     }
 
     private static bool IsTime(AsnReader reader) =>

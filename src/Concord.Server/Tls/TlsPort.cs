@@ -195,11 +195,8 @@ internal sealed class TlsPort
         }
 
         if (
-            material.Revoked is { } revoked
-            && (chain?.ChainElements.Select(element => element.Certificate) ?? [certificate]).FirstOrDefault(
-                revoked.Contains
-            )
-                is { } bad
+            material.Revoked?.FindIn(chain?.ChainElements.Select(one => one.Certificate).ToList() ?? [certificate]) is
+            { } bad
         )
         {
             return $"{bad.Subject} is revoked";

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using Concord.Protocol.Etcd;
@@ -236,6 +237,42 @@ public sealed class ServerTlsTests : IDisposable
         );
         await AssertRefusedAsync(server, bad, "CN=bad is revoked");
         await AssertWelcomeAsync(server, good);
+    }
+
+    /// <summary>cfssl encodes the name of the authority again, and leaves out unknown parts.</summary>
+    [Theory]
+    [InlineData("CN=authority", false)]
+    [InlineData("O=another form of the name", true)]
+    public async Task A_list_applies_although_it_writes_its_issuer_in_another_way(string issuer, bool namesKey)
+    {
+        var bad = _authority.Issue("bad");
+        var list = Path.Combine(_authority.Folder, "other.crl");
+        var name = new X500DistinguishedName(issuer, X500DistinguishedNameFlags.ForceUTF8Encoding);
+        await File.WriteAllBytesAsync(list, _authority.RevokeAs(name, namesKey, bad), TlsServer.Patience);
+        await using var server = await TlsServer.StartAsync(Mutual() with { CrlFile = list });
+
+        await AssertRefusedAsync(server, bad, "CN=bad is revoked");
+    }
+
+    [Fact]
+    public async Task Every_list_in_a_file_of_DER_applies()
+    {
+        var bad = _authority.Issue("bad");
+        var list = Path.Combine(_authority.Folder, "two.crl");
+        await File.WriteAllBytesAsync(list, [.. _authority.Revoke(), .. _authority.Revoke(bad)], TlsServer.Patience);
+        await using var server = await TlsServer.StartAsync(Mutual() with { CrlFile = list });
+
+        await AssertRefusedAsync(server, bad, "CN=bad is revoked");
+    }
+
+    [Fact]
+    public void A_damaged_list_after_a_good_one_is_an_error()
+    {
+        var good = System.Security.Cryptography.PemEncoding.WriteString("X509 CRL", _authority.Revoke());
+
+        Assert.Throws<System.Security.Cryptography.CryptographicException>(() =>
+            RevocationList.Parse(System.Text.Encoding.ASCII.GetBytes($"{good}\n{good[..^40]}"))
+        );
     }
 
     [Fact]

@@ -77,6 +77,21 @@ internal sealed class TestAuthority : IDisposable
         return list.Build(_certificate, 1, DateTimeOffset.UtcNow.AddDays(1), HashAlgorithmName.SHA256);
     }
 
+    /// <summary>A list whose issuer is written in another way than in the certificate of the authority.</summary>
+    public byte[] RevokeAs(X500DistinguishedName issuer, bool namesKey, IssuedCertificate certificate)
+    {
+        var list = new CertificateRevocationListBuilder();
+        list.AddEntry(certificate.Serial);
+        return list.Build(
+            issuer,
+            X509SignatureGenerator.CreateForECDsa(_key),
+            1,
+            DateTimeOffset.UtcNow.AddDays(1),
+            HashAlgorithmName.SHA256,
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(_certificate, namesKey, !namesKey)
+        );
+    }
+
     public void Dispose()
     {
         _certificate.Dispose();
