@@ -18,6 +18,10 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Auth
 {
     private const string Accounts = "/concord/console/accounts/";
 
+    private const string NoGroup =
+        "None of your groups may use this console. "
+        + "The operator of this server can allow a group with --oidc-roles GROUP=ROLE.";
+
     /// <summary>Returns a session for a person who signs in now.</summary>
     /// <exception cref="RpcException">They may not sign in, or that could not be checked.</exception>
     public async ValueTask<string> SignInAsync(ProvenPerson person, CancellationToken cancellation)
@@ -34,9 +38,20 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Auth
 
         var key = Encoding.UTF8.GetBytes(Accounts + name);
         var owner = Encoding.UTF8.GetBytes($"{options.Issuer!.OriginalString} {person.Subject}");
+        var roles = options
+            .Roles.Where(one => one.Group == OidcOptions.Everybody || person.Groups.Contains(one.Group))
+            .Select(static one => one.Role)
+            .Distinct()
+            .ToList();
         var view = await store.ReadAsync(cancellation).ConfigureAwait(false);
         if (view.Get(key) is null)
         {
+            if (roles.Count == 0)
+            {
+                // Otherwise any account of the provider could take the names of others, and add a key for each.
+                throw Refused(NoGroup);
+            }
+
             if (view.Auth.User(name) is not null)
             {
                 // This user belonged to somebody who had the name before. Their sessions end with the user. This comes
@@ -48,11 +63,6 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Auth
         }
 
         var auth = await ReadAsOwnerAsync(name, key, owner, cancellation).ConfigureAwait(false);
-        var roles = options
-            .Roles.Where(one => one.Group == OidcOptions.Everybody || person.Groups.Contains(one.Group))
-            .Select(static one => one.Role)
-            .Distinct()
-            .ToList();
         var known = roles.FindAll(role => role == AuthNames.Root || auth.Role(role) is not null);
 
         // This comes before the refusal below: people who may not sign in any more can still have sessions, and those
@@ -64,8 +74,7 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Auth
                 roles.Count > 0
                     ? $"Your groups give you the role '{roles[0]}', which does not exist here. "
                         + $"The operator of this server can create it with: concord role add {roles[0]}"
-                    : "None of your groups may use this console. "
-                        + "The operator of this server can allow a group with --oidc-roles GROUP=ROLE."
+                    : NoGroup
             );
         }
 

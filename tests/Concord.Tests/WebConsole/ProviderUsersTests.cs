@@ -1,6 +1,7 @@
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Server.Auth;
+using Concord.Server.Settings;
 using Concord.Server.WebConsole;
 using Concord.Tests.Store;
 using Grpc.Core;
@@ -80,6 +81,17 @@ public sealed class ProviderUsersTests : IDisposable
         await Assert.ThrowsAsync<RpcException>(() => SignInAsync("other"));
 
         Assert.True(await IsValidAsync(first));
+    }
+
+    [Fact]
+    public async Task An_account_without_an_allowed_group_takes_no_name()
+    {
+        var options = new OidcOptions { Issuer = new("https://provider.test"), Roles = [("ops", "r")] };
+        var users = new ProviderUsers(_store, _sessions, new(), options);
+
+        await Assert.ThrowsAsync<RpcException>(async () => await users.SignInAsync(new("ann", "other", []), default));
+
+        Assert.True(await IsValidAsync(await users.SignInAsync(new("ann", "owner", ["ops"]), default)));
     }
 
     private Task<string> SignInAsync(string account) => _users.SignInAsync(new("ann", account, []), default).AsTask();
