@@ -217,9 +217,23 @@ internal static class StoredSecrets
     private static RegionList Without(RegionList list) =>
         list with
         {
-            Regions = [.. list.Regions.Select(static region => region with { Password = "" })],
+            Regions = [.. list.Regions.Select(Without)],
             Next = list.Next is { } next ? Without(next) : null,
         };
+
+    private static Regions.Region Without(Regions.Region region) =>
+        region with
+        {
+            Urls = [.. region.Urls.Select(WithoutUser)],
+            Password = "",
+        };
+
+    /// <summary>Regions ignore a password in an address, but operators write it there as they do for stores.</summary>
+    private static string WithoutUser(string url) =>
+        !url.Contains('@', StringComparison.Ordinal) ? url
+        : Uri.TryCreate(url, UriKind.Absolute, out var known)
+            ? known.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)
+        : "?";
 
     private static string Show(string url) => url.Length == 0 ? "" : MirrorStores.Show(url);
 

@@ -20,7 +20,7 @@ public sealed class StoredSecretsTests : IAsyncLifetime
     /// <summary>The server connects to no store with this scheme, and ignores such records.</summary>
     private const string Url = $"none://ann:{Secret}@store";
 
-    private static readonly RegionList Regions = new(1, [new("eu", ["none://eu"], "root", Secret, "e")]);
+    private static readonly RegionList Regions = new(1, [new("eu", ["none://eu", Url], "root", Secret, "e")]);
 
     private static readonly Dictionary<string, byte[]> Stored = new()
     {
