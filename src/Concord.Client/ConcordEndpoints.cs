@@ -26,7 +26,20 @@ public static class ConcordEndpoints
             )
         )
         {
-            var endpoint = ParseOne(entry, isSecure);
+            Uri endpoint;
+            try
+            {
+                endpoint = ParseOne(entry, isSecure);
+            }
+            catch (FormatException) when (text.AsSpan().ContainsAny('@', '='))
+            {
+                // Errors go to logs. A password may contain a separator, so any entry can be a part of it.
+                throw new FormatException(
+                    "The endpoints are not valid, and are not shown because they may contain a password: "
+                        + "write http://host:port or https://host:port, and give the user separately."
+                );
+            }
+
             if (!endpoints.Contains(endpoint))
             {
                 endpoints.Add(endpoint);
@@ -65,7 +78,8 @@ public static class ConcordEndpoints
     {
         if (!endpoint.IsAbsoluteUri || (endpoint.Scheme != Uri.UriSchemeHttp && endpoint.Scheme != Uri.UriSchemeHttps))
         {
-            return $"Endpoint '{endpoint}' is neither http nor https: write http://host:port or https://host:port.";
+            var shown = endpoint.OriginalString.Contains('@', StringComparison.Ordinal) ? "***" : endpoint.ToString();
+            return $"Endpoint '{shown}' is neither http nor https: write http://host:port or https://host:port.";
         }
 
         if (endpoint.PathAndQuery is not ("" or "/") || endpoint.UserInfo.Length > 0)

@@ -60,4 +60,17 @@ public sealed class ConcordEndpointsTests
             Assert.Contains(name, error.Message, StringComparison.Ordinal)
         );
     }
+
+    [Theory]
+    [InlineData("tcp://ann:s3cret@db1:2379")]
+    [InlineData("http://ann:s3cret/x@db1:2379")]
+    [InlineData("http://ann:s3cret,x@db1:2379")]
+    [InlineData("http://db1:2379;Pwd=s3cret")]
+    [InlineData("http://db1:2379,Password=s3cret")]
+    public void An_error_does_not_repeat_a_password(string text)
+    {
+        var error = Assert.Throws<FormatException>(() => ConcordEndpoints.Parse(text));
+
+        Assert.DoesNotContain("s3cret", error.ToString(), StringComparison.Ordinal);
+    }
 }
