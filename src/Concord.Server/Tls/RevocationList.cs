@@ -13,6 +13,7 @@ internal sealed class RevocationList
 {
     private const string AuthorityKeyOid = "2.5.29.35";
     private const byte SequenceTag = 0x30;
+    private const byte ObjectIdentifierTag = 0x06;
 
     /// <summary>
     /// An authority is known by the text of its name, and by the id of its key. The bytes of the name would not do:
@@ -32,17 +33,18 @@ internal sealed class RevocationList
     public static RevocationList Parse(byte[] content)
     {
         var list = new RevocationList();
+        var derBytes = 0;
         try
         {
             var rest = content.AsSpan();
             if (!PemEncoding.TryFindUtf8(rest, out var fields))
             {
                 var lists = new AsnReader(content, AsnEncodingRules.DER);
-                for (var at = 0; at < content.Length && content[at] == SequenceTag; )
+                while (derBytes < content.Length && content[derBytes] == SequenceTag)
                 {
                     var one = lists.ReadEncodedValue();
                     list.Add(one);
-                    at += one.Length;
+                    derBytes += one.Length;
                 }
             }
 
@@ -60,9 +62,15 @@ internal sealed class RevocationList
         }
 
         // The search for PEM skips a damaged list, and the certificates in it would be accepted.
-        if (content.AsSpan().Count("-----BEGIN X509 CRL"u8) > list._lists)
+        if (content.AsSpan().Count("-----BEGIN X509 CRL"u8) > (derBytes == 0 ? list._lists : 0))
         {
             throw new CryptographicException("it holds a damaged list of revoked certificates (X509 CRL)");
+        }
+
+        // Each list in DER has this byte, and no text has it.
+        if (list._lists > 0 && content.AsSpan(derBytes).Contains(ObjectIdentifierTag))
+        {
+            throw new CryptographicException("it mixes a list in DER with text; write all lists in PEM");
         }
 
         return list._lists > 0

@@ -276,6 +276,25 @@ public sealed class ServerTlsTests : IDisposable
     }
 
     [Fact]
+    public void A_list_in_DER_that_would_be_skipped_is_an_error()
+    {
+        var der = _authority.Revoke();
+        var pem = Encoding.ASCII.GetBytes(System.Security.Cryptography.PemEncoding.WriteString("X509 CRL", der) + "\n");
+        byte[][] files =
+        [
+            [.. der, .. pem],
+            [.. pem, .. der],
+            [.. der, (byte)'\n', .. der],
+        ];
+
+        Assert.All(files, static file =>
+            Assert.Throws<System.Security.Cryptography.CryptographicException>(() => RevocationList.Parse(file))
+        );
+        RevocationList.Parse([.. der, (byte)'\n']);
+        RevocationList.Parse([.. "Issuer: Zürich\r\n\t"u8, .. pem]);
+    }
+
+    [Fact]
     public async Task A_certificate_from_a_revoked_authority_is_refused()
     {
         using var branch = new TestAuthority("branch", _authority);
