@@ -219,7 +219,8 @@ internal static class Sessions
         ];
 
     /// <summary>
-    /// The names for http and https differ, because browsers do not let http replace a cookie of https.
+    /// The names for http and https differ, because browsers do not let http replace a cookie of https. The gateway
+    /// removes the cookies with these names (<c>ConsoleCookies</c>).
     /// </summary>
     private static string Cookie(HttpContext http, IConsoleServer server) =>
         $"concord-{(http.Request.IsHttps ? "secure-" : "")}session-{server.ClusterId}";

@@ -59,6 +59,10 @@ internal static class GatewayCommand
                 result.AddError("--instance-networks is empty: write a network such as 10.0.0.0/8.");
             }
         });
+        var sessions = new Option<bool>("--pass-console-sessions")
+        {
+            Description = "Send the session cookies of Concord's console to instances; a route to the console needs it",
+        };
         var certificate = new Option<string?>("--cert-file")
         {
             HelpName = "FILE",
@@ -126,6 +130,7 @@ internal static class GatewayCommand
             admin,
             trusted,
             networks,
+            sessions,
             certificate,
             key,
             application,
@@ -168,6 +173,7 @@ internal static class GatewayCommand
                         AdminUrl = parsed.GetValue(admin)![0],
                         TrustedProxies = parsed.GetValue(trusted) ?? [],
                         InstanceNetworks = parsed.GetValue(networks) ?? [],
+                        PassesConsoleSessions = parsed.GetValue(sessions),
                         CertificateFile = parsed.GetValue(certificate),
                         KeyFile = parsed.GetValue(key),
                         Application = parsed.GetValue(application)!,

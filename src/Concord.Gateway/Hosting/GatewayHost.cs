@@ -216,6 +216,11 @@ internal static class GatewayHost
                 transforms.RequestTransforms.Add(ForwardedPath.Of(transforms.Route));
                 transforms.AddRequestTransform(HostHeader.RemoveIfEmpty);
                 transforms.AddRequestTransform(ExpectHeader.RemoveForHttp2);
+                if (!transforms.Services.GetRequiredService<GatewaySettings>().PassesConsoleSessions)
+                {
+                    transforms.AddRequestTransform(ConsoleCookies.RemoveSessions);
+                }
+
                 // The name of a cluster begins with its service.
                 var service = transforms.Route.ClusterId!.Split('/')[0];
                 transforms.AddRequestTransform(request =>

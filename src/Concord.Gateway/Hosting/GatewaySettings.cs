@@ -41,6 +41,9 @@ internal sealed record GatewaySettings
     /// <summary>The networks that instances may be in. Empty: all, except the metadata services of clouds.</summary>
     public IReadOnlyList<IPNetwork> InstanceNetworks { get; init; } = [];
 
+    /// <summary>Instances get the session cookies of the console. A route to the console needs that.</summary>
+    public bool PassesConsoleSessions { get; init; }
+
     /// <summary>The PEM files for the addresses that are https.</summary>
     public string? CertificateFile { get; init; }
 

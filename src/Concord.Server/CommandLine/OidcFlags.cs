@@ -61,7 +61,7 @@ internal static class OidcFlags
             "oidc-console-url",
             "URL",
             "The address of the console in a browser, if it is behind a proxy: "
-                + "https://tools.example.com/concord/console/",
+                + "https://concord.example.com/console/",
             o => o.Oidc.Console?.OriginalString ?? "",
             static (ref o, text) => Url(text.TrimEnd('/') + "/", ref o, static (o, v) => o with { Console = v })
         ),

@@ -24,7 +24,8 @@ internal sealed class TestGateway : IAsyncDisposable
         string environment,
         string zone,
         IReadOnlyList<System.Net.IPNetwork> trusted,
-        Capacity capacity
+        Capacity capacity,
+        bool passesSessions
     )
     {
         _server = server;
@@ -42,6 +43,7 @@ internal sealed class TestGateway : IAsyncDisposable
                 Zone = zone,
                 TrustedProxies = trusted,
                 Capacity = capacity,
+                PassesConsoleSessions = passesSessions,
                 CacheDirectory = _cache.FullName,
                 LogLevel = LogLevel.Critical,
                 ConfigureClient = static options =>
@@ -77,6 +79,7 @@ internal sealed class TestGateway : IAsyncDisposable
         string application = "gateway",
         string zone = "",
         Capacity? capacity = null,
+        bool passesSessions = false,
         params System.Net.IPNetwork[] trusted
     )
     {
@@ -86,7 +89,8 @@ internal sealed class TestGateway : IAsyncDisposable
             environment,
             zone,
             trusted,
-            capacity ?? Capacity.Of(1L << 30, null)
+            capacity ?? Capacity.Of(1L << 30, null),
+            passesSessions
         );
         await gateway._app.StartAsync(RestServer.Patience);
         var addresses = GatewayHost.AddressesOf(gateway._app);
