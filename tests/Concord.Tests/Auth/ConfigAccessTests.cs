@@ -480,6 +480,20 @@ public sealed class ConfigAccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_refused_import_is_not_quoted_from_a_draft_that_the_publisher_may_not_read()
+    {
+        await GrantAsync(KeyAccess.ReadWrite, Heads + "orders/");
+        await PutAsync(Root, "orders/prod/imports", "- vault/merger", DocumentFormat.Yaml);
+
+        var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
+            Alice.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], new() { Author = "x", DryRun = true })
+        );
+
+        Assert.Equal(StatusCode.PermissionDenied, error.Status);
+        Assert.DoesNotContain("vault", error.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_release_that_breaks_a_hidden_importer_is_refused_without_its_text()
     {
         await PublishAsync(Root, "shared/default", "host=h\nother=1");

@@ -69,7 +69,7 @@ internal static class ReleaseCheck
                 TrafficCheck.Layer(step.Path, after.Tree(after.Head(step.Path)!));
             }
         }
-        catch (ConfigException e) when (!sight.MaySee(step.Path) && e.Error.Code != ConfigErrorCode.PermissionDenied)
+        catch (ConfigException e) when (!sight.MaySee(step.Path))
         {
             throw ViewCheck.Unseen(e.Error.Code, [step.Path]);
         }
