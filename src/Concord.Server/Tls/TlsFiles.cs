@@ -30,6 +30,9 @@ internal sealed class TlsFiles
     /// </summary>
     private static readonly TimeSpan ExchangeTime = TimeSpan.FromSeconds(3);
 
+    /// <summary>How long a connection waits while another one checks the files. A check takes milliseconds.</summary>
+    private static readonly TimeSpan CheckWaitMax = TimeSpan.FromMilliseconds(250);
+
     private readonly TlsOptions _options;
     private readonly TlsFlagNames _names;
     private readonly TlsLog _log;
@@ -60,23 +63,38 @@ internal sealed class TlsFiles
     {
         get
         {
-            if (_time.GetElapsedTime(Volatile.Read(ref _checkedAt)) >= CheckInterval && _checking.TryEnter())
+            if (!IsDue)
             {
-                // Other connections continue with the present certificate.
-                try
+                return _current;
+            }
+
+            // After a quiet time, the present list may be much older than a second. A revoked client would get in by
+            // opening several connections at once, if they did not wait for the check.
+            if (!_checking.TryEnter(CheckWaitMax))
+            {
+                // The disk hangs. The next connections must not take a thread each to wait for it.
+                Volatile.Write(ref _checkedAt, _time.GetTimestamp());
+                return _current;
+            }
+
+            try
+            {
+                if (IsDue)
                 {
                     Check();
                     Volatile.Write(ref _checkedAt, _time.GetTimestamp());
                 }
-                finally
-                {
-                    _checking.Exit();
-                }
-            }
 
-            return _current;
+                return _current;
+            }
+            finally
+            {
+                _checking.Exit();
+            }
         }
     }
+
+    private bool IsDue => _time.GetElapsedTime(Volatile.Read(ref _checkedAt)) >= CheckInterval;
 
     /// <summary>
     /// The server may start after one file was replaced and before the next one. The other files then follow soon.

@@ -578,6 +578,43 @@ public sealed class ServerTlsTests : IDisposable
     }
 
     [Fact]
+    public async Task Connections_that_begin_together_all_use_the_new_revocation_list()
+    {
+        var list = Path.Combine(_authority.Folder, "revoked.crl");
+        await File.WriteAllBytesAsync(list, _authority.Revoke(), TlsServer.Patience);
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        var options = Mutual() with { CrlFile = list };
+        var files = new TlsFiles(options, TlsFlagNames.Clients, new(NullLogger.Instance), null, time);
+        for (var round = 0; round < 20; round++)
+        {
+            var old = files.Current;
+            await File.WriteAllBytesAsync(list, _authority.Revoke(_authority.Issue("ada")), TlsServer.Patience);
+            time.Advance(TlsFiles.CheckInterval);
+            using var start = new Barrier(8);
+            bool UsesOldListTooSoon()
+            {
+                // A busy machine may need longer for the check than connections wait.
+                var watch = System.Diagnostics.Stopwatch.StartNew();
+                start.SignalAndWait(TlsServer.Patience);
+                return ReferenceEquals(files.Current, old) && watch.Elapsed < TimeSpan.FromMilliseconds(100);
+            }
+
+            var connections = Enumerable
+                .Range(0, start.ParticipantCount)
+                .Select(_ =>
+                    Task.Factory.StartNew(
+                        UsesOldListTooSoon,
+                        TlsServer.Patience,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    )
+                );
+
+            Assert.DoesNotContain(true, await Task.WhenAll(connections));
+        }
+    }
+
+    [Fact]
     public async Task The_versions_of_tls_are_those_that_are_set()
     {
         await using var server = await TlsServer.StartAsync(Options(), options => options with { TlsMaxVersion = 2 });
