@@ -274,7 +274,8 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
     }
 
     /// <summary>
-    /// If a certificate names no user, a new stream is refused with another status. So the process gets that refusal.
+    /// Whether a new stream may be accepted. This causes no endless loop if the certificate names no user, because the
+    /// servers refuse the new stream with another status.
     /// </summary>
     private bool NeedsNewStream(ConcordServerException refusal) =>
         Servers.Tokens is not null
@@ -296,8 +297,8 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         || refusal.Code is "unreadable" or "too_large";
 
     /// <summary>
-    /// Each change of any user or role outdates a JWT, so a burst of changes can outdate the second one of a call too.
-    /// That says nothing about the rights of the agent.
+    /// Each change of a user or role outdates all JWTs. The client then signs in and repeats the call once. Another
+    /// change can outdate the new token too, although the agent has lost no right.
     /// </summary>
     private static bool IsOutdated(ConcordException error) =>
         error is ConcordServerException refusal

@@ -16,7 +16,7 @@ internal sealed class RevocationList
     private const byte ObjectIdentifierTag = 0x06;
 
     /// <summary>
-    /// An authority is known by the text of its name, and by the id of its key. The bytes of the name would not do:
+    /// An authority is known by the text of its name, and by the id of its key. The bytes of the name can differ:
     /// cfssl encodes the name again, sorts its parts, and leaves out those that it does not know.
     /// </summary>
     private readonly HashSet<(string Issuer, string Serial)> _byName = [];

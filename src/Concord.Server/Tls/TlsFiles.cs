@@ -30,9 +30,6 @@ internal sealed class TlsFiles
     /// </summary>
     private static readonly TimeSpan ExchangeTime = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long a connection waits while another one checks the files. A check takes milliseconds.</summary>
-    private static readonly TimeSpan CheckWaitMax = TimeSpan.FromMilliseconds(250);
-
     private readonly TlsOptions _options;
     private readonly TlsFlagNames _names;
     private readonly TlsLog _log;
@@ -93,6 +90,9 @@ internal sealed class TlsFiles
             }
         }
     }
+
+    /// <summary>How long a connection waits while another one checks the files. A check takes milliseconds.</summary>
+    internal TimeSpan CheckWaitMax { get; init; } = TimeSpan.FromMilliseconds(250);
 
     private bool IsDue => _time.GetElapsedTime(Volatile.Read(ref _checkedAt)) >= CheckInterval;
 

@@ -322,6 +322,26 @@ public sealed class AgentChecksTests : IAsyncDisposable
         Assert.Equal(StoreFailure.NoLeader, refusal.Failure);
     }
 
+    /// <summary>The agent may have no rights at all, and then nobody would check its instances.</summary>
+    [Fact]
+    public async Task Gossip_without_a_user_counts_only_while_access_control_is_off()
+    {
+        await StartAsync();
+        Say(checking: "host-a");
+        await RegisterAsync("a", "host-a");
+        await UntilAsync(() => _board.Count == 1);
+        await PassAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(0, _runner.RunningCount);
+
+        _centre.Change(
+            new AddUser("root", "hash", HasNoPassword: false),
+            new GrantRole("root", "root"),
+            new EnableAuth(new byte[32], 1)
+        );
+
+        await UntilAsync(() => _runner.RunningCount == 1);
+    }
+
     /// <summary>Otherwise it could fill the history by opening and closing streams.</summary>
     [Fact]
     public async Task A_user_who_may_check_nothing_on_the_host_gets_no_key()

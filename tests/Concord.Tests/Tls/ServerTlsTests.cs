@@ -584,26 +584,27 @@ public sealed class ServerTlsTests : IDisposable
         await File.WriteAllBytesAsync(list, _authority.Revoke(), TlsServer.Patience);
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         var options = Mutual() with { CrlFile = list };
-        var files = new TlsFiles(options, TlsFlagNames.Clients, new(NullLogger.Instance), null, time);
+        var files = new TlsFiles(options, TlsFlagNames.Clients, new(NullLogger.Instance), null, time)
+        {
+            CheckWaitMax = Concord.Tests.Client.Wait.Bound,
+        };
         for (var round = 0; round < 20; round++)
         {
             var old = files.Current;
             await File.WriteAllBytesAsync(list, _authority.Revoke(_authority.Issue("ada")), TlsServer.Patience);
             time.Advance(TlsFiles.CheckInterval);
             using var start = new Barrier(8);
-            bool UsesOldListTooSoon()
+            bool UsesOldList()
             {
-                // A busy machine may need longer for the check than connections wait.
-                var watch = System.Diagnostics.Stopwatch.StartNew();
                 start.SignalAndWait(TlsServer.Patience);
-                return ReferenceEquals(files.Current, old) && watch.Elapsed < TimeSpan.FromMilliseconds(100);
+                return ReferenceEquals(files.Current, old);
             }
 
             var connections = Enumerable
                 .Range(0, start.ParticipantCount)
                 .Select(_ =>
                     Task.Factory.StartNew(
-                        UsesOldListTooSoon,
+                        UsesOldList,
                         TlsServer.Patience,
                         TaskCreationOptions.LongRunning,
                         TaskScheduler.Default
