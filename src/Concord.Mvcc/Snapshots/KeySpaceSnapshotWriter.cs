@@ -2,7 +2,6 @@ using System.Buffers;
 using Concord.Mvcc.Auth;
 using Concord.Mvcc.Encoding;
 using Concord.Mvcc.Snapshots;
-using Concord.Mvcc.Tree;
 
 namespace Concord.Mvcc;
 
@@ -83,8 +82,7 @@ public sealed class KeySpaceSnapshotWriter
         var count = 0UL;
         var hash = auth.Length == 0 ? 0 : AuthStateCodec.Hash(auth);
         var versions = new List<KeyVersion>();
-        var cursor = new KeyTreeCursor(_view.State.Tree, KeyRange.All);
-        while (cursor.Next() is { } newest)
+        foreach (var newest in HistoryWalk.NewestVersions(_view.State.Tree))
         {
             versions.Clear();
             History.Collect(newest, _view.CompactedRevision, versions);
