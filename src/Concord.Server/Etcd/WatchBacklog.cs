@@ -37,7 +37,8 @@ internal sealed class WatchBacklog(WatchBacklogs all, WatchStream stream, string
     /// <param name="previous">Its previous pairs, if the writer keeps them.</param>
     public void Keep(List<WatchDelivery> taken, WatchNotice present, IReadOnlyList<KeyVersion?>? previous)
     {
-        _writing = new(_writing?.Taken ?? [.. taken.Select(static one => one.Notice)], present, previous);
+        var notices = _writing?.Taken ?? [.. taken.SelectMany(static one => Enumerable.Repeat(one.Notice, one.Count))];
+        _writing = new(notices, present, previous);
         all.Notify();
     }
 

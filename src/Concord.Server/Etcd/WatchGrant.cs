@@ -30,6 +30,14 @@ internal sealed class WatchGrant(Caller? caller, KeyRange range, bool previousPa
 
     public bool Fragments => fragments;
 
+    /// <summary>True if this watch is known to be allowed in a state, and gets the same bytes as another one.</summary>
+    public bool GetsSameAs(WatchGrant other, AuthState auth) =>
+        Volatile.Read(ref _authChanges) == auth.Changes
+        && _refusal is null
+        && ReferenceEquals(caller, other.Caller)
+        && previousPairs == other.PreviousPairs
+        && fragments == other.Fragments;
+
     /// <summary>
     /// Whether the watch is allowed in a state. This is almost always the state of the previous call.
     /// </summary>

@@ -172,6 +172,30 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
         _length += end + eventsSize;
     }
 
+    /// <summary>Repeats the events that were just added for other watches. They must not be a fragment.</summary>
+    /// <returns>For how many of the watches there was room.</returns>
+    public int Repeat(ReadOnlySpan<WatchTarget> watches)
+    {
+        var (headerSize, eventsSize) = (_header.Length, _events.Length);
+        var sizeMax = LeanCall.PrefixBytes + headerSize + FieldBytesMax + eventsSize;
+        var count = IsFull ? 0 : Math.Min(watches.Length, (GatheredBytesMax - _length) / sizeMax);
+        if (count == 0 || !HasRoom(_length + (count * sizeMax)))
+        {
+            return 0;
+        }
+
+        foreach (var (id, _) in watches[..count])
+        {
+            var size = headerSize + NumberSize(id) + eventsSize;
+            var span = Message(size, size);
+            _buffer.AsSpan(_header.At, headerSize).CopyTo(span);
+            _buffer.AsSpan(_events.At, eventsSize).CopyTo(span[WriteNumber(span, headerSize, WatchIdTag, id)..]);
+            _length += size;
+        }
+
+        return count;
+    }
+
     /// <summary>Sends the collected bytes, and waits while the client reads too slowly.</summary>
     /// <returns>False if the client has disconnected.</returns>
     public async ValueTask<bool> FlushAsync(CancellationToken cancellation)

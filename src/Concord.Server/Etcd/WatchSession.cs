@@ -201,8 +201,9 @@ internal sealed class WatchSession(
         {
             while (true)
             {
-                notices.Add(new(await stream.ReadAsync(cancellation).ConfigureAwait(false)));
-                stream.TryReadShared(notices, NoticesMax);
+                await stream.WaitToReadAsync(cancellation).ConfigureAwait(false);
+                notices.Add(await stream.ReadSharedAsync(cancellation).ConfigureAwait(false));
+                stream.TryReadShared(notices, NoticesMax - 1);
                 var (historyBytes, isLong) = Measure(notices);
                 if (share?.TryHoldList(historyBytes) == false)
                 {
@@ -218,21 +219,26 @@ internal sealed class WatchSession(
                         await takeTurn(cancellation).ConfigureAwait(false);
                     }
 
+                    var present = notices[next].Notice;
                     if (!HasFragments(notices[next]))
                     {
-                        next = AddUntilFull(notices, next);
+                        next = AddUntilFull(notices, next, out present);
                     }
                     else if (
-                        !await WriteFragmentsAsync(notices[next++], backlog, notices, historyBytes, cancellation)
+                        await WriteFragmentsAsync(notices[next], backlog, notices, historyBytes, cancellation)
                             .ConfigureAwait(false)
                     )
+                    {
+                        next = Advance(notices, next, watches: 1);
+                    }
+                    else
                     {
                         return;
                     }
 
                     if (
                         _output.IsFull
-                        && !await FlushAsync(backlog, notices, notices[next - 1].Notice, historyBytes, cancellation)
+                        && !await FlushAsync(backlog, notices, present, historyBytes, cancellation)
                             .ConfigureAwait(false)
                     )
                     {
@@ -259,9 +265,9 @@ internal sealed class WatchSession(
     /// <summary>A cancelled watch counts until now, because the notices have kept its keys.</summary>
     private void Release(List<WatchDelivery> notices, WatchBacklog backlog)
     {
-        foreach (var (notice, _, _) in notices)
+        foreach (var delivery in notices)
         {
-            if (notice is WatchNotice.Canceled canceled)
+            if (delivery.Notice is WatchNotice.Canceled canceled)
             {
                 _grants.Remove(canceled.WatchId, (WatchGrant)canceled.State!);
             }
@@ -273,28 +279,45 @@ internal sealed class WatchSession(
 
     private static bool HasFragments(WatchDelivery delivery) => delivery.State is WatchGrant { Fragments: true };
 
+    /// <summary>Drops the first watches of a delivery. Returns the index of the delivery with the next one.</summary>
+    private static int Advance(List<WatchDelivery> notices, int index, int watches)
+    {
+        if (watches == notices[index].Count)
+        {
+            return index + 1;
+        }
+
+        notices[index] = notices[index].Skip(watches);
+        return index;
+    }
+
     /// <summary>Adds answers until the next one may have to wait for the client. Returns its index.</summary>
-    private int AddUntilFull(List<WatchDelivery> notices, int next)
+    /// <param name="last">The notice of the last answer.</param>
+    private int AddUntilFull(List<WatchDelivery> notices, int next, out WatchNotice last)
     {
         // This state is at least as new as all taken notices, so it has the permissions that they must pass.
         var view = store.View;
         ResponseHeader? header = null;
         do
         {
-            var delivery = notices[next++];
+            var delivery = notices[next];
+            var watches = 1;
+            last = delivery.Notice;
             if (header?.Revision != delivery.Notice.Revision)
             {
-                header = store.Header(delivery.Notice.Revision);
+                header = store.SharedHeader(delivery.Notice.Revision);
             }
 
             if (delivery.Notice is WatchNotice.Events events)
             {
-                AddEvents(events, delivery.WatchId, (WatchGrant)delivery.State!, header, view);
+                watches = AddEvents(events, delivery, header, view);
             }
             else
             {
                 Add(delivery.Notice, header);
             }
+
+            next = Advance(notices, next, watches);
         } while (next < notices.Count && !_output.IsFull && !HasFragments(notices[next]));
 
         return next;
@@ -341,23 +364,25 @@ internal sealed class WatchSession(
         }
     }
 
-    private void AddEvents(
-        WatchNotice.Events events,
-        long watchId,
-        WatchGrant grant,
-        ResponseHeader header,
-        KeySpaceView view
-    )
+    /// <returns>How many watches of the delivery are done. It is at least the first one.</returns>
+    private int AddEvents(WatchNotice.Events events, WatchDelivery delivery, ResponseHeader header, KeySpaceView view)
     {
-        if (_grants.IsAllowed(watchId, grant, view))
+        var grant = (WatchGrant)delivery.State!;
+        if (!_grants.IsAllowed(delivery.WatchId, grant, view))
         {
-            _output.Add(
-                header,
-                StoredSecrets.Hide(view.Auth, grant.Caller, events),
-                grant.PreviousPairs,
-                watchId: watchId
-            );
+            return 1;
         }
+
+        var visible = StoredSecrets.Hide(view.Auth, grant.Caller, events);
+        _output.Add(header, visible, grant.PreviousPairs, watchId: delivery.WatchId);
+        var others = delivery.Others.Span;
+        var same = 0;
+        while (same < others.Length && ((WatchGrant)others[same].State!).GetsSameAs(grant, view.Auth))
+        {
+            same++;
+        }
+
+        return 1 + _output.Repeat(others[..same]);
     }
 
     /// <returns>False if the client has disconnected.</returns>
@@ -428,15 +453,15 @@ internal sealed class WatchSession(
     private static (long HistoryBytes, bool IsLong) Measure(List<WatchDelivery> notices)
     {
         var (bytes, changes, newChanges) = (0L, 0L, 0L);
-        foreach (var (notice, _, _) in notices)
+        foreach (var delivery in notices)
         {
-            if (notice is WatchNotice.Events { IsFromHistory: true } events)
+            if (delivery.Notice is WatchNotice.Events { IsFromHistory: true } events)
             {
                 (bytes, changes) = (bytes + WatchBacklog.ListBytes(events), changes + events.Changes.Count);
             }
-            else if (notice is WatchNotice.Events live)
+            else if (delivery.Notice is WatchNotice.Events live)
             {
-                newChanges += live.Changes.Count;
+                newChanges += (long)live.Changes.Count * delivery.Count;
             }
         }
 

@@ -25,16 +25,12 @@ internal sealed class Watch(WatchStream stream, long id, WatchOptions options, l
 
     public WatchOptions Options { get; } = options;
 
-    // Each event needs these two options. As copies, they save a cache miss for each watch.
-    public object? State { get; } = options.State;
-
-    public bool WithViews { get; } = options.WithViews;
-
     public WatchPhase Phase { get; set; } = WatchPhase.Behind;
 
     /// <summary>
-    /// The first revision that the stream has not got yet. The hub writes it while the watch is synced, and the reader
-    /// while it is behind. Both hold the stream's lock.
+    /// The first revision that the stream has not got yet. While the watch is in a group, the hub's position takes its
+    /// place, so an event need not visit each watch. The hub writes it while the watch is synced, and the reader while
+    /// it is behind. Both hold the stream's lock.
     /// </summary>
     public long Next { get; set; } = next;
 
@@ -45,9 +41,13 @@ internal sealed class Watch(WatchStream stream, long id, WatchOptions options, l
     public long BehindAfter { get; set; }
 
     /// <summary>
-    /// True if the reader got a notice since the last round of progress notices. The creation counts as one.
+    /// True if the reader got a notice since the last round of progress notices. The creation counts as one. The events
+    /// of the group count only after <see cref="WatchShare.NoteEvents"/>.
     /// </summary>
     public bool HadEvents { get; set; } = true;
+
+    /// <summary>The <see cref="WatchShare.Deliveries"/> that <see cref="HadEvents"/> includes.</summary>
+    public long NotedDeliveries { get; set; }
 
     /// <summary>Only while the watch waits for the hub to reach its next revision: its place in that line.</summary>
     public (long Revision, long Arrival)? Early { get; set; }

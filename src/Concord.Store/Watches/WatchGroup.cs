@@ -29,7 +29,7 @@ internal readonly record struct WatchFilter(KeyRange Range, bool NoPut, bool NoD
 internal sealed class WatchGroup(WatchFilter filter)
 {
     private readonly List<WatchShare> _shares = [];
-    private readonly Dictionary<WatchStream, WatchShare> _shareOf = [];
+    private readonly Dictionary<(WatchStream Stream, bool WithViews), WatchShare> _shareOf = [];
     private List<KeyVersion>? _changes;
 
     public WatchFilter Filter { get; } = filter;
@@ -42,11 +42,12 @@ internal sealed class WatchGroup(WatchFilter filter)
 
     public void Add(Watch watch)
     {
-        if (!_shareOf.TryGetValue(watch.Stream, out var share))
+        var key = (watch.Stream, watch.Options.WithViews);
+        if (!_shareOf.TryGetValue(key, out var share))
         {
-            share = new(this, watch.Stream) { Position = _shares.Count };
+            share = new(this, watch.Stream, key.WithViews) { Position = _shares.Count };
             _shares.Add(share);
-            _shareOf.Add(watch.Stream, share);
+            _shareOf.Add(key, share);
         }
 
         share.Add(watch);
@@ -61,7 +62,7 @@ internal sealed class WatchGroup(WatchFilter filter)
             return;
         }
 
-        _shareOf.Remove(share.Stream);
+        _shareOf.Remove((share.Stream, share.WithViews));
         var last = _shares[^1];
         _shares[share.Position] = last;
         last.Position = share.Position;
@@ -98,22 +99,60 @@ internal sealed class WatchGroup(WatchFilter filter)
     }
 }
 
-/// <summary>The watches of one stream in one group. They get a revision under one lock.</summary>
-internal sealed class WatchShare(WatchGroup group, WatchStream stream)
+/// <summary>
+/// The watches of one stream in one group that get the same notice. One delivery serves all of them.
+/// </summary>
+internal sealed class WatchShare(WatchGroup group, WatchStream stream, bool withViews)
 {
     private readonly List<Watch> _watches = [];
+
+    /// <summary>
+    /// Copies from the watches, which spare each event several cache misses. Waiting deliveries share the array, so it
+    /// is replaced, not changed. It is null after a watch has joined or left.
+    /// </summary>
+    private WatchTarget[]? _others;
+    private WatchTarget _first;
 
     public WatchGroup Group => group;
 
     public WatchStream Stream => stream;
+
+    public bool WithViews => withViews;
 
     public IReadOnlyList<Watch> Watches => _watches;
 
     /// <summary>The index in the group, so that leaving needs no search.</summary>
     public int Position { get; set; }
 
+    /// <summary>How many revisions had events for this share.</summary>
+    public long Deliveries { get; private set; }
+
+    /// <summary>Returns the delivery of events to the first <paramref name="count"/> watches.</summary>
+    public WatchDelivery Deliver(WatchNotice.Events events, int count)
+    {
+        Deliveries++;
+        if (_others is null)
+        {
+            (_first, _others) = (TargetOf(_watches[0]), [.. _watches.Skip(1).Select(TargetOf)]);
+        }
+
+        // A slice would keep the whole array, and only its own watches count for the queue.
+        return new(events, _first.WatchId, _first.State, count <= _others.Length ? _others[..(count - 1)] : _others);
+    }
+
+    /// <summary>Brings <see cref="Watch.HadEvents"/> up to date.</summary>
+    public void NoteEvents(Watch watch)
+    {
+        if (watch.NotedDeliveries != Deliveries)
+        {
+            (watch.HadEvents, watch.NotedDeliveries) = (true, Deliveries);
+        }
+    }
+
     public void Add(Watch watch)
     {
+        _others = null;
+        watch.NotedDeliveries = Deliveries;
         watch.Share = this;
         watch.SharePosition = _watches.Count;
         _watches.Add(watch);
@@ -121,6 +160,8 @@ internal sealed class WatchShare(WatchGroup group, WatchStream stream)
 
     public void Remove(Watch watch)
     {
+        (_first, _others) = (default, null);
+        NoteEvents(watch);
         var last = _watches[^1];
         _watches[watch.SharePosition] = last;
         last.SharePosition = watch.SharePosition;
@@ -128,4 +169,6 @@ internal sealed class WatchShare(WatchGroup group, WatchStream stream)
         _watches.Shrink();
         watch.Share = null;
     }
+
+    private static WatchTarget TargetOf(Watch watch) => new(watch.Id, watch.Options.State);
 }

@@ -75,6 +75,7 @@ public sealed class WatchHub : IDisposable
     // These fields belong to the hub's thread. The lists are reused for each revision.
     private readonly List<KeyVersion> _changes = [];
     private readonly List<Watch> _left = [];
+    private readonly List<WakeSignal> _readers = [];
 
     /// <param name="progressInterval">A watch that wants progress notices gets one after this time without
     /// events.</param>
@@ -495,6 +496,7 @@ public sealed class WatchHub : IDisposable
         {
             foreach (var watch in _wantProgress)
             {
+                watch.Share?.NoteEvents(watch);
                 if (!watch.HadEvents)
                 {
                     watch.Stream.Progress(watch, _position);
@@ -604,10 +606,13 @@ public sealed class WatchHub : IDisposable
                     bytes += changes[i].KeySpan.Length + changes[i].ValueSpan.Length;
                 }
 
+                var notice = changes is null
+                    ? null
+                    : new WatchNotice.Events(WatchNotice.WholeStream, revision, changes, view.CompactedRevision);
                 var shares = group.Shares;
                 for (var i = shares.Count - 1; i >= 0; i--)
                 {
-                    var taken = shares[i].Stream.Offer(shares[i], revision, changes, bytes, view, _left);
+                    var taken = shares[i].Stream.Offer(shares[i], revision, notice, bytes, view, _left, _readers);
                     events += (long)taken * (changes?.Count ?? 0);
                     _left.ForEach(_groups.Leave);
                     _left.Clear();
@@ -617,6 +622,8 @@ public sealed class WatchHub : IDisposable
             CountEvents(events);
             Volatile.Write(ref _position, revision);
         }
+
+        WakeWave.Start(_readers);
     }
 
     private void MoveTo(long revision)

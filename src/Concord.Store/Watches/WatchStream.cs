@@ -54,16 +54,12 @@ public sealed class WatchStream : IDisposable
 
     private readonly WatchHub _hub;
     private readonly Lock _gate = new();
-    private readonly Queue<WatchDelivery> _waiting = new();
+    private readonly WatchQueue _waiting = new();
     private readonly Dictionary<long, Watch> _watches = new(Tables.ChosenNumbers);
     private readonly Queue<Watch> _behind = new();
     private readonly WakeSignal _arrival;
     private readonly WakeSignal _room;
     private Func<Exception>? _closed;
-    private long _taken;
-
-    /// <summary>The bytes of the events that were queued since the queue was last empty.</summary>
-    private long _queuedBytes;
 
     /// <summary>The changes that the reader has examined since it last gave its thread away.</summary>
     private long _examined;
@@ -71,7 +67,6 @@ public sealed class WatchStream : IDisposable
     /// <summary>A watch that is far behind. Its next piece of history is read after <see cref="TakeTurn"/>.</summary>
     private Watch? _farBehind;
     private int _burst;
-    private int _bareAnswers;
     private bool _owesProgress;
     private long _lowestFree;
 
@@ -174,7 +169,12 @@ public sealed class WatchStream : IDisposable
     /// <exception cref="StoreException">The server stops.</exception>
     /// <exception cref="ObjectDisposedException">The stream was disposed.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<WatchNotice> ReadAsync(CancellationToken cancellation)
+    public async ValueTask<WatchNotice> ReadAsync(CancellationToken cancellation) =>
+        (await ReadSharedAsync(cancellation).ConfigureAwait(false)).ToNotice();
+
+    /// <summary>Like <see cref="ReadAsync"/>, but copies no shared notice. The delivery has one watch.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<WatchDelivery> ReadSharedAsync(CancellationToken cancellation)
     {
         while (true)
         {
@@ -185,7 +185,7 @@ public sealed class WatchStream : IDisposable
                 (var far, _farBehind, _examined) = (_farBehind, null, 0);
                 if (far is not null && CatchUp(far, hasTurn: true) is { } history)
                 {
-                    return history;
+                    return new(history);
                 }
             }
             else if (_examined >= ExaminedMax)
@@ -200,35 +200,44 @@ public sealed class WatchStream : IDisposable
                 return notice;
             }
 
-            lock (_gate)
-            {
-                if (_waiting.Count > 0 || _behind.Count > 0 || _farBehind is not null || _closed is not null)
-                {
-                    continue;
-                }
-
-                _arrival.Arm();
-            }
-
-            await _arrival.WaitAsync(cancellation).ConfigureAwait(false);
+            await WaitToReadAsync(cancellation).ConfigureAwait(false);
         }
     }
 
     /// <summary>
-    /// Adds the notices that are there now, until <paramref name="notices"/> has <paramref name="max"/> elements. It
-    /// takes the lock once for many notices. It also ends after a long piece of history, because a slow reader keeps
-    /// all that it has taken.
+    /// Completes when a read has something to do. A read that waits needs an object, and this does not. With thousands
+    /// of streams, collecting those objects would take a fifth of the time. Only the reader may call it.
+    /// </summary>
+    public ValueTask WaitToReadAsync(CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            if (_waiting.Count > 0 || _behind.Count > 0 || _farBehind is not null || _closed is not null)
+            {
+                return ValueTask.CompletedTask;
+            }
+
+            _arrival.Arm();
+        }
+
+        return _arrival.WaitAsync(cancellation);
+    }
+
+    /// <summary>
+    /// Adds the notices that are there now, but at most <paramref name="max"/>. A delivery counts once for each of its
+    /// watches. This takes the lock once for many notices. It also ends after a long piece of history, because a slow
+    /// reader keeps all that it has taken.
     /// </summary>
     public void TryReadShared(List<WatchDelivery> notices, int max)
     {
         var (changes, bytes, examinedMax) = (0L, 0L, _examined + ExaminedMax);
-        while (notices.Count < max && _examined < examinedMax && _farBehind is null)
+        while (max > 0 && _examined < examinedMax && _farBehind is null)
         {
             Watch? behind;
             lock (_gate)
             {
                 behind = NextBehindInTurn();
-                if (behind is null && !TryTake(notices, max))
+                if (behind is null && !TryTake(notices, ref max))
                 {
                     return;
                 }
@@ -237,6 +246,7 @@ public sealed class WatchStream : IDisposable
             if (behind is not null && CatchUp(behind) is { } history)
             {
                 notices.Add(new(history));
+                max--;
                 changes += history.Changes.Count;
                 bytes += history.Changes.Sum(static change => (long)change.KeySpan.Length + change.ValueSpan.Length);
                 if (changes >= HistoryChangesMax || bytes >= HistoryBytesMax)
@@ -247,16 +257,29 @@ public sealed class WatchStream : IDisposable
         }
     }
 
-    /// <inheritdoc cref="TryReadShared(List{WatchDelivery}, int)"/>
+    /// <summary>
+    /// Like <see cref="TryReadShared"/>, but adds a notice for each watch, until <paramref name="notices"/> has
+    /// <paramref name="max"/> elements.
+    /// </summary>
     public void TryRead(List<WatchNotice> notices, int max)
     {
         List<WatchDelivery> deliveries = [];
         TryReadShared(deliveries, max - notices.Count);
-        notices.AddRange(deliveries.Select(static one => one.ToNotice()));
+        foreach (var delivery in deliveries)
+        {
+            for (var watch = 0; watch < delivery.Count; watch++)
+            {
+                notices.Add(delivery.Skip(watch).ToNotice());
+            }
+        }
     }
 
     /// <summary>Returns the next notice if there is one now.</summary>
-    public bool TryRead([MaybeNullWhen(false)] out WatchNotice notice) => TryRead(long.MaxValue, out notice);
+    public bool TryRead([MaybeNullWhen(false)] out WatchNotice notice)
+    {
+        notice = TryRead(long.MaxValue, out var delivery) ? delivery.ToNotice() : null;
+        return notice is not null;
+    }
 
     /// <summary>
     /// Adds the notices that wait for the reader, and leaves them in the queue. A shared notice is added once for each
@@ -266,7 +289,7 @@ public sealed class WatchStream : IDisposable
     {
         lock (_gate)
         {
-            notices.AddRange(_waiting.Select(static one => one.Notice));
+            _waiting.CopyTo(notices);
         }
     }
 
@@ -276,7 +299,6 @@ public sealed class WatchStream : IDisposable
         lock (_gate)
         {
             _waiting.Clear();
-            _bareAnswers = 0;
         }
     }
 
@@ -315,7 +337,7 @@ public sealed class WatchStream : IDisposable
             watch.Phase = WatchPhase.Ended;
             _watches.Shrink();
             DropEndedIfMany();
-            Queue(new WatchNotice.Canceled(watchId, revision, compacted) { State = watch.State });
+            Queue(new WatchNotice.Canceled(watchId, revision, compacted) { State = watch.Options.State });
             return watch;
         }
     }
@@ -324,60 +346,45 @@ public sealed class WatchStream : IDisposable
     /// Queues the events of one revision for the watches of a group. If the queue has no room for a watch's events, the
     /// watch is behind from now on.
     /// </summary>
-    /// <param name="changes">Null if the hub had no room for them. Then all watches are behind.</param>
+    /// <param name="events">Null if the hub had no room for the changes. Then all watches are behind.</param>
     /// <param name="bytes">The size of the changes.</param>
     /// <param name="behind">Gets the watches that fell behind. They must leave their group.</param>
+    /// <param name="readers">Gets the signal of the reader if it waits. The caller must complete it.</param>
     /// <returns>The number of watches that got the events.</returns>
     internal int Offer(
         WatchShare share,
         long revision,
-        IReadOnlyList<KeyVersion>? changes,
+        WatchNotice.Events? events,
         long bytes,
         KeySpaceView view,
-        List<Watch> behind
+        List<Watch> behind,
+        List<WakeSignal> readers
     )
     {
-        var taken = 0;
-        WatchNotice.Events? events = null;
+        var watches = share.Watches;
         lock (_gate)
         {
-            _queuedBytes = _waiting.Count == 0 ? 0 : _queuedBytes;
-            foreach (var watch in share.Watches)
+            var taken = events is null || _waiting.Bytes >= WaitingBytesMax ? 0 : Math.Clamp(Room, 0, watches.Count);
+            if (taken > 0)
             {
-                if (watch.Next > revision)
-                {
-                    // The watch starts at a future revision.
-                    continue;
-                }
-
-                if (changes is null || IsFull || _queuedBytes >= WaitingBytesMax)
-                {
-                    // The watch got all earlier events, so its history starts here.
-                    watch.Next = revision;
-                    FallBehind(watch);
-                    behind.Add(watch);
-                    continue;
-                }
-
-                watch.Next = revision + 1;
-                watch.HadEvents = true;
-                if (events is null || (events.View is not null) != watch.WithViews)
-                {
-                    events = EventsOf(watch, revision, changes, view, isFromHistory: false);
-                }
-
-                _waiting.Enqueue(new(events, watch.Id, watch.State));
-                taken++;
+                _waiting.Enqueue(share.Deliver(share.WithViews ? events! with { View = view } : events!, taken), bytes);
             }
 
-            if (taken > 0 || changes is null)
+            for (var i = taken; i < watches.Count; i++)
             {
-                _queuedBytes += bytes;
-                WakeReader();
+                // The watch got all earlier events, so its history starts here.
+                watches[i].Next = revision;
+                FallBehind(watches[i]);
+                behind.Add(watches[i]);
             }
+
+            if (_arrival.TryTake())
+            {
+                readers.Add(_arrival);
+            }
+
+            return taken;
         }
-
-        return taken;
     }
 
     /// <summary>
@@ -475,13 +482,12 @@ public sealed class WatchStream : IDisposable
 
     // ---- below: the stream's lock is held, or the reader is the caller ----
 
-    private bool IsFull => _waiting.Count >= _hub.WaitingMax + 2 * _watches.Count;
+    /// <summary>How many more notices the queue takes. Answers to requests can make it negative.</summary>
+    private int Room => _hub.WaitingMax + 2 * _watches.Count - _waiting.Count;
 
-    private bool HasRoomForRequest => !IsFull && _bareAnswers < BareAnswersMax;
+    private bool IsFull => Room <= 0;
 
-    /// <summary>A client may choose the number that stands for the whole stream, so the type matters too.</summary>
-    private static bool IsBareAnswer(WatchNotice notice) =>
-        notice is { WatchId: WatchNotice.WholeStream } and (WatchNotice.Refused or WatchNotice.Progress);
+    private bool HasRoomForRequest => !IsFull && _waiting.BareAnswers < BareAnswersMax;
 
     private static bool HasSeen(Watch watch, long revision) =>
         watch.Phase == WatchPhase.Synced && watch.Next <= revision + 1;
@@ -491,16 +497,8 @@ public sealed class WatchStream : IDisposable
         if (_closed is null)
         {
             _waiting.Enqueue(new(notice));
-            _bareAnswers += IsBareAnswer(notice) ? 1 : 0;
             WakeReader();
         }
-    }
-
-    private WatchDelivery Dequeue()
-    {
-        var delivery = _waiting.Dequeue();
-        _bareAnswers -= IsBareAnswer(delivery.Notice) ? 1 : 0;
-        return delivery;
     }
 
     private void WakeReader()
@@ -542,11 +540,11 @@ public sealed class WatchStream : IDisposable
     private void FallBehind(Watch watch)
     {
         watch.Phase = WatchPhase.Behind;
-        watch.BehindAfter = _taken + _waiting.Count;
+        watch.BehindAfter = _waiting.Taken + _waiting.Count;
         _behind.Enqueue(watch);
     }
 
-    private bool TryRead(long examinedMax, [MaybeNullWhen(false)] out WatchNotice notice)
+    private bool TryRead(long examinedMax, out WatchDelivery notice)
     {
         while (_examined < examinedMax && _farBehind is null)
         {
@@ -562,26 +560,25 @@ public sealed class WatchStream : IDisposable
 
             if (CatchUp(behind) is { } history)
             {
-                notice = history;
+                notice = new(history);
                 return true;
             }
         }
 
-        notice = null;
+        notice = default;
         return false;
     }
 
-    private bool TryTake([MaybeNullWhen(false)] out WatchNotice notice)
+    private bool TryTake(out WatchDelivery notice)
     {
         if (_waiting.Count == 0)
         {
             ThrowIfClosed();
-            notice = null;
+            notice = default;
             return false;
         }
 
-        notice = Dequeue().ToNotice();
-        _taken++;
+        notice = _waiting.Dequeue(watchesMax: 1);
         _burst++;
         MakeRoom();
         return true;
@@ -591,20 +588,20 @@ public sealed class WatchStream : IDisposable
     /// Takes all waiting notices. If there is also history to read, it takes only the rest of a burst. False if there
     /// was nothing to take.
     /// </summary>
-    private bool TryTake(List<WatchDelivery> notices, int max)
+    private bool TryTake(List<WatchDelivery> notices, ref int max)
     {
-        var count = Math.Min(_waiting.Count, max - notices.Count);
+        var count = Math.Min(_waiting.Count, max);
         if (_behind.Count > 0)
         {
             count = Math.Min(count, LiveBurst - _burst);
         }
 
-        for (var i = 0; i < count; i++)
+        for (var rest = count; rest > 0; rest -= notices[^1].Count)
         {
-            notices.Add(Dequeue());
+            notices.Add(_waiting.Dequeue(rest));
         }
 
-        _taken += count;
+        max -= count;
         _burst += count;
         MakeRoom();
         return count > 0;
@@ -637,7 +634,7 @@ public sealed class WatchStream : IDisposable
                 continue;
             }
 
-            if (watch.BehindAfter <= _taken)
+            if (watch.BehindAfter <= _waiting.Taken)
             {
                 return watch;
             }
@@ -712,22 +709,15 @@ public sealed class WatchStream : IDisposable
             RequestProgress();
         }
 
-        return changes.Count > 0 ? EventsOf(watch, view.Revision, changes, view, isFromHistory: true) : null;
+        return changes.Count == 0
+            ? null
+            : new(watch.Id, view.Revision, changes, view.CompactedRevision)
+            {
+                State = watch.Options.State,
+                View = watch.Options.WithViews ? view : null,
+                IsFromHistory = true,
+            };
     }
-
-    private static WatchNotice.Events EventsOf(
-        Watch watch,
-        long revision,
-        IReadOnlyList<KeyVersion> changes,
-        KeySpaceView view,
-        bool isFromHistory
-    ) =>
-        new(watch.Id, revision, changes, view.CompactedRevision)
-        {
-            State = watch.State,
-            View = watch.WithViews ? view : null,
-            IsFromHistory = isFromHistory,
-        };
 
     private long LowestFree()
     {

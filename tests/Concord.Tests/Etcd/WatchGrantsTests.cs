@@ -1,4 +1,5 @@
 using Concord.Mvcc;
+using Concord.Mvcc.Auth;
 using Concord.Server.Calls;
 using Concord.Server.Etcd;
 using Concord.Store;
@@ -11,6 +12,28 @@ public sealed class WatchGrantsTests : IDisposable
     private readonly WatchHub _hub = new(new KeySpace().View, new FakeTimeProvider(), TimeSpan.FromMinutes(10));
 
     public void Dispose() => _hub.Dispose();
+
+    [Fact]
+    public void A_watch_shares_the_bytes_of_another_only_while_it_is_known_to_be_allowed()
+    {
+        var space = new KeySpace();
+        var view = space.View;
+        WatchGrant Checked(Caller? caller = null)
+        {
+            var grant = new WatchGrant(caller, KeyRange.All, previousPairs: false, fragments: false);
+            Assert.Equal(StoreError.None, grant.Check(view));
+            return grant;
+        }
+
+        var (first, refused) = (Checked(), Checked());
+        refused.Refusal = "denied";
+        space.Apply(new AuthCommand(new AddRole("r")));
+
+        Assert.True(Checked().GetsSameAs(first, view.Auth));
+        Assert.False(Checked().GetsSameAs(first, space.Publish().Auth));
+        Assert.False(Checked(new("alice", 1)).GetsSameAs(first, view.Auth));
+        Assert.False(refused.GetsSameAs(first, view.Auth));
+    }
 
     [Theory]
     [InlineData(0)]

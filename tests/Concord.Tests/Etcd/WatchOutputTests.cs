@@ -86,6 +86,32 @@ public sealed class WatchOutputTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Repeated_events_are_written_as_the_generated_message_writes_them_if_they_have_room(bool hasRoom)
+    {
+        var (changes, view) = Changes();
+        var header = new ResponseHeader { Revision = view.Revision };
+        var events = new WatchNotice.Events(3, view.Revision, [changes[0]], view.CompactedRevision);
+        long[] ids = [0, 127, 128, -1, .. Enumerable.Range(1000, 1000)];
+        var pipe = new Pipe(new(pauseWriterThreshold: 0));
+        var output = new WatchOutput(pipe.Writer, _ => hasRoom);
+
+        output.Add(header, events, previousPairs: false);
+        var repeated = output.Repeat([.. ids.Select(static id => new WatchTarget(id, null))]);
+
+        Assert.True(await output.FlushAsync(TestContext.Current.CancellationToken));
+        await pipe.Writer.CompleteAsync();
+        Assert.Equal(hasRoom ? ids.Length : 0, repeated);
+        Assert.Equal(
+            ids[..repeated]
+                .Prepend(3)
+                .Select(id => ToAnswer(header, events with { WatchId = id }, false).ToByteArray()),
+            await MessagesAsync(pipe.Reader)
+        );
+    }
+
     [Fact]
     public void A_fragment_of_many_small_events_takes_no_memory_for_each()
     {

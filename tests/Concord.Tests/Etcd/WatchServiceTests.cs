@@ -110,6 +110,37 @@ public sealed class WatchServiceTests(EtcdServer server) : IClassFixture<EtcdSer
         }
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(5_000)]
+    [InlineData(70_000)]
+    public async Task Hundreds_of_equal_watches_in_one_stream_each_get_every_change_once(int bytes)
+    {
+        const int Watches = 300;
+        var key = $"equal/{bytes}";
+        var first = (await server.PutAsync(key, "before")).Header.Revision + 1;
+        using var stream = new WatchClientStream(server);
+        for (var id = 0; id < Watches; id++)
+        {
+            var watch = On(key);
+            (watch.PrevKv, watch.Fragment) = (id == 100, id == 200);
+            await stream.CreateAsync(watch);
+        }
+
+        await server.PutAsync(key, new string('x', bytes));
+        await server.PutAsync(key, new string('y', bytes));
+
+        for (var i = 0; i < 2 * Watches; i++)
+        {
+            var answer = await stream.NextAsync();
+            var (change, (round, id)) = (Assert.Single(answer.Events), Math.DivRem(i, Watches));
+            Assert.Equal(
+                (id, first + round, new string("xy"[round], bytes), id == 100),
+                (answer.WatchId, answer.Header.Revision, change.Kv.Value.ToStringUtf8(), change.PrevKv is not null)
+            );
+        }
+    }
+
     [Fact]
     public async Task Filters_leave_out_puts_or_deletes()
     {

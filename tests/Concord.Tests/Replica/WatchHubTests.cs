@@ -45,14 +45,67 @@ public sealed class WatchHubTests : IDisposable
 
         Put("a");
 
-        for (var id = 0; id < 5; id++)
+        List<(long, string?, bool)> got = [];
+        while (got.Count < 5)
         {
             var events = Assert.IsType<WatchNotice.Events>(await stream.ReadAsync(Patience));
-            Assert.Equal(
-                (id, $"state {id}", id == 2),
-                (events.WatchId, (string?)events.State, events.View is not null)
-            );
+            got.Add((events.WatchId, (string?)events.State, events.View is not null));
         }
+
+        Assert.Equal(Enumerable.Range(0, 5).Select(id => ((long)id, (string?)$"state {id}", id == 2)), got.Order());
+    }
+
+    [Fact]
+    public void A_shared_delivery_can_be_taken_in_parts_and_has_the_watches_of_its_revision()
+    {
+        using var hub = WatchHub.Stepped(_space.View, _time, TimeSpan.FromHours(1), 16, false);
+        using var stream = hub.OpenStream();
+        for (var id = 0; id < 5; id++)
+        {
+            stream.Create(new(KeyRange.All));
+        }
+
+        Put("a", hub);
+        hub.Step();
+        stream.Cancel(4);
+        Put("a", hub);
+        hub.Step();
+        stream.Create(new(KeyRange.All), watchId: 9);
+        Put("a", hub);
+        hub.Step();
+
+        List<WatchNotice> notices = [];
+        for (var count = 3; count <= 21; count += 3)
+        {
+            stream.TryRead(notices, count);
+            List<WatchNotice> waiting = [];
+            stream.CopyWaiting(waiting);
+            Assert.Equal((count, 21 - count), (notices.Count, waiting.Count));
+        }
+
+        Assert.Equal(
+            ["2: 0 1 2 3 4", "3: 0 1 2 3", "4: 0 1 2 3 9"],
+            notices
+                .OfType<WatchNotice.Events>()
+                .GroupBy(static one => one.Revision, static one => one.WatchId)
+                .Select(static ids => $"{ids.Key}: {string.Join(' ', ids)}")
+        );
+    }
+
+    [Fact]
+    public async Task One_change_wakes_the_readers_of_many_streams()
+    {
+        var streams = Enumerable.Range(0, 1100).Select(_ => _hub.OpenStream()).ToList();
+        foreach (var stream in streams)
+        {
+            stream.Create(new(KeyRange.All));
+            Assert.True(stream.TryRead(out _));
+        }
+
+        var reads = streams.ConvertAll(EventsAsync);
+        Put("a");
+
+        Assert.All(await Task.WhenAll(reads), static revisions => Assert.Equal([2L], revisions));
     }
 
     [Fact]
