@@ -3,7 +3,7 @@
 # with the history that it keeps. Each workload gets new servers, which take short turns, so that a change in the speed
 # of the machine affects all of them. Needs etcd in PATH. Writes bench/results/compare-etcd-fresh.md and .jsonl.
 #
-#   bench/compare-etcd-fresh.sh                                 about six minutes
+#   bench/compare-etcd-fresh.sh                                 about seven minutes
 #   OTHER=/path/to/concord-server bench/compare-etcd-fresh.sh   also compares with another build of Concord
 #
 # Variables: ROUNDS (5), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, OTHER, OUT, SKIP_BUILD.
@@ -14,7 +14,7 @@ ROUNDS="${ROUNDS:-5}"
 SECONDS_EACH="${SECONDS_EACH:-1}"
 WARM_UP="${WARM_UP:-6}"
 KEYS="${KEYS:-100000}"
-WORKLOADS="${WORKLOADS:-put:1 put:64 put:256 compare-and-swap:64 range:64 range-50:32 fan-out:10000}"
+WORKLOADS="${WORKLOADS:-put:1 put:64 put:256 compare-and-swap:64 range:64 range-50:32 fan-out:10000 streams:10000}"
 OUT="${OUT:-$ROOT/bench/results/compare-etcd-fresh}"
 RESULTS="$WORK/results.jsonl"
 NAMES=(concord etcd ${OTHER:+other})
@@ -26,6 +26,8 @@ other_line() { CONCORD="$OTHER" concord_line "$@"; }
 measure() {
   local what=(load --workload "${2%:*}" --clients "${2#*:}")
   [ "${2%:*}" != fan-out ] || what=(fan-out --watchers "${2#*:}")
+  # Each watch has a stream of its own. The clients of a fleet do not share theirs.
+  [ "${2%:*}" != streams ] || what=(fan-out --watchers "${2#*:}" --streams 0)
   "$BENCH" "${what[@]}" --endpoint "127.0.0.1:${PORTS[$1]}" --server-pid "${PIDS[$1]}" --label "$1" \
     --warm-up 0.5 --seconds "$3" "${@:4}" >/dev/null
 }

@@ -7,10 +7,7 @@ namespace Concord.Benchmarks.Load;
 /// Counts how many watchers have received a change. Each must receive it exactly once. The watchers of one lane report
 /// one after the other.
 /// </summary>
-/// <param name="timesEach">
-/// Fills <see cref="Deliveries"/>. With millions of events a second, the clock would take time from the server.
-/// </param>
-internal sealed class DeliveryMeter(int watchers, int lanes, bool timesEach = true)
+internal sealed class DeliveryMeter(int watchers, int lanes)
 {
     private readonly LatencyHistogram[] _deliveries =
     [
@@ -69,19 +66,33 @@ internal sealed class DeliveryMeter(int watchers, int lanes, bool timesEach = tr
     /// <summary>A watcher has received a message.</summary>
     public void OnDelivery(int lane, ReadOnlySpan<byte> message)
     {
-        var round = Volatile.Read(ref _round);
-        if (message.IndexOf(round.Mark) < 0)
+        if (Check(message))
+        {
+            _deliveries[lane].Record(Stopwatch.GetElapsedTime(Volatile.Read(ref _round).From));
+            Count(1);
+        }
+    }
+
+    /// <summary>True if a message has the current change. Any other one counts as a wrong delivery.</summary>
+    public bool Check(ReadOnlySpan<byte> message)
+    {
+        var isCurrent = message.IndexOf(Volatile.Read(ref _round).Mark) >= 0;
+        if (!isCurrent)
         {
             Interlocked.Increment(ref _surplus);
-            return;
         }
 
-        if (timesEach)
-        {
-            _deliveries[lane].Record(Stopwatch.GetElapsedTime(round.From));
-        }
+        return isCurrent;
+    }
 
-        var left = Interlocked.Decrement(ref round.Left);
+    /// <summary>
+    /// Counts checked messages without their times. With millions of events a second, a clock and a shared counter for
+    /// each one would take time from the server.
+    /// </summary>
+    public void Count(int deliveries)
+    {
+        var round = Volatile.Read(ref _round);
+        var left = Interlocked.Add(ref round.Left, -deliveries);
         if (left == 0)
         {
             round.To = Stopwatch.GetTimestamp();

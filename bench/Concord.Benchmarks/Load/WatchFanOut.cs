@@ -26,13 +26,13 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
     {
         await using var pool = await ConnectionPool.OpenForStreamsAsync(endpoint, streams, connections, cancellation);
         await using var publisher = await Http2Connection.ConnectAsync(endpoint, isOneOfMany: false, cancellation);
-        var warm = new DeliveryMeter(watchers, pool.Count, timesEach: false);
+        var warm = new DeliveryMeter(watchers, pool.Count);
         var meter = warm;
-        await WatchAsync(pool, (lane, message) => Volatile.Read(ref meter).OnDelivery(lane, message), cancellation);
+        await WatchAsync(pool, () => Volatile.Read(ref meter), cancellation);
 
         var put = new UnaryCall<PutResponse>(publisher, EtcdMethods.Put, PutResponse.Parser);
         await RepeatAsync(warm, put, warmUp, cancellation);
-        var measured = new DeliveryMeter(watchers, pool.Count, timesEach: false);
+        var measured = new DeliveryMeter(watchers, pool.Count);
         Volatile.Write(ref meter, measured);
         var before = serverProcess is { } process ? ProcessUsage.Of(process) : default;
         var elapsed = await RepeatAsync(measured, put, duration, cancellation);
@@ -58,9 +58,7 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
         };
     }
 
-    private delegate void LaneHandler(int lane, ReadOnlySpan<byte> message);
-
-    private async Task WatchAsync(ConnectionPool pool, LaneHandler onEvents, CancellationToken cancellation)
+    private async Task WatchAsync(ConnectionPool pool, Func<DeliveryMeter> meter, CancellationToken cancellation)
     {
         var created = 0;
         var allCreated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -70,9 +68,8 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
         };
         for (var i = 0; i < streams; i++)
         {
-            var lane = i % pool.Count;
             var watches = (watchers / streams) + (i < watchers % streams ? 1 : 0);
-            var left = watches;
+            var (left, received) = (watches, 0);
             var stream = new StreamCall(pool[i], EtcdMethods.Watch, message =>
             {
                 // The first answers of a stream say "created". They come before the events of their watch, and we write
@@ -94,7 +91,12 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
                     return;
                 }
 
-                onEvents(lane, message);
+                // An event that comes twice is noticed too: another one is then late, or the stream stops counting.
+                if (meter().Check(message) && ++received == watches)
+                {
+                    received = 0;
+                    meter().Count(watches);
+                }
             });
             stream.Start(create);
             for (var watch = 1; watch < watches; watch++)
