@@ -66,32 +66,28 @@ internal sealed class DeliveryMeter(int watchers, int lanes)
     /// <summary>A watcher has received a message.</summary>
     public void OnDelivery(int lane, ReadOnlySpan<byte> message)
     {
-        if (Check(message))
+        if (RoundOf(message) is { } round)
         {
-            _deliveries[lane].Record(Stopwatch.GetElapsedTime(Volatile.Read(ref _round).From));
-            Count(1);
+            _deliveries[lane].Record(Stopwatch.GetElapsedTime(round.From));
+            Count(round, 1);
         }
     }
 
-    /// <summary>True if a message has the current change. Any other one counts as a wrong delivery.</summary>
-    public bool Check(ReadOnlySpan<byte> message)
-    {
-        var isCurrent = message.IndexOf(Volatile.Read(ref _round).Mark) >= 0;
-        if (!isCurrent)
-        {
-            Interlocked.Increment(ref _surplus);
-        }
-
-        return isCurrent;
-    }
-
-    /// <summary>
-    /// Counts checked messages without their times. With millions of events a second, a clock and a shared counter for
-    /// each one would take time from the server.
-    /// </summary>
-    public void Count(int deliveries)
+    /// <summary>The current round if a message has its change. Any other message counts as a wrong delivery.</summary>
+    private Round? RoundOf(ReadOnlySpan<byte> message)
     {
         var round = Volatile.Read(ref _round);
+        if (message.IndexOf(round.Mark) >= 0)
+        {
+            return round;
+        }
+
+        Interlocked.Increment(ref _surplus);
+        return null;
+    }
+
+    private void Count(Round round, int deliveries)
+    {
         var left = Interlocked.Add(ref round.Left, -deliveries);
         if (left == 0)
         {
@@ -101,6 +97,38 @@ internal sealed class DeliveryMeter(int watchers, int lanes)
         else if (left < 0)
         {
             Interlocked.Increment(ref _surplus);
+        }
+    }
+
+    /// <summary>
+    /// Counts the messages of one stream without their times, and reports them together. With millions of events a
+    /// second, a clock and a shared counter for each one would take time from the server.
+    /// </summary>
+    public sealed class Tally(int watches)
+    {
+        private Round? _round;
+        private int _received;
+
+        public void OnDelivery(DeliveryMeter meter, ReadOnlySpan<byte> message)
+        {
+            if (meter.RoundOf(message) is not { } round)
+            {
+                return;
+            }
+
+            if (round != _round)
+            {
+                (_round, _received) = (round, 0);
+            }
+
+            if (++_received == watches)
+            {
+                meter.Count(round, watches);
+            }
+            else if (_received > watches)
+            {
+                Interlocked.Increment(ref meter._surplus);
+            }
         }
     }
 

@@ -69,7 +69,7 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
         for (var i = 0; i < streams; i++)
         {
             var watches = (watchers / streams) + (i < watchers % streams ? 1 : 0);
-            var (left, received) = (watches, 0);
+            var (left, tally) = (watches, new DeliveryMeter.Tally(watches));
             var stream = new StreamCall(pool[i], EtcdMethods.Watch, message =>
             {
                 // The first answers of a stream say "created". They come before the events of their watch, and we write
@@ -91,12 +91,7 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
                     return;
                 }
 
-                // An event that comes twice is noticed too: another one is then late, or the stream stops counting.
-                if (meter().Check(message) && ++received == watches)
-                {
-                    received = 0;
-                    meter().Count(watches);
-                }
+                tally.OnDelivery(meter(), message);
             });
             stream.Start(create);
             for (var watch = 1; watch < watches; watch++)
