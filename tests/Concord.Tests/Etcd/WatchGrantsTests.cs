@@ -18,9 +18,9 @@ public sealed class WatchGrantsTests : IDisposable
     {
         var space = new KeySpace();
         var view = space.View;
-        WatchGrant Checked(Caller? caller = null)
+        WatchGrant Checked(Caller? caller = null, bool fragments = false)
         {
-            var grant = new WatchGrant(caller, KeyRange.All, previousPairs: false, fragments: false);
+            var grant = new WatchGrant(caller, KeyRange.All, previousPairs: false, fragments);
             Assert.Equal(StoreError.None, grant.Check(view));
             return grant;
         }
@@ -33,6 +33,7 @@ public sealed class WatchGrantsTests : IDisposable
         Assert.False(Checked().GetsSameAs(first, space.Publish().Auth));
         Assert.False(Checked(new("alice", 1)).GetsSameAs(first, view.Auth));
         Assert.False(refused.GetsSameAs(first, view.Auth));
+        Assert.False(Checked(fragments: true).GetsSameAs(first, view.Auth));
     }
 
     [Theory]

@@ -113,6 +113,21 @@ public sealed class WatchOutputTests
     }
 
     [Fact]
+    public void Events_that_are_written_in_parts_are_not_repeated()
+    {
+        var space = new KeySpace();
+        space.Apply(new WriteCommand(new PutOperation("k"u8.ToArray(), new byte[300_000])));
+        List<KeyVersion> changes = [];
+        space.Publish().ReadChanges(KeyRange.All, 2, 1, changes);
+        var output = new WatchOutput(new Pipe().Writer);
+
+        output.Add(new() { Revision = 2 }, new(0, 2, changes, 0), previousPairs: false);
+
+        Assert.True(output.LongBytes > 0);
+        Assert.Equal(0, output.Repeat([new(1, null)]));
+    }
+
+    [Fact]
     public void A_fragment_of_many_small_events_takes_no_memory_for_each()
     {
         var (changes, view) = Changes();

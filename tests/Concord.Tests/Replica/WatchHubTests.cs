@@ -105,7 +105,9 @@ public sealed class WatchHubTests : IDisposable
         var reads = streams.ConvertAll(EventsAsync);
         Put("a");
 
-        Assert.All(await Task.WhenAll(reads), static revisions => Assert.Equal([2L], revisions));
+        // A read that the hub has promised to wake ignores its cancellation, so the test needs its own limit.
+        var all = await Task.WhenAll(reads).WaitAsync(Patience);
+        Assert.All(all, static revisions => Assert.Equal([2L], revisions));
     }
 
     [Fact]
