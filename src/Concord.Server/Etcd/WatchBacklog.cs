@@ -9,7 +9,7 @@ namespace Concord.Server.Etcd;
 internal sealed class WatchBacklog(WatchBacklogs all, WatchStream stream, string address) : IDisposable
 {
     /// <summary>A notice and its place in a queue.</summary>
-    private const int NoticeBytes = 104;
+    private const int NoticeBytes = 120;
 
     /// <summary>A list with room for four changes.</summary>
     private const int EmptyListBytes = 88;

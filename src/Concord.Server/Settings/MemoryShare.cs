@@ -15,7 +15,9 @@ internal static class MemoryShare
     /// <summary>The memory of an idle connection with TLS and its buffers.</summary>
     private const long ConnectionBytes = 64 << 10;
 
-    /// <summary>The memory of a watch without events, as measured.</summary>
+    /// <summary>
+    /// The memory of a watch without events, as measured. The first watch of a range takes about twice as much.
+    /// </summary>
     public const long WatchBytes = 512;
 
     /// <summary>The message and the answer of a short call.</summary>

@@ -28,8 +28,10 @@ internal readonly record struct WatchFilter(KeyRange Range, bool NoPut, bool NoD
 /// </summary>
 internal sealed class WatchGroup(WatchFilter filter)
 {
-    private readonly List<WatchShare> _shares = [];
-    private readonly Dictionary<(WatchStream Stream, bool WithViews), WatchShare> _shareOf = [];
+    private readonly List<WatchShare> _shares = new(1);
+
+    /// <summary>Null until the group has had two shares, because most groups have only one watch.</summary>
+    private Dictionary<(WatchStream Stream, bool WithViews), WatchShare>? _shareOf;
     private List<KeyVersion>? _changes;
 
     public WatchFilter Filter { get; } = filter;
@@ -43,11 +45,16 @@ internal sealed class WatchGroup(WatchFilter filter)
     public void Add(Watch watch)
     {
         var key = (watch.Stream, watch.Options.WithViews);
-        if (!_shareOf.TryGetValue(key, out var share))
+        if (_shareOf is null && _shares is [var only] && only.Key != key)
+        {
+            _shareOf = new() { [only.Key] = only };
+        }
+
+        if ((_shareOf is null ? _shares.FirstOrDefault() : _shareOf.GetValueOrDefault(key)) is not { } share)
         {
             share = new(this, watch.Stream, key.WithViews) { Position = _shares.Count };
             _shares.Add(share);
-            _shareOf.Add(key, share);
+            _shareOf?.Add(key, share);
         }
 
         share.Add(watch);
@@ -62,13 +69,13 @@ internal sealed class WatchGroup(WatchFilter filter)
             return;
         }
 
-        _shareOf.Remove((share.Stream, share.WithViews));
+        _shareOf?.Remove(share.Key);
         var last = _shares[^1];
         _shares[share.Position] = last;
         last.Position = share.Position;
         _shares.RemoveAt(_shares.Count - 1);
         _shares.Shrink();
-        _shareOf.Shrink();
+        _shareOf?.Shrink();
     }
 
     /// <summary>Adds a change of the revision that is being delivered. True if it is the first one.</summary>
@@ -104,7 +111,7 @@ internal sealed class WatchGroup(WatchFilter filter)
 /// </summary>
 internal sealed class WatchShare(WatchGroup group, WatchStream stream, bool withViews)
 {
-    private readonly List<Watch> _watches = [];
+    private readonly List<Watch> _watches = new(1);
 
     /// <summary>
     /// Copies from the watches, which spare each event several cache misses. Waiting deliveries share the array, so it
@@ -118,6 +125,8 @@ internal sealed class WatchShare(WatchGroup group, WatchStream stream, bool with
     public WatchStream Stream => stream;
 
     public bool WithViews => withViews;
+
+    public (WatchStream Stream, bool WithViews) Key => (stream, withViews);
 
     public IReadOnlyList<Watch> Watches => _watches;
 
