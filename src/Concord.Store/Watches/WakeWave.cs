@@ -8,11 +8,14 @@ namespace Concord.Store;
 /// </remarks>
 internal sealed class WakeWave : IThreadPoolWorkItem
 {
-    /// <summary>Each step waits for the pool, so their number limits the delay on a busy server.</summary>
-    private const int StepsMax = 32;
+    /// <summary>
+    /// More readers get another wave. So the first ones need not wait until the hub has visited all streams, and nobody
+    /// waits for the pool more than a few times.
+    /// </summary>
+    public const int ReadersMax = 256;
 
     /// <summary>With fewer readers, each connection would get a write of its own for every stream.</summary>
-    private const int PerStepMin = 32;
+    private const int PerStep = 32;
 
     private readonly WakeSignal[] _signals;
     private int _next;
@@ -22,7 +25,7 @@ internal sealed class WakeWave : IThreadPoolWorkItem
     /// <summary>Completes the signals, which the caller has taken, and clears the list.</summary>
     public static void Start(List<WakeSignal> signals)
     {
-        if (signals.Count > PerStepMin)
+        if (signals.Count > PerStep)
         {
             new WakeWave([.. signals]).Execute();
         }
@@ -36,8 +39,7 @@ internal sealed class WakeWave : IThreadPoolWorkItem
 
     public void Execute()
     {
-        var perStep = Math.Max(PerStepMin, (_signals.Length + StepsMax - 1) / StepsMax);
-        for (var end = Math.Min(_next + perStep, _signals.Length); _next < end; _next++)
+        for (var end = Math.Min(_next + PerStep, _signals.Length); _next < end; _next++)
         {
             _signals[_next].Complete();
         }

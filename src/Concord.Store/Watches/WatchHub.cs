@@ -616,6 +616,10 @@ public sealed class WatchHub : IDisposable
                     events += (long)taken * (changes?.Count ?? 0);
                     _left.ForEach(_groups.Leave);
                     _left.Clear();
+                    if (_readers.Count == WakeWave.ReadersMax)
+                    {
+                        WakeWave.Start(_readers);
+                    }
                 }
             }
 
