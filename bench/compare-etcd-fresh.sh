@@ -24,12 +24,16 @@ other_line() { CONCORD="$OTHER" concord_line "$@"; }
 
 # measure NAME WORKLOAD:CLIENTS SECONDS [OPTION…]
 measure() {
-  local what=(load --workload "${2%:*}" --clients "${2#*:}")
-  [ "${2%:*}" != fan-out ] || what=(fan-out --watchers "${2#*:}")
-  # Each watch has a stream of its own. The clients of a fleet do not share theirs.
-  [ "${2%:*}" != streams ] || what=(fan-out --watchers "${2#*:}" --streams 0)
+  local what
+  case "${2%:*}" in
+    fan-out) what=(fan-out --watchers "${2#*:}" --warm-up 0.5) ;;
+    # Each watch has a stream of its own, as in a fleet. Each turn opens them again, and the garbage collector needs
+    # seconds until it has moved their objects.
+    streams) what=(fan-out --watchers "${2#*:}" --streams 0 --warm-up 3) ;;
+    *) what=(load --workload "${2%:*}" --clients "${2#*:}" --warm-up 0.5) ;;
+  esac
   "$BENCH" "${what[@]}" --endpoint "127.0.0.1:${PORTS[$1]}" --server-pid "${PIDS[$1]}" --label "$1" \
-    --warm-up 0.5 --seconds "$3" "${@:4}" >/dev/null
+    --seconds "$3" "${@:4}" >/dev/null
 }
 
 build
@@ -80,6 +84,7 @@ done
   [ -z "${OTHER:-}" ] || echo "- other: Concord $("$OTHER" --version)"
   echo "- new servers with $KEYS keys for each workload; $WARM_UP s to warm up, then $ROUNDS turns of $SECONDS_EACH s each"
   echo "- values of 256 bytes; every write flushed; the servers and the load generator share the processors"
+  echo "- fan-out: 10,000 watches of one key on 8 connections; \"clients\" is the number of their streams"
   echo "- the memory includes the history of the run, so a server that takes more writes needs more of it"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd
