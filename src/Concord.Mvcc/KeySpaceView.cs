@@ -237,8 +237,7 @@ public sealed class KeySpaceView
 
         var last = revision <= 0 ? Revision : revision;
         var versions = new List<KeyVersion>();
-        var cursor = new KeyTreeCursor(_state.Tree, KeyRange.All);
-        while (cursor.Next() is { } newest)
+        foreach (var newest in HistoryWalk.NewestVersions(_state.Tree))
         {
             versions.Clear();
             History.Collect(newest, CompactedRevision, versions);

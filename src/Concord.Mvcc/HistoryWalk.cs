@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Concord.Mvcc.Tree;
 
-namespace Concord.Mvcc.Snapshots;
+namespace Concord.Mvcc;
 
 /// <summary>Visits all keys for a reader of their whole history.</summary>
 /// <remarks>
@@ -10,7 +10,7 @@ namespace Concord.Mvcc.Snapshots;
 /// </remarks>
 internal static class HistoryWalk
 {
-    /// <summary>A processor waits for about so many loads at once.</summary>
+    /// <summary>A processor can load about 16 places of the memory at the same time.</summary>
     private const int KeysAtOnce = 16;
 
     /// <summary>More versions would push the first ones out of the cache before they are read.</summary>
