@@ -84,7 +84,7 @@ done
   [ -z "${OTHER:-}" ] || echo "- other: Concord $("$OTHER" --version)"
   echo "- new servers with $KEYS keys for each workload; $WARM_UP s to warm up, then $ROUNDS turns of $SECONDS_EACH s each"
   echo "- values of 256 bytes; every write flushed; the servers and the load generator share the processors"
-  echo "- fan-out: 10,000 watches of one key on 8 connections; \"clients\" is the number of their streams"
+  echo "- fan-out-N: N watches of one key; \"clients\" is the number of their streams"
   echo "- the memory includes the history of the run, so a server that takes more writes needs more of it"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd

@@ -26,7 +26,7 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
     private readonly CommandPlaces _kept = new(store, KeptValues.AtOnceMax);
     private readonly CommandPlaces _authChanges = new(store, AuthChangesMax);
     private readonly CommandPlaces _leaseChecks = new(store, LeaseChecks.AtOnceMax);
-    private volatile ResponseHeader? _shared;
+    private volatile ResponseHeader? _sharedHeader;
 
     /// <summary>The store itself. Its errors are not converted to those of etcd.</summary>
     public IStore Raw => store;
@@ -61,9 +61,9 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
 
     /// <summary>A header that thousands of answers about one change may use. The caller must not change it.</summary>
     public ResponseHeader SharedHeader(long revision) =>
-        _shared is { } last && last.Revision == revision && last.RaftTerm == (ulong)store.Status.Term
+        _sharedHeader is { } last && last.Revision == revision && last.RaftTerm == (ulong)store.Status.Term
             ? last
-            : _shared = Header(revision);
+            : _sharedHeader = Header(revision);
 
     /// <summary>Refuses a call that requires a leader if there is none.</summary>
     public void CheckLeader(ServerCallContext context) => CheckLeader(context.GetHttpContext());

@@ -7,7 +7,7 @@ public readonly record struct WatchTarget(long WatchId, object? State);
 /// A notice on its way to one or more watches of a stream. The watches that get the same events share one delivery,
 /// because anything that is made for each of them would cost more than writing the event.
 /// </summary>
-/// <param name="Notice">Many streams may share it, so its own number and state mean nothing.</param>
+/// <param name="Notice">Many streams may share a notice of events, so ignore its number and state.</param>
 /// <param name="WatchId">The first watch.</param>
 /// <param name="State">For events: the <see cref="WatchOptions.State"/> of the first watch. Otherwise null.</param>
 /// <param name="Others">The watches that get the same events after the first one.</param>

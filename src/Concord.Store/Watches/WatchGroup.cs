@@ -114,8 +114,8 @@ internal sealed class WatchShare(WatchGroup group, WatchStream stream, bool with
     private readonly List<Watch> _watches = new(1);
 
     /// <summary>
-    /// Copies from the watches, which spare each event several cache misses. Waiting deliveries share the array, so it
-    /// is replaced, not changed. It is null after a watch has joined or left.
+    /// The numbers and states of the watches after the first one, so that an event need not read each watch. Waiting
+    /// deliveries share the array, so it never changes. It is null after a watch has joined or left.
     /// </summary>
     private WatchTarget[]? _others;
     private WatchTarget _first;

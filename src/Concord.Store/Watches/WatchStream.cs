@@ -205,8 +205,8 @@ public sealed class WatchStream : IDisposable
     }
 
     /// <summary>
-    /// Completes when a read has something to do. A read that waits needs an object, and this does not. With thousands
-    /// of streams, collecting those objects would take a fifth of the time. Only the reader may call it.
+    /// Completes when a read has something to do. This method allocates nothing, but a read that waits allocates an
+    /// object. With thousands of streams, these objects keep the garbage collector busy. Only the reader may call it.
     /// </summary>
     public ValueTask WaitToReadAsync(CancellationToken cancellation)
     {
