@@ -26,6 +26,7 @@ internal sealed class ReplicaCalls(ReplicaSharedState shared, ReplicaOptions opt
     private readonly Dictionary<long, ReplicaRequest> _underWay = [];
     private readonly Queue<(long Number, long Deadline)> _deadlines = new();
     private readonly List<ReplicaRequest> _answered = [];
+    private int _answeredCommands;
 
     // The numbers start at a random value, because other members repeat them in their answers. An answer to an earlier
     // run of this process must not match a call of this run.
@@ -68,6 +69,7 @@ internal sealed class ReplicaCalls(ReplicaSharedState shared, ReplicaOptions opt
         if (request.Kind == RequestKind.Propose)
         {
             _metrics.ProposalsPending.Add(-1);
+            _answeredCommands++;
         }
         else if (request.Kind == RequestKind.Read && TurnBegan - (request.Deadline - _timeout) > _slowRead)
         {
@@ -136,6 +138,12 @@ internal sealed class ReplicaCalls(ReplicaSharedState shared, ReplicaOptions opt
     /// which saves waking a thread.</param>
     public void Complete(List<ReplicaRequest>? here = null)
     {
+        if (_answeredCommands > 0)
+        {
+            shared.Inbox.Answered(_answeredCommands);
+            _answeredCommands = 0;
+        }
+
         if (here?.Count + _answered.Count <= HereMax && _answered.TrueForAll(static request => request.IsBrief))
         {
             here!.AddRange(_answered);

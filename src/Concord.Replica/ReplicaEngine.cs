@@ -75,7 +75,7 @@ internal sealed class ReplicaEngine : IDisposable
         var steps = options.Steps;
         var watches = steps?.Watches(node.View) ?? new WatchHub(node.View, options.Time, options.WatchProgressInterval);
         Node = node;
-        Shared = new(watches, node.View, options.Peers?.ReceivedBytesMax ?? 0, events, steps);
+        Shared = new(watches, node.View, options.Peers?.ReceivedBytesMax ?? 0, events, options);
         if (
             options.Peers is { } peers
             && (peers.ListensAlone || node.Membership.Voters is not [var only] || only != node.Id)

@@ -28,7 +28,7 @@ internal sealed class ReplicaTurn
 /// <remarks>
 /// A thread that adds input calls <see cref="InputAdded"/>, so that thread usually runs the turn itself.
 /// </remarks>
-internal sealed class ReplicaInbox(long messageBytesMax)
+internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
 {
     /// <summary>
     /// How many commands share a turn during a flush. They cannot be durable before the next flush, and a turn for each
@@ -37,6 +37,11 @@ internal sealed class ReplicaInbox(long messageBytesMax)
     private const int CommandsPerTurn = 16;
 
     private readonly object _lock = new();
+    private readonly CommandGathering _gathering = new(
+        options.Time,
+        options.GatheringTime,
+        options.GatheringCallersMin
+    );
     private List<ReplicaRequest> _requests = [];
     private List<(Action Call, Action? Ended)> _calls = [];
     private List<PeerMessage> _messages = [];
@@ -46,6 +51,9 @@ internal sealed class ReplicaInbox(long messageBytesMax)
     private bool _isStopping;
     private bool _isClosed;
     private bool _isWaiting;
+
+    /// <summary>The loop's thread returns in time for the held commands, so it need not be woken for them.</summary>
+    private bool _isWaitShort;
     private bool _isTurnForced;
     private bool _isFlushing;
 
@@ -73,6 +81,9 @@ internal sealed class ReplicaInbox(long messageBytesMax)
         }
     }
 
+    /// <summary>True if a turn is needed after <see cref="ReplicaOptions.GatheringTime"/>. For the simulator.</summary>
+    internal bool IsGathering => _gathering.IsHolding;
+
     private bool HasWorkNow => _requests.Count > 0 || _calls.Count > 0 || _messages.Count > 0 || _persisted != 0;
 
     /// <summary>Adds a request. False if the loop is stopping and will not handle it.</summary>
@@ -85,21 +96,27 @@ internal sealed class ReplicaInbox(long messageBytesMax)
                 return false;
             }
 
-            _requests.Add(request);
-            if (
-                _isFlushing
-                && MayBatch
-                && request.Kind == RequestKind.Propose
-                && _requests.Count % CommandsPerTurn != 0
-            )
+            if (request.Kind != RequestKind.Propose)
             {
-                // No turn is needed now. Persisted starts one when the flush has ended.
+                _requests.Add(request);
+            }
+            else if (!AddCommand(request))
+            {
                 return true;
             }
         }
 
         CallBatch.RunAtEnd(InputAdded);
         return true;
+    }
+
+    /// <inheritdoc cref="CommandGathering.Answered"/>
+    public void Answered(int commands)
+    {
+        lock (_lock)
+        {
+            _gathering.Answered(commands);
+        }
     }
 
     /// <summary>The log writer begins a flush. <see cref="Persisted"/> reports its end.</summary>
@@ -217,9 +234,12 @@ internal sealed class ReplicaInbox(long messageBytesMax)
             // One wake-up is enough. A needless one costs the loop an empty turn.
             if (timeLimit > TimeSpan.Zero && !HasWorkNow && !_isTurnForced && !_isStopping)
             {
-                _isWaiting = true;
-                Monitor.Wait(_lock, timeLimit);
-                _isWaiting = false;
+                (_isWaiting, _isWaitShort) = (true, _gathering.IsHolding);
+                Monitor.Wait(
+                    _lock,
+                    _isWaitShort && options.GatheringTime < timeLimit ? options.GatheringTime : timeLimit
+                );
+                (_isWaiting, _isWaitShort) = (false, false);
             }
 
             _isTurnForced = false;
@@ -234,6 +254,15 @@ internal sealed class ReplicaInbox(long messageBytesMax)
         turn.Messages.Clear();
         lock (_lock)
         {
+            if (_isStopping)
+            {
+                _gathering.Release(_requests);
+            }
+            else
+            {
+                _gathering.ReleaseIfDue(_requests);
+            }
+
             (turn.Requests, _requests) = (_requests, turn.Requests);
             (turn.Calls, _calls) = (_calls, turn.Calls);
             (turn.Messages, _messages) = (_messages, turn.Messages);
@@ -246,6 +275,20 @@ internal sealed class ReplicaInbox(long messageBytesMax)
             (turn.Persisted, _persisted) = (_persisted, 0);
             turn.IsStopping = _isStopping;
         }
+    }
+
+    /// <summary>True if the command needs a turn now.</summary>
+    private bool AddCommand(ReplicaRequest command)
+    {
+        var wasHolding = _gathering.IsHolding;
+        var added = _gathering.Add(command, _requests);
+        if (added == 0 && !wasHolding && !_isWaitShort)
+        {
+            Wake();
+        }
+
+        // During a flush, Persisted starts the turn when the flush has ended.
+        return added > 1 || (added == 1 && (!_isFlushing || !MayBatch || _requests.Count % CommandsPerTurn == 0));
     }
 
     private void Wake()

@@ -81,6 +81,15 @@ public sealed record ReplicaOptions
     /// </summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
+    /// <summary>
+    /// How long a command may wait for others (<see cref="CommandGathering"/>). A thread cannot wait for less than a
+    /// millisecond. On Windows it would wait for 15, so commands are not gathered there.
+    /// </summary>
+    internal TimeSpan GatheringTime { get; init; } = TimeSpan.FromMilliseconds(OperatingSystem.IsWindows() ? 0 : 1);
+
+    /// <summary>A command waits only for at least so many callers. With a few callers, none ever waits.</summary>
+    internal int GatheringCallersMin { get; init; } = 4;
+
     /// <summary>How long a stop waits for calls in progress.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(2);
 

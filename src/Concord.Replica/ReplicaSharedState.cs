@@ -15,7 +15,7 @@ internal sealed class ReplicaSharedState(
     KeySpaceView view,
     long messageBytesMax,
     ReplicaLog events,
-    ReplicaSteps? steps = null
+    ReplicaOptions options
 )
 {
     private readonly SpareRoom _spare = new();
@@ -27,9 +27,10 @@ internal sealed class ReplicaSharedState(
     private volatile Exception? _failure;
     private TaskCompletionSource _authChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public ReplicaInbox Inbox { get; } = new(messageBytesMax);
+    public ReplicaInbox Inbox { get; } = new(messageBytesMax, options);
 
-    public CompletionPump<ReplicaRequest> Pump { get; } = new(static request => request.Complete(), steps?.RunOnPool);
+    public CompletionPump<ReplicaRequest> Pump { get; } =
+        new(static request => request.Complete(), options.Steps?.RunOnPool);
 
     public WatchHub Watches { get; } = watches;
 

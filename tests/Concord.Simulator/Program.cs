@@ -51,13 +51,15 @@ if (arguments.Canary is { } name && (canary = Canary.Find(name)) is null)
 string nodes =
     (arguments.Nodes is { } count ? $" --nodes {count}" : "")
     + (arguments.HasStore ? " --store" : "")
-    + (arguments.HasUpgrades ? " --upgrades" : "");
+    + (arguments.HasUpgrades ? " --upgrades" : "")
+    + (arguments.Gathers ? " --gathering" : "");
 var series = new RunSeries(
     new()
     {
         Members = arguments.Nodes ?? canary?.Members,
         HasStore = arguments.HasStore || canary is { HasStore: true },
         HasUpgrades = arguments.HasUpgrades || canary is { HasUpgrades: true },
+        Gathers = arguments.Gathers,
         Trace = arguments.IsTraced ? Console.Out : null,
         Rules = canary?.Rules ?? (static () => new()),
     },

@@ -33,6 +33,7 @@ internal sealed class HostProcess
     private bool _isTurnDue;
     private bool _isInTurn;
     private bool _isTickPlanned;
+    private bool _isGatheringPlanned;
     private bool _isStopping;
     private long _lateness;
     private (bool IsWaiting, long TrimsAtOnce) _counted;
@@ -368,6 +369,7 @@ internal sealed class HostProcess
         }
 
         PlanTick();
+        PlanEndOfGathering();
     }
 
     /// <summary>
@@ -427,6 +429,22 @@ internal sealed class HostProcess
         {
             _isTickPlanned = false;
             Host.Rules.Ticked(this);
+            TurnIsDue();
+        });
+    }
+
+    private void PlanEndOfGathering()
+    {
+        if (_isGatheringPlanned || !Inbox.IsGathering)
+        {
+            return;
+        }
+
+        _isGatheringPlanned = true;
+        World.Figures.Gatherings++;
+        After(World.RunSettings.GatheringTime, () =>
+        {
+            _isGatheringPlanned = false;
             TurnIsDue();
         });
     }

@@ -22,6 +22,9 @@ internal sealed class Figures
 
     public long ForwardedTogether { get; set; }
 
+    /// <summary>How often commands waited for those of other callers.</summary>
+    public long Gatherings { get; set; }
+
     public long Events { get; set; }
 
     public long Crashes { get; set; }
@@ -99,6 +102,7 @@ internal sealed class Figures
         Messages += other.Messages;
         Forwarded += other.Forwarded;
         ForwardedTogether += other.ForwardedTogether;
+        Gatherings += other.Gatherings;
         Events += other.Events;
         Crashes += other.Crashes;
         LostWrites += other.LostWrites;
@@ -133,6 +137,7 @@ internal sealed class Figures
             CultureInfo.InvariantCulture,
             $"{Committed} entries, {Leaders} leaders, {Acknowledged} of {Operations} calls acknowledged, "
                 + $"{Forwarded} writes brought to the leader, {ForwardedTogether} messages with several of them, "
+                + $"{Gatherings} waits for more writes, "
                 + $"{Crashes} crashes, {SnapshotsReceived} snapshots installed ({SnapshotsWithEntries} with entries "
                 + $"behind them), {SnapshotsContinued} transfers continued, {QueuesFull} messages beyond a queue, "
                 + $"{FramesDamaged} frames damaged, {Upgrades} upgrades, {Rollbacks} rollbacks, "

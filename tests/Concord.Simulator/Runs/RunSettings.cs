@@ -129,6 +129,12 @@ internal sealed record RunSettings
     /// </summary>
     public long Patience { get; init; }
 
+    /// <summary>Commands wait for those of other clients. A server would not wait for so few of them.</summary>
+    public bool Gathers { get; init; }
+
+    /// <summary>It is the mean pause of a client, so only some of the expected clients come in time.</summary>
+    public TimeSpan GatheringTime => TimeSpan.FromMicroseconds(Gathers ? ThinkTime : 0);
+
     public PeerOptions PeersOf(SimulatedHost host, TimeProvider clock) =>
         new()
         {
@@ -165,6 +171,8 @@ internal sealed record RunSettings
             SnapshotEntries = _snapshotEntries,
             CatchUpEntries = _catchUpEntries,
             RequestTimeout = TimeSpan.FromSeconds(_requestTimeout),
+            GatheringTime = GatheringTime,
+            GatheringCallersMin = 1,
             StateCheckInterval = TimeSpan.FromSeconds(2),
             Storage = Storage,
             Metrics = metrics,

@@ -23,6 +23,9 @@ internal sealed record SimulationOptions
     /// <summary>Operators update the cluster (<see cref="Upgrades"/>). Otherwise the seed determines it.</summary>
     public bool HasUpgrades { get; init; }
 
+    /// <inheritdoc cref="RunSettings.Gathers"/>
+    public bool Gathers { get; init; }
+
     public TextWriter? Trace { get; init; }
 
     /// <summary>The rules of the hosts. A canary breaks one of them.</summary>
@@ -51,7 +54,7 @@ internal sealed class Simulation
         _seed = seed;
         _options = options;
         _dice = new Dice(seed);
-        RunSettings = new RunSettings(_dice.Fork(), options.Members);
+        RunSettings = new RunSettings(_dice.Fork(), options.Members) { Gathers = options.Gathers };
         Rules = options.Rules();
         ClusterId = _dice.Next() | 1;
         Events = new EventQueue();

@@ -40,10 +40,8 @@ public sealed class LeaderCallsTests : IDisposable
             waitingMax: 1,
             skipsOnCatchUp: false
         );
-        _calls = new(
-            new(_watches, _node.View, 0, new(NullLogger.Instance)),
-            new ReplicaOptions { Identity = new(1, 1, "n1") }
-        );
+        var options = new ReplicaOptions { Identity = new(1, 1, "n1") };
+        _calls = new(new(_watches, _node.View, 0, new(NullLogger.Instance), options), options);
         _leader = new(_node, _calls, _network, Patience, BytesMax);
     }
 

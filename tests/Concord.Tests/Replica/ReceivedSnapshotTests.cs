@@ -59,7 +59,7 @@ public sealed class ReceivedSnapshotTests : IDisposable
         };
         _storage = ReplicaStorage.Open(_disk, options.Identity, options.Storage, out _);
         var events = new ReplicaLog(NullLogger.Instance);
-        var shared = new ReplicaSharedState(_watches, _node.View, 0, events, options.Steps);
+        var shared = new ReplicaSharedState(_watches, _node.View, 0, events, options);
         _writer = new(_storage, events, options, static _ => { }, shared.Inbox, shared.Fail);
         var calls = new ReplicaCalls(shared, options);
         _handler = new(

@@ -28,7 +28,7 @@ public sealed class StateCheckTests
             skipsOnCatchUp: false
         );
         var events = new ReplicaLog(NullLogger.Instance);
-        var shared = new ReplicaSharedState(watches, node.View, 0, events);
+        var shared = new ReplicaSharedState(watches, node.View, 0, events, new() { Identity = new(1, 1, "n1") });
         shared.Publish(node);
         var check = new StateCheck(shared, new SentMessages(), node.Id, events, static work => work());
         Assert.Equal(StoreError.None, node.View.HashState(node.View.Revision, out var mine));

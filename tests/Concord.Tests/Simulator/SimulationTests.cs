@@ -61,6 +61,20 @@ public sealed class SimulationTests
     }
 
     [Fact]
+    public void Promises_hold_if_commands_wait_for_others()
+    {
+        var waits = 0L;
+        for (ulong seed = 1; seed <= (Long ? 300UL : 10UL); seed++)
+        {
+            var report = RunReport.Of(seed, new() { Gathers = true });
+            report.ThrowIfFailed();
+            waits += report.Run.Figures.Gatherings;
+        }
+
+        Assert.True(waits > 100, $"Commands have waited only {waits} times.");
+    }
+
+    [Fact]
     public void Two_holders_with_one_token_are_noticed()
     {
         var resource = new FencedResource(new Simulation(1, new()), new Dice(1));

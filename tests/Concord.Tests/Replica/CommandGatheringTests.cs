@@ -1,0 +1,188 @@
+using Concord.Mvcc;
+using Concord.Replica;
+using Concord.Simulator.Disk;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Concord.Tests.Replica;
+
+public sealed class CommandGatheringTests
+{
+    private static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan Moment = TimeSpan.FromMicroseconds(1);
+
+    /// <summary>Ends a test if a command is forgotten. It does not measure speed.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly List<ReplicaRequest> _ready = [];
+    private readonly CommandGathering _gathering;
+
+    public CommandGatheringTests() => _gathering = new(_time, Wait, expectedMin: 4);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public void A_few_callers_never_wait(int callers)
+    {
+        for (var round = 0; round < 3; round++)
+        {
+            Assert.All(Send(callers), static added => Assert.Equal(1, added));
+            _gathering.Answered(callers);
+        }
+    }
+
+    [Fact]
+    public void Callers_that_were_answered_together_go_on_in_two_halves_and_in_their_order()
+    {
+        Answer(10);
+        var commands = Enumerable.Range(0, 10).Select(static _ => Command()).ToArray();
+
+        int[] added = [.. commands.Select(command => _gathering.Add(command, _ready))];
+
+        Assert.Equal([0, 0, 0, 0, 5, 0, 0, 0, 0, 5], added);
+        Assert.Equal(commands, _ready);
+    }
+
+    [Fact]
+    public void One_half_stays_together_while_the_other_is_in_progress()
+    {
+        Send(12);
+        for (var round = 0; round < 3; round++)
+        {
+            _gathering.Answered(6);
+            Assert.Equal([0, 0, 0, 0, 0, 6], Send(6));
+        }
+    }
+
+    [Fact]
+    public void Callers_of_answers_that_follow_each_other_are_all_expected()
+    {
+        Send(6);
+        _gathering.Answered(3);
+        _time.Advance(Wait - Moment);
+        _gathering.Answered(3);
+
+        Assert.Equal([0, 0, 3], Send(3));
+    }
+
+    [Fact]
+    public void Callers_that_were_answered_long_ago_are_not_expected()
+    {
+        Answer(20);
+        _time.Advance(Wait);
+        Assert.Equal([1], Send(1));
+
+        _gathering.Answered(1);
+        Assert.Equal([1], Send(1));
+    }
+
+    [Fact]
+    public void The_time_of_a_wait_counts_from_its_first_command()
+    {
+        Answer(20);
+        Send(1);
+        _time.Advance(Wait - Moment);
+        Send(1);
+        _gathering.ReleaseIfDue(_ready);
+        Assert.Empty(_ready);
+
+        _time.Advance(Moment);
+        _gathering.ReleaseIfDue(_ready);
+        Assert.Equal(2, _ready.Count);
+        Assert.False(_gathering.IsHolding);
+    }
+
+    [Fact]
+    public void After_a_useless_wait_there_is_a_pause()
+    {
+        Answer(20);
+        Send(1);
+        _time.Advance(Wait);
+        _gathering.ReleaseIfDue(_ready);
+        _gathering.Answered(1);
+
+        _time.Advance((CommandGathering.PauseFactor * Wait) - Moment);
+        Answer(20);
+        Assert.Equal([1], Send(1));
+
+        _time.Advance(Moment);
+        Assert.Equal([0], Send(1));
+    }
+
+    [Fact]
+    public void Many_bytes_end_a_wait()
+    {
+        Answer(20);
+
+        Assert.Equal([0, 2, 0, 2], Send(4, CommandGathering.BytesMax / 2));
+    }
+
+    [Fact]
+    public async Task A_replica_applies_a_held_command_without_a_tick_and_answers_reads_meanwhile()
+    {
+        await using var replica = await StartAsync();
+        var held = await HoldAsync(replica);
+        var view = await replica.ReadAsync(CancellationToken.None).AsTask().WaitAsync(Patience);
+        Assert.Null(view.Get("held"u8));
+
+        _time.Advance(Wait);
+
+        Assert.Equal(view.Revision + 1, (await held.WaitAsync(Patience)).Revision);
+    }
+
+    [Fact]
+    public async Task A_replica_that_stops_applies_a_held_command()
+    {
+        var replica = await StartAsync();
+        var held = await HoldAsync(replica);
+
+        await replica.DisposeAsync();
+
+        Assert.True((await held.WaitAsync(Patience)).IsOk);
+    }
+
+    private static ReplicaRequest<CommandResult> Command(int bytes = 10) =>
+        ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[bytes], LeaseId.None);
+
+    /// <summary>Sends a command after many others. Their callers are expected while the clock stands still.</summary>
+    private static async Task<Task<CommandResult>> HoldAsync(LocalReplica replica)
+    {
+        Task<CommandResult>[] many;
+        using (Concord.Store.CallBatch.Begin())
+        {
+            many = [.. Enumerable.Range(0, 20).Select(_ => Put("one of many"u8.ToArray()))];
+        }
+
+        await Task.WhenAll(many).WaitAsync(Patience);
+        return Put("held"u8.ToArray());
+
+        Task<CommandResult> Put(byte[] key) =>
+            replica.ProposeAsync(new WriteCommand(new PutOperation(key, key)), CancellationToken.None).AsTask();
+    }
+
+    private Task<LocalReplica> StartAsync() =>
+        LocalReplica.StartAsync(
+            new()
+            {
+                Identity = new(1, 1, "n1"),
+                TickInterval = TimeSpan.FromHours(1),
+                GatheringTime = Wait,
+                Time = _time,
+                Storage = new() { SegmentBytes = 64 << 10 },
+            },
+            new SharedDisk(new SimulatedDisk(1)),
+            NullLogger<LocalReplica>.Instance,
+            CancellationToken.None
+        );
+
+    private int[] Send(int commands, int bytes = 10) =>
+        [.. Enumerable.Range(0, commands).Select(_ => _gathering.Add(Command(bytes), _ready))];
+
+    private void Answer(int callers)
+    {
+        Send(callers);
+        _gathering.Answered(callers);
+        _ready.Clear();
+    }
+}
