@@ -35,6 +35,9 @@ public sealed class SnapshotSchedule
     /// <summary>Their bytes.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>These entries take less memory than the log may have, so a snapshot that is due may wait.</summary>
+    public bool MayWait => MemoryBytes < _options.SnapshotLogBytes;
+
     /// <summary>Their memory: each has at least <see cref="LogEntry.MemoryBytesMin"/> bytes.</summary>
     internal long MemoryBytes { get; private set; }
 

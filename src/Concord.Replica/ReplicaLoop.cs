@@ -137,7 +137,7 @@ internal sealed class ReplicaLoop
         _quota = new(options.QuotaBytes, events);
         _exports = new(node, shared.Inbox, options);
         _fullDisks = new(node, _conditions, parts.SendSnapshot);
-        _upkeep = new(node, shared, parts, _fullDisks, options.Time, events);
+        _upkeep = new(node, shared, parts, _fullDisks, options, events);
         _removal = new(node, options.ElectionTicks, shared.Fail, options.Steps?.BelievesOneMember == true);
         _tickTimestamps = (long)Math.Round(options.TickInterval.TotalSeconds * options.Time.TimestampFrequency);
         _lastTick = _lastCheck = Now;

@@ -53,6 +53,13 @@ public sealed record ReplicaOptions
 
     public long SnapshotLogBytes { get; init; } = new NodeOptions().SnapshotLogBytes;
 
+    /// <summary>
+    /// After a snapshot, the next one waits so many times as long as it has taken, unless the log reaches
+    /// <see cref="SnapshotLogBytes"/>. Under heavy load, snapshots would otherwise follow each other closely, and each
+    /// one slows the flushes of the log down.
+    /// </summary>
+    internal int SnapshotRestFactor { get; init; } = 20;
+
     /// <summary>Upper bound in bytes for the entries that <see cref="CatchUpEntries"/> keeps in memory.</summary>
     public long CatchUpBytes { get; init; } = 64L << 20;
 

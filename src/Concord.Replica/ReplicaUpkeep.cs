@@ -12,7 +12,7 @@ internal sealed class ReplicaUpkeep(
     ReplicaSharedState shared,
     ReplicaParts parts,
     FullDiskHelper fullDisks,
-    TimeProvider time,
+    ReplicaOptions options,
     ReplicaLog events
 )
 {
@@ -45,6 +45,10 @@ internal sealed class ReplicaUpkeep(
     /// </summary>
     private const double StateBytesPerReplaySecond = 32 << 20;
 
+    /// <summary>Limits the rest after a snapshot that has waited long for the disk.</summary>
+    private static readonly TimeSpan RestMax = TimeSpan.FromSeconds(10);
+
+    private long _restEnds = long.MinValue;
     private TimeSpan _replayTime;
     private TimeSpan _replayTimeAtBegin;
     private long _snapshotNotBefore;
@@ -54,11 +58,16 @@ internal sealed class ReplicaUpkeep(
     private bool _isSnapshotCancelled;
     private SnapshotOutcome _lastOutcome = SnapshotOutcome.Adopted;
 
+    private long Now => options.Time.GetTimestamp();
+
+    /// <summary>See <see cref="ReplicaOptions.SnapshotRestFactor"/>.</summary>
+    private bool IsResting => node.Snapshots.MayWait && Now < _restEnds;
+
     private bool HasSnapshotFailed => _lastOutcome != SnapshotOutcome.Adopted;
 
-    /// <summary>Only a failed snapshot delays one that is due, because nothing else would limit the log.</summary>
+    /// <summary>A snapshot that is due ends the pause unless one has failed, because the log must be limited.</summary>
     private bool IsPauseOver =>
-        time.GetTimestamp() >= _snapshotNotBefore
+        Now >= _snapshotNotBefore
         || (HasSnapshotFailed ? node.SizeBytes < _snapshotFailedBytes / 2 : node.IsSnapshotDue);
 
     private bool IsReplayLong =>
@@ -98,7 +107,7 @@ internal sealed class ReplicaUpkeep(
         // removed. A snapshot that did not fit may fit as soon as much data was deleted.
         var isDue =
             (
-                node.IsSnapshotDue
+                (node.IsSnapshotDue && !IsResting)
                 || node.NeedsSnapshot
                 || ((IsReplayLong || HasSnapshotFailed) && node.CanSnapshot)
                 || (_isSnapshotUnreadable && node.CanSnapshotAgain)
@@ -126,16 +135,16 @@ internal sealed class ReplicaUpkeep(
     {
         events.SnapshotBegun(node.AppliedIndex.Value, node.Snapshots.Entries, node.Snapshots.Bytes);
         var (metadata, view) = node.BeginSnapshot();
-        var bytes = view.SizeBytes;
+        var (bytes, began) = (view.SizeBytes, Now);
         _isSnapshotCancelled = false;
         _replayTimeAtBegin = _replayTime;
         fullDisks.SnapshotBegins();
         parts.Snapshots.Write(metadata, view, outcome =>
-            shared.Inbox.Call(() => EndSnapshot(metadata, bytes, outcome))
+            shared.Inbox.Call(() => EndSnapshot(metadata, bytes, began, outcome))
         );
     }
 
-    private void EndSnapshot(SnapshotMetadata metadata, long bytes, SnapshotOutcome outcome)
+    private void EndSnapshot(SnapshotMetadata metadata, long bytes, long began, SnapshotOutcome outcome)
     {
         var succeeded = outcome == SnapshotOutcome.Adopted;
         if (!succeeded && !_isSnapshotCancelled)
@@ -165,11 +174,14 @@ internal sealed class ReplicaUpkeep(
             fullDisks.SnapshotMade(bytes);
             _isSnapshotUnreadable = false;
             _replayTime -= _replayTimeAtBegin;
+            _restEnds = Now + Math.Min(options.SnapshotRestFactor * (Now - began), Timestamps(RestMax));
         }
 
         if (!succeeded || parts.Writer.IsDiskShort)
         {
-            _snapshotNotBefore = time.GetTimestamp() + (long)(SnapshotRetry.TotalSeconds * time.TimestampFrequency);
+            _snapshotNotBefore = Now + Timestamps(SnapshotRetry);
         }
     }
+
+    private long Timestamps(TimeSpan time) => (long)(time.TotalSeconds * options.Time.TimestampFrequency);
 }

@@ -52,14 +52,14 @@ string nodes =
     (arguments.Nodes is { } count ? $" --nodes {count}" : "")
     + (arguments.HasStore ? " --store" : "")
     + (arguments.HasUpgrades ? " --upgrades" : "")
-    + (arguments.Gathers ? " --gathering" : "");
+    + (arguments.IsBusy ? " --busy" : "");
 var series = new RunSeries(
     new()
     {
         Members = arguments.Nodes ?? canary?.Members,
         HasStore = arguments.HasStore || canary is { HasStore: true },
         HasUpgrades = arguments.HasUpgrades || canary is { HasUpgrades: true },
-        Gathers = arguments.Gathers,
+        IsBusy = arguments.IsBusy,
         Trace = arguments.IsTraced ? Console.Out : null,
         Rules = canary?.Rules ?? (static () => new()),
     },

@@ -20,7 +20,7 @@ internal sealed record SimulatorArguments
           --nodes N         members that found the cluster, 1 to 7 (default: drawn from the seed)
           --store           a store outside of the cluster has the only vote
           --upgrades        operators update the members one by one in every run (default: in one of four)
-          --gathering       commands wait for those of other clients, although a run has only a few clients
+          --busy            members act as under heavy load: commands wait for others, and snapshots come later
           --canary NAME     breaks a rule on purpose; the run must fail (without NAME: lists them)
           --trace           writes everything that happens, for one seed
           --verbose         a line per run, not only for those that fail
@@ -48,7 +48,7 @@ internal sealed record SimulatorArguments
 
     public bool HasUpgrades { get; init; }
 
-    public bool Gathers { get; init; }
+    public bool IsBusy { get; init; }
 
     public bool IsHelp { get; init; }
 
@@ -63,8 +63,7 @@ internal sealed record SimulatorArguments
             string? value =
                 i + 1 < args.Length && !args[i + 1].StartsWith("--", StringComparison.Ordinal) ? args[i + 1] : null;
             i +=
-                option is "--trace" or "--verbose" or "--help" or "--store" or "--upgrades" or "--gathering"
-                || value is null
+                option is "--trace" or "--verbose" or "--help" or "--store" or "--upgrades" or "--busy" || value is null
                     ? 0
                     : 1;
             result = option switch
@@ -94,7 +93,7 @@ internal sealed record SimulatorArguments
                 "--verbose" => result with { IsVerbose = true },
                 "--store" => result with { HasStore = true },
                 "--upgrades" => result with { HasUpgrades = true },
-                "--gathering" => result with { Gathers = true },
+                "--busy" => result with { IsBusy = true },
                 "--help" or "-h" or "-?" => result with { IsHelp = true },
                 _ => result with { Error = $"'{option}' is not an option" },
             };

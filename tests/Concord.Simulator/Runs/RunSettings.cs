@@ -129,11 +129,11 @@ internal sealed record RunSettings
     /// </summary>
     public long Patience { get; init; }
 
-    /// <summary>Commands wait for those of other clients. A server would not wait for so few of them.</summary>
-    public bool Gathers { get; init; }
+    /// <summary>The members act as under heavy load, which the few clients of a run cannot make.</summary>
+    public bool IsBusy { get; init; }
 
     /// <summary>It is the mean pause of a client, so only some of the expected clients come in time.</summary>
-    public TimeSpan GatheringTime => TimeSpan.FromMicroseconds(Gathers ? ThinkTime : 0);
+    public TimeSpan GatheringTime => TimeSpan.FromMicroseconds(IsBusy ? ThinkTime : 0);
 
     public PeerOptions PeersOf(SimulatedHost host, TimeProvider clock) =>
         new()
@@ -173,6 +173,7 @@ internal sealed record RunSettings
             RequestTimeout = TimeSpan.FromSeconds(_requestTimeout),
             GatheringTime = GatheringTime,
             GatheringCallersMin = 1,
+            SnapshotRestFactor = IsBusy ? 200 : 0,
             StateCheckInterval = TimeSpan.FromSeconds(2),
             Storage = Storage,
             Metrics = metrics,

@@ -23,8 +23,8 @@ internal sealed record SimulationOptions
     /// <summary>Operators update the cluster (<see cref="Upgrades"/>). Otherwise the seed determines it.</summary>
     public bool HasUpgrades { get; init; }
 
-    /// <inheritdoc cref="RunSettings.Gathers"/>
-    public bool Gathers { get; init; }
+    /// <inheritdoc cref="RunSettings.IsBusy"/>
+    public bool IsBusy { get; init; }
 
     public TextWriter? Trace { get; init; }
 
@@ -54,7 +54,7 @@ internal sealed class Simulation
         _seed = seed;
         _options = options;
         _dice = new Dice(seed);
-        RunSettings = new RunSettings(_dice.Fork(), options.Members) { Gathers = options.Gathers };
+        RunSettings = new RunSettings(_dice.Fork(), options.Members) { IsBusy = options.IsBusy };
         Rules = options.Rules();
         ClusterId = _dice.Next() | 1;
         Events = new EventQueue();

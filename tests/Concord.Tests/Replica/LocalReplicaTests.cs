@@ -628,7 +628,12 @@ public sealed class LocalReplicaTests
     public async Task A_few_short_entries_that_take_long_to_apply_cause_a_snapshot()
     {
         var (disk, time) = (NewDisk(), new FakeTimeProvider());
-        var options = Options with { Time = time, RequestTimeout = TimeSpan.FromDays(10_000) };
+        var options = Options with
+        {
+            Time = time,
+            RequestTimeout = TimeSpan.FromDays(10_000),
+            GatheringTime = TimeSpan.Zero,
+        };
         await using var replica = await StartAsync(disk, options);
         await WriteSomeAsync(replica, 10);
         Assert.Empty(disk.List("snapshots"));

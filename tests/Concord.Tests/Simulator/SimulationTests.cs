@@ -61,12 +61,12 @@ public sealed class SimulationTests
     }
 
     [Fact]
-    public void Promises_hold_if_commands_wait_for_others()
+    public void Promises_hold_if_members_act_as_under_heavy_load()
     {
         var waits = 0L;
         for (ulong seed = 1; seed <= (Long ? 300UL : 10UL); seed++)
         {
-            var report = RunReport.Of(seed, new() { Gathers = true });
+            var report = RunReport.Of(seed, new() { IsBusy = true });
             report.ThrowIfFailed();
             waits += report.Run.Figures.Gatherings;
         }

@@ -8,6 +8,8 @@ internal sealed class RecordedLog : ILoggerProvider, ILogger
 {
     private readonly ConcurrentQueue<(LogLevel Level, string Text)> _lines = [];
 
+    public IReadOnlyList<string> Lines => [.. _lines.Select(line => line.Text)];
+
     public IReadOnlyList<string> Warnings =>
         [.. _lines.Where(line => line.Level >= LogLevel.Warning).Select(line => line.Text)];
 
