@@ -139,6 +139,10 @@ internal sealed class ProfileWriter
                 case [var element]:
                     Append(blob, [element]);
                     break;
+                case [var modifier, var modified] when type.Code == SignatureTypeCode.RequiredModifier:
+                    blob.WriteCompressedInteger(CodedIndex.TypeDefOrRefOrSpec(Reference(modifier)));
+                    Append(blob, [modified]);
+                    break;
                 case [var generic, .. var arguments]:
                     Append(blob, [generic]);
                     blob.WriteCompressedInteger(arguments.Length);

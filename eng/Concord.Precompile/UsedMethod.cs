@@ -17,11 +17,18 @@ internal sealed record UsedMethod(
     public static UsedMethod? Of(MethodBase method)
     {
         var declared = method.Module.ResolveMethod(method.MetadataToken)!;
-        var result = (declared as MethodInfo)?.ReturnType ?? typeof(void);
-        Type[] signature = [result, .. declared.GetParameters().Select(static parameter => parameter.ParameterType)];
+        ParameterInfo?[] signature = [(declared as MethodInfo)?.ReturnParameter, .. declared.GetParameters()];
         var arguments = method.IsGenericMethod ? method.GetGenericArguments() : [];
-        return method.DeclaringType is { } owner && signature.All(UsedType.CanDescribe)
-            ? new(UsedType.Of(owner), method.Name, method.IsStatic, UsedType.Of(arguments), UsedType.Of(signature))
+        return
+            method.DeclaringType is { } owner
+            && signature.All(static part => part is null || UsedType.CanDescribe(part.ParameterType))
+            ? new(
+                UsedType.Of(owner),
+                method.Name,
+                method.IsStatic,
+                UsedType.Of(arguments),
+                Array.ConvertAll(signature, UsedType.Declared)
+            )
             : null;
     }
 }
@@ -40,6 +47,14 @@ internal sealed record UsedType(
         !type.IsFunctionPointer
         && !type.IsVariableBoundArray
         && (!type.HasElementType || CanDescribe(type.GetElementType()!));
+
+    /// <summary>The type of a parameter or result, with the modifiers that init and in add to a signature.</summary>
+    /// <param name="parameter">Null for the result of a constructor.</param>
+    public static UsedType Declared(ParameterInfo? parameter) =>
+        (parameter?.GetRequiredCustomModifiers() ?? []).Aggregate(
+            Of(parameter?.ParameterType ?? typeof(void)),
+            static (type, modifier) => new(SignatureTypeCode.RequiredModifier, [Named(modifier), type])
+        );
 
     public static UsedType[] Of(Type[] types) => Array.ConvertAll(types, Of);
 
