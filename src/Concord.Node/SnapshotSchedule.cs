@@ -68,7 +68,7 @@ public sealed class SnapshotSchedule
         MemoryBytes += Math.Max(entry.Data.Length + EntryOverheadBytes, LogEntry.MemoryBytesMin);
     }
 
-    /// <summary>The process before this one had to begin a snapshot at this entry, and has not finished it.</summary>
+    /// <summary>A snapshot was due at this entry, and the process before this one has not written it.</summary>
     internal void NoteEarlierTry() => (_wasTriedBeforeRestart, _memoryAtFirstTry) = (true, MemoryBytes);
 
     internal void Begin(LogIndex index)

@@ -10,15 +10,15 @@ namespace Concord.Replica;
 /// one half of the callers while the processors work for the other half. This class is not thread-safe.
 /// </remarks>
 /// <param name="waitMax">How long a command is held, and how long an answered caller is expected to come back.</param>
-/// <param name="expectedMin">A wait begins only if at least so many callers are expected.</param>
-internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMax, int expectedMin)
+/// <param name="groupMin">The fewest callers that count as a group.</param>
+internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMax, int groupMin)
 {
     /// <summary>A flush of so many bytes spends most of its time on them, so a larger one would save little.</summary>
     internal const int BytesMax = 128 << 10;
 
     /// <summary>
-    /// If the expected callers did not come, no command waits for so many times the length of that wait. So a program
-    /// that writes many keys and then a single one, again and again, loses only a small part of its time.
+    /// If the expected callers did not come, a pause of so many times <c>waitMax</c> follows, in which no command is
+    /// held. So a program that often writes many keys and then a single one loses only a small part of its time.
     /// </summary>
     internal const int PauseFactor = 10;
 
@@ -29,7 +29,7 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMax, int 
     /// <summary>The commands that have gone on and are not answered yet.</summary>
     private int _inProgress;
 
-    /// <summary>The callers that were answered recently and have not sent another command.</summary>
+    /// <summary>The callers of recent groups that have not sent another command.</summary>
     private int _expected;
     private long _answeredAt;
     private long? _gaveUpAt;
@@ -51,9 +51,13 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMax, int 
     /// <summary>Call this before the callers of so many commands get their answers.</summary>
     public void Answered(int commands)
     {
-        var now = time.GetTimestamp();
-        _expected = commands + (time.GetElapsedTime(_answeredAt, now) < waitMax ? _expected : 0);
-        (_answeredAt, _inProgress) = (now, _inProgress - commands);
+        _inProgress -= commands;
+        if (commands >= groupMin)
+        {
+            var now = time.GetTimestamp();
+            _expected = commands + (time.GetElapsedTime(_answeredAt, now) < waitMax ? _expected : 0);
+            _answeredAt = now;
+        }
     }
 
     /// <summary>Adds the held commands to <paramref name="ready"/> if they have waited long enough.</summary>
@@ -78,7 +82,7 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMax, int 
 
     private bool TryBeginWait()
     {
-        if (_expected < expectedMin)
+        if (_held.Count + _expected < groupMin)
         {
             return false;
         }

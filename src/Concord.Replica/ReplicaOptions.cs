@@ -94,8 +94,11 @@ public sealed record ReplicaOptions
     /// </summary>
     internal TimeSpan GatheringTime { get; init; } = TimeSpan.FromMilliseconds(OperatingSystem.IsWindows() ? 0 : 1);
 
-    /// <summary>A command waits only for at least so many callers. With a few callers, none ever waits.</summary>
-    internal int GatheringCallersMin { get; init; } = 4;
+    /// <summary>
+    /// Commands wait only for a group of at least so many callers that were answered together. Independent callers
+    /// often make smaller groups by chance, and they do not come back together.
+    /// </summary>
+    internal int GatheringCallersMin { get; init; } = 8;
 
     /// <summary>How long a stop waits for calls in progress.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(2);

@@ -1,6 +1,7 @@
 using Concord.Mvcc;
 using Concord.Replica;
 using Concord.Simulator.Disk;
+using Concord.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -18,7 +19,17 @@ public sealed class CommandGatheringTests
     private readonly List<ReplicaRequest> _ready = [];
     private readonly CommandGathering _gathering;
 
-    public CommandGatheringTests() => _gathering = new(_time, Wait, expectedMin: 4);
+    public CommandGatheringTests() => _gathering = new(_time, Wait, groupMin: 5);
+
+    private ReplicaOptions Options =>
+        new()
+        {
+            Identity = new(1, 1, "n1"),
+            TickInterval = TimeSpan.FromHours(1),
+            GatheringTime = Wait,
+            Time = _time,
+            Storage = new() { SegmentBytes = 64 << 10 },
+        };
 
     [Theory]
     [InlineData(1)]
@@ -58,12 +69,27 @@ public sealed class CommandGatheringTests
     [Fact]
     public void Callers_of_answers_that_follow_each_other_are_all_expected()
     {
-        Send(6);
-        _gathering.Answered(3);
+        Send(10);
+        _gathering.Answered(5);
+        Send(1);
         _time.Advance(Wait - Moment);
-        _gathering.Answered(3);
+        _gathering.Answered(5);
 
-        Assert.Equal([0, 0, 3], Send(3));
+        Assert.Equal([0, 0, 0, 5], Send(4));
+    }
+
+    [Fact]
+    public void Small_groups_do_not_add_up_and_do_not_renew_an_expectation()
+    {
+        Send(24);
+        _gathering.Answered(4);
+        _gathering.Answered(4);
+        Assert.Equal([1], Send(1));
+
+        _gathering.Answered(10);
+        _time.Advance(Wait);
+        _gathering.Answered(4);
+        Assert.Equal([1], Send(1));
     }
 
     [Fact]
@@ -74,7 +100,8 @@ public sealed class CommandGatheringTests
         Assert.Equal([1], Send(1));
 
         _gathering.Answered(1);
-        Assert.Equal([1], Send(1));
+        Answer(6);
+        Assert.Equal([0, 0, 3], Send(3));
     }
 
     [Fact]
@@ -111,11 +138,64 @@ public sealed class CommandGatheringTests
     }
 
     [Fact]
+    public void Callers_that_did_not_come_are_forgotten_although_others_go_on()
+    {
+        Send(25);
+        _gathering.Answered(20);
+        Send(1);
+        _time.Advance(Wait - Moment);
+        _gathering.Answered(5);
+        _time.Advance(Moment);
+        _gathering.ReleaseIfDue(_ready);
+        _gathering.Answered(1);
+
+        for (var i = 0; i < 2 * CommandGathering.PauseFactor; i++)
+        {
+            Answer(6);
+            _time.Advance(Wait / 2);
+        }
+
+        Assert.Equal([0, 0, 3], Send(3));
+    }
+
+    [Fact]
     public void Many_bytes_end_a_wait()
     {
         Answer(20);
 
         Assert.Equal([0, 2, 0, 2], Send(4, CommandGathering.BytesMax / 2));
+    }
+
+    [Fact]
+    public void The_inbox_wakes_the_loop_for_a_wait_and_makes_a_turn_for_a_group_during_a_flush()
+    {
+        var (wakes, turns) = (0, 0);
+        var inbox = new ReplicaInbox(0, Options) { Woken = () => wakes++, InputAdded = () => turns++ };
+        Add(20);
+        inbox.Take(new());
+        inbox.Answered(20);
+        inbox.MayBatch = true;
+        inbox.FlushBegins();
+        turns = 0;
+
+        Add(9);
+        Assert.Equal((1, 0), (wakes, turns));
+        Assert.False(inbox.HasWork);
+
+        Add(1);
+        Assert.Equal((1, 1), (wakes, turns));
+
+        void Add(int commands) => Assert.True(Enumerable.Range(0, commands).All(_ => inbox.TryAdd(Command())));
+    }
+
+    [Fact]
+    public async Task A_replica_never_holds_the_commands_of_a_single_caller()
+    {
+        await using var replica = await StartAsync();
+        for (var i = 1; i <= 30; i++)
+        {
+            Assert.Equal(1 + i, (await PutAsync(replica, "k"u8.ToArray()).WaitAsync(Patience)).Revision);
+        }
     }
 
     [Fact]
@@ -149,28 +229,21 @@ public sealed class CommandGatheringTests
     private static async Task<Task<CommandResult>> HoldAsync(LocalReplica replica)
     {
         Task<CommandResult>[] many;
-        using (Concord.Store.CallBatch.Begin())
+        using (CallBatch.Begin())
         {
-            many = [.. Enumerable.Range(0, 20).Select(_ => Put("one of many"u8.ToArray()))];
+            many = [.. Enumerable.Range(0, 20).Select(_ => PutAsync(replica, "one of many"u8.ToArray()))];
         }
 
         await Task.WhenAll(many).WaitAsync(Patience);
-        return Put("held"u8.ToArray());
-
-        Task<CommandResult> Put(byte[] key) =>
-            replica.ProposeAsync(new WriteCommand(new PutOperation(key, key)), CancellationToken.None).AsTask();
+        return PutAsync(replica, "held"u8.ToArray());
     }
+
+    private static Task<CommandResult> PutAsync(LocalReplica replica, byte[] key) =>
+        replica.ProposeAsync(new WriteCommand(new PutOperation(key, key)), CancellationToken.None).AsTask();
 
     private Task<LocalReplica> StartAsync() =>
         LocalReplica.StartAsync(
-            new()
-            {
-                Identity = new(1, 1, "n1"),
-                TickInterval = TimeSpan.FromHours(1),
-                GatheringTime = Wait,
-                Time = _time,
-                Storage = new() { SegmentBytes = 64 << 10 },
-            },
+            Options,
             new SharedDisk(new SimulatedDisk(1)),
             NullLogger<LocalReplica>.Instance,
             CancellationToken.None

@@ -1,4 +1,5 @@
 using Concord.Mvcc;
+using Concord.Raft;
 using Concord.Replica;
 using Concord.Simulator.Disk;
 using Concord.Tests.Tls;
@@ -35,12 +36,15 @@ public sealed class SnapshotRestTests : IDisposable
         await ReplicaGroup.UntilAsync(() => Written == 2);
     }
 
-    [Fact]
-    public async Task A_long_log_ends_the_rest()
+    /// <summary>A short entry takes more memory than it has bytes.</summary>
+    [Theory]
+    [InlineData(1, LogBytes)]
+    [InlineData(LogBytes / LogEntry.MemoryBytesMin, 1)]
+    public async Task A_long_log_ends_the_rest(int entries, int bytes)
     {
         await using var replica = await StartAfterSnapshotAsync(snapshotMilliseconds: 100);
 
-        await PutAsync(replica, 1, LogBytes);
+        await PutAsync(replica, entries, bytes);
 
         await ReplicaGroup.UntilAsync(() => Written == 2);
     }
