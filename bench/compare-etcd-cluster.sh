@@ -1,18 +1,19 @@
 #!/bin/bash
 # Compares clusters of three members on this machine, Concord and etcd in turns. First puts load on the leader and on a
 # follower, then kills the leader again and again. Needs etcd and etcdctl in PATH (Debian: etcd-server, etcd-client).
+# The turns are short, so that a change in the speed of the machine affects all clusters.
 # Writes bench/results/compare-etcd-cluster.md and .jsonl. The members and the load generator share processors and disk.
 #
 #   bench/compare-etcd-cluster.sh
-#   ROUNDS=1 SECONDS_EACH=2 KILLS=3 bench/compare-etcd-cluster.sh    a quick look
+#   ROUNDS=1 KILLS=3 bench/compare-etcd-cluster.sh                   a quick look
 #   OTHER=/path/to/concord-server bench/compare-etcd-cluster.sh      also compares with another build of Concord
 #
-# Variables: ROUNDS (3), SECONDS_EACH (5), CLIENTS ("64 256"), KILLS (10), WARM_UP (8 s), MEMBERS (3), OTHER, OUT, SKIP_BUILD.
+# Variables: ROUNDS (7), SECONDS_EACH (1), CLIENTS ("64 256"), KILLS (10), WARM_UP (8 s), MEMBERS (3), OTHER, OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
 command -v etcd >/dev/null && command -v etcdctl >/dev/null || { echo "etcd and etcdctl are not in PATH; install Debian's etcd-server and etcd-client to compare." >&2; exit 1; }
-ROUNDS="${ROUNDS:-3}"
-SECONDS_EACH="${SECONDS_EACH:-5}"
+ROUNDS="${ROUNDS:-7}"
+SECONDS_EACH="${SECONDS_EACH:-1}"
 read -ra CLIENTS <<<"${CLIENTS:-64 256}"
 KILLS="${KILLS:-10}"
 WARM_UP="${WARM_UP:-8}"
@@ -24,6 +25,8 @@ export ETCDCTL_API=3
 PORTS=()
 PEERS=()
 PIDS=()
+NAMES=(concord etcd ${OTHER:+other})
+declare -A PORTS_OF PEERS_OF PIDS_OF
 
 # member NAME INDEX: starts one member; its process id is in PIDS[INDEX].
 member() {
@@ -73,34 +76,44 @@ leader() {
   return 1
 }
 
-resident() {
-  local i sum=0
-  for i in $(seq 0 $((MEMBERS - 1))); do sum=$((sum + $(awk '/VmRSS/ {print $2}' "/proc/${PIDS[$i]}/status"))); done
-  echo "$((sum / 1024 / MEMBERS))"
+# use NAME: makes PORTS, PEERS and PIDS those of a running cluster.
+use() {
+  read -ra PORTS <<<"${PORTS_OF[$1]}"
+  read -ra PEERS <<<"${PEERS_OF[$1]}"
+  read -ra PIDS <<<"${PIDS_OF[$1]}"
 }
 
-round() {
-  local name="$1" i l f survivors
+found() {
+  local name="$1" i l
   PORTS=() PEERS=() PIDS=()
   for i in $(seq 0 $((MEMBERS - 1))); do
     PORTS+=("$(other_port)")
     PEERS+=("$(other_port)")
-    rm -rf "$WORK/$name-$i"
   done
   for i in $(seq 0 $((MEMBERS - 1))); do member "$name" "$i"; done
+  PORTS_OF[$name]="${PORTS[*]}" PEERS_OF[$name]="${PEERS[*]}" PIDS_OF[$name]="${PIDS[*]}"
   l="$(leader)" || exit 1
-  f=$(((l + 1) % MEMBERS))
-  say "$name: load on the leader"
   # Warm up first: a server that runs for months has compiled its code long ago.
   "$BENCH" load --endpoint "127.0.0.1:${PORTS[$l]}" --label "$name" --seconds "$WARM_UP" --clients 64 --workload put range >/dev/null
-  "$BENCH" load --endpoint "127.0.0.1:${PORTS[$l]}" --label "$name" --out "$RESULTS" --server-pid "${PIDS[$l]}" --seconds "$SECONDS_EACH" \
-    --clients "${CLIENTS[@]}" --workload put range
-  say "$name: load on a follower"
-  "$BENCH" load --endpoint "127.0.0.1:${PORTS[$f]}" --label "$name" --out "$WORK/follower.jsonl" --seconds "$SECONDS_EACH" \
-    --clients "${CLIENTS[@]}" --workload put range
-  sed -E 's/"workload":"([a-z]+)"/"workload":"\1-at-follower"/' "$WORK/follower.jsonl" >>"$RESULTS"
-  rm -f "$WORK/follower.jsonl"
-  say "$name: $(resident) MiB resident per member"
+}
+
+# turn NAME leader|follower WORKLOAD CLIENTS
+turn() {
+  local l load=("$BENCH" load --label "$1" --workload "$3" --clients "$4" --warm-up 0.5 --seconds "$SECONDS_EACH")
+  use "$1"
+  l="$(leader)" || exit 1
+  if [ "$2" = leader ]; then
+    "${load[@]}" --endpoint "127.0.0.1:${PORTS[$l]}" --server-pid "${PIDS[$l]}" --out "$RESULTS" >/dev/null
+  else
+    "${load[@]}" --endpoint "127.0.0.1:${PORTS[$(((l + 1) % MEMBERS))]}" --out "$WORK/follower.jsonl" >/dev/null
+    sed -E 's/"workload":"([a-z]+)"/"workload":"\1-at-follower"/' "$WORK/follower.jsonl" >>"$RESULTS"
+    rm -f "$WORK/follower.jsonl"
+  fi
+}
+
+kill_leaders() {
+  local name="$1" i l survivors
+  use "$name"
   for _ in $(seq 1 "$KILLS"); do
     l="$(leader)" || exit 1
     survivors=()
@@ -114,12 +127,18 @@ round() {
 
 build
 mkdir -p "$(dirname "$OUT")"
-for i in $(seq 1 "$ROUNDS"); do
-  say "round $i of $ROUNDS"
-  round concord
-  round etcd
-  [ -z "${OTHER:-}" ] || round other
+for name in "${NAMES[@]}"; do found "$name"; done
+for place in leader follower; do
+  for workload in put range; do
+    for clients in "${CLIENTS[@]}"; do
+      say "$workload with $clients clients at the $place"
+      for _ in $(seq "$ROUNDS"); do
+        for name in "${NAMES[@]}"; do turn "$name" "$place" "$workload" "$clients"; done
+      done
+    done
+  done
 done
+for name in "${NAMES[@]}"; do kill_leaders "$name"; done
 
 {
   echo "# Clusters of $MEMBERS members, Concord and etcd side by side"
