@@ -17,8 +17,8 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMax, int 
     internal const int BytesMax = 128 << 10;
 
     /// <summary>
-    /// If the expected callers did not come, a pause of so many times <c>waitMax</c> follows, in which no command is
-    /// held. So a program that often writes many keys and then a single one loses only a small part of its time.
+    /// After a useless wait, no command is held for <c>waitMax</c> multiplied by this factor. So a program that often
+    /// writes many keys and then a single one loses only a small part of its time.
     /// </summary>
     internal const int PauseFactor = 10;
 

@@ -54,9 +54,8 @@ public sealed record ReplicaOptions
     public long SnapshotLogBytes { get; init; } = new NodeOptions().SnapshotLogBytes;
 
     /// <summary>
-    /// After a snapshot, the next one waits so many times as long as it has taken, unless the log reaches
-    /// <see cref="SnapshotLogBytes"/>. Under heavy load, snapshots would otherwise follow each other closely, and each
-    /// one slows the flushes of the log down.
+    /// A member rests after a snapshot, because each snapshot slows the flushes of the log down. The rest lasts the
+    /// time of the snapshot multiplied by this factor. It ends when the log reaches <see cref="SnapshotLogBytes"/>.
     /// </summary>
     internal int SnapshotRestFactor { get; init; } = 20;
 

@@ -16,6 +16,7 @@ public sealed class CommandGatheringTests
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private readonly FakeTimeProvider _time = new();
+    private readonly SharedDisk _disk = new(new SimulatedDisk(1));
     private readonly List<ReplicaRequest> _ready = [];
     private readonly CommandGathering _gathering;
 
@@ -226,12 +227,15 @@ public sealed class CommandGatheringTests
         ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[bytes], LeaseId.None);
 
     /// <summary>Sends a command after many others. Their callers are expected while the clock stands still.</summary>
-    private static async Task<Task<CommandResult>> HoldAsync(LocalReplica replica)
+    private async Task<Task<CommandResult>> HoldAsync(LocalReplica replica)
     {
         Task<CommandResult>[] many;
+
+        // An early answer could make the last of these commands wait. At least ten of thirty are answered together.
+        using (_disk.HoldFlushes())
         using (CallBatch.Begin())
         {
-            many = [.. Enumerable.Range(0, 20).Select(_ => PutAsync(replica, "one of many"u8.ToArray()))];
+            many = [.. Enumerable.Range(0, 30).Select(_ => PutAsync(replica, "one of many"u8.ToArray()))];
         }
 
         await Task.WhenAll(many).WaitAsync(Patience);
@@ -242,12 +246,7 @@ public sealed class CommandGatheringTests
         replica.ProposeAsync(new WriteCommand(new PutOperation(key, key)), CancellationToken.None).AsTask();
 
     private Task<LocalReplica> StartAsync() =>
-        LocalReplica.StartAsync(
-            Options,
-            new SharedDisk(new SimulatedDisk(1)),
-            NullLogger<LocalReplica>.Instance,
-            CancellationToken.None
-        );
+        LocalReplica.StartAsync(Options, _disk, NullLogger<LocalReplica>.Instance, CancellationToken.None);
 
     private int[] Send(int commands, int bytes = 10) =>
         [.. Enumerable.Range(0, commands).Select(_ => _gathering.Add(Command(bytes), _ready))];
