@@ -9,6 +9,11 @@ using Concord.Store;
 
 namespace Concord.Server.Auth;
 
+/// <summary>What a request shows about its user. It can be checked again without the request.</summary>
+/// <param name="Token">If there is a token, the certificate does not count.</param>
+/// <param name="CommonName">The name in the certificate of the connection, or empty.</param>
+internal sealed record Credentials(TokenId? Token, string CommonName);
+
 /// <summary>
 /// Finds out who makes a request: by a token, by name and password, or by the certificate of the connection.
 /// </summary>
@@ -28,6 +33,9 @@ internal sealed class CallerAuthenticator(
     /// </summary>
     private const string TokenHeader = Protocol.Etcd.EtcdHeaders.Token;
 
+    private const string Basic = "Basic ";
+    private const string Bearer = "Bearer ";
+
     /// <summary>
     /// No valid token or pair of name and password is longer. Longer ones are refused without a check.
     /// </summary>
@@ -41,11 +49,7 @@ internal sealed class CallerAuthenticator(
             return BySessionAsync(session, http.RequestAborted);
         }
 
-        var headers = http.Request.Headers;
-        var text =
-            headers.TryGetValue(TokenHeader, out var token) ? Single(token)
-            : headers.TryGetValue("authorization", out var authorization) ? Single(authorization)
-            : "";
+        var text = HeaderOf(http);
         if (text.Length > CredentialsCharactersMax)
         {
             return new((null, AuthRefusal.InvalidToken));
@@ -53,11 +57,9 @@ internal sealed class CallerAuthenticator(
 
         if (text.Length > 0)
         {
-            return text.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)
-                    ? ByPasswordAsync(text["Basic ".Length..], ForwardedClient.AddressOf(http), http.RequestAborted)
-                : text.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase)
-                    ? ByTokenAsync(tokens, text["Bearer ".Length..].Trim(), http, http.RequestAborted)
-                : ByTokenAsync(tokens, text, http, http.RequestAborted);
+            return TokenIn(text) is { } token
+                ? ByTokenAsync(tokens, token, http, http.RequestAborted)
+                : ByPasswordAsync(text[Basic.Length..], ForwardedClient.AddressOf(http), http.RequestAborted);
         }
 
         return new(
@@ -66,6 +68,32 @@ internal sealed class CallerAuthenticator(
                 : (null, AuthRefusal.UserEmpty)
         );
     }
+
+    /// <summary>
+    /// The token or the certificate of a request from the network. Null if it has neither, or if it has a password,
+    /// because the check of a password may have to wait.
+    /// </summary>
+    public Credentials? CredentialsOf(HttpContext http) =>
+        HeaderOf(http) switch
+        {
+            "" when trustsCertificates => new(null, ForwardedClient.CommonNameOf(http)),
+            { Length: > 0 and <= CredentialsCharactersMax } text when TokenIn(text) is { } token => new(
+                TokenId.Of(token),
+                ""
+            ),
+            _ => null,
+        };
+
+    /// <summary>
+    /// The user that <see cref="IdentifyAsync"/> would find and that the gate would let pass. Null if that is not
+    /// certain without a signature check or a newer state.
+    /// </summary>
+    public Caller? Recall(AuthState state, Credentials credentials) =>
+        (credentials.Token is { } token ? tokens.Recall(state, token) : ByCommonName(credentials.CommonName))
+            is { } caller
+        && AuthGate.Evaluate(state, caller, Guard.User) == AuthRefusal.None
+            ? caller
+            : null;
 
     /// <summary>
     /// The user that the connection's certificate names; null if there is none, or if certificates do not name users
@@ -77,6 +105,17 @@ internal sealed class CallerAuthenticator(
     /// <summary>If there is no such user, the call is refused later, like that of a user without rights.</summary>
     private Caller? ByCommonName(string name) =>
         trustsCertificates && name.Length > 0 ? new Caller(name, store.View.Auth.Revision) : null;
+
+    private static string HeaderOf(HttpContext http) =>
+        http.Request.Headers.TryGetValue(TokenHeader, out var token) ? Single(token)
+        : http.Request.Headers.TryGetValue("authorization", out var authorization) ? Single(authorization)
+        : "";
+
+    /// <summary>Null if the header has a password.</summary>
+    private static string? TokenIn(string header) =>
+        header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase) ? null
+        : header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? header[Bearer.Length..].Trim()
+        : header;
 
     /// <summary>
     /// python3-etcd3 sends its token twice over TLS: with the credentials of the connection, and with those of the
@@ -156,9 +195,9 @@ internal sealed class CallerAuthenticator(
         HttpContext? http,
         CancellationToken cancellation
     ) =>
-        issuer.Places is null || http is null
-            ? issuer.RecogniseAsync(store.View.Auth, token)
-            : RecogniseInPlaceAsync(issuer, token, ForwardedClient.AddressOf(http), cancellation);
+        issuer.Recall(store.View.Auth, TokenId.Of(token)) is { } caller ? new(TokenVerdict.Good(caller))
+        : issuer.Places is null || http is null ? issuer.RecogniseAsync(store.View.Auth, token)
+        : RecogniseInPlaceAsync(issuer, token, ForwardedClient.AddressOf(http), cancellation);
 
     private ValueTask<TokenVerdict> RecogniseInPlaceAsync(
         TokenIssuer issuer,

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Concord.Mvcc.Auth;
+using Concord.Server.Calls;
 using Concord.Server.Errors;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
@@ -17,6 +18,15 @@ internal sealed class JwtTokens : TokenIssuer
     private const string UserClaim = "username";
     private const string RevisionClaim = "revision";
 
+    /// <summary>
+    /// The number of genuine tokens that are remembered. Two of these lists take about 5 MB. Further tokens only have
+    /// their signatures checked again.
+    /// </summary>
+    private const int GenuineMax = 10_000;
+
+    private static readonly TimeSpan GenuineKeep = TimeSpan.FromMinutes(5);
+
+    private readonly Recent<TokenId, (Caller Caller, DateTime Expires)> _genuine;
     private readonly JsonWebTokenHandler _handler = new()
     {
         SetDefaultTimesOnTokenCreation = false,
@@ -38,6 +48,7 @@ internal sealed class JwtTokens : TokenIssuer
         _key = owned;
         _ttl = option.Ttl;
         _time = time;
+        _genuine = new(GenuineMax, GenuineKeep, time);
         _signing = canSign ? new(key, option.SignMethod) : null;
         _validation = new()
         {
@@ -87,10 +98,32 @@ internal sealed class JwtTokens : TokenIssuer
             return TokenVerdict.Bad(AuthRefusal.InvalidToken);
         }
 
-        return revision < state.Revision ? TokenVerdict.Bad(AuthRefusal.OldRevision)
-            : revision > state.Revision ? TokenVerdict.Ahead with { Caller = new(name, revision) }
-            : Evaluate(state, new(name, revision));
+        if (revision != state.Revision)
+        {
+            return revision < state.Revision
+                ? TokenVerdict.Bad(AuthRefusal.OldRevision)
+                : TokenVerdict.Ahead with
+                {
+                    Caller = new(name, revision),
+                };
+        }
+
+        // All tokens of a user share one copy of the name.
+        var verdict = Evaluate(state, new(state.User(name)?.Name ?? name, revision));
+        if (verdict.Caller is { } caller)
+        {
+            _genuine.Set(TokenId.Of(token), (caller, result.SecurityToken.ValidTo));
+        }
+
+        return verdict;
     }
+
+    public override Caller? Recall(AuthState state, TokenId token) =>
+        _genuine.TryGet(token, out var known)
+        && known.Expires > _time.GetUtcNow().UtcDateTime
+        && known.Caller.AuthRevision == state.Revision
+            ? Evaluate(state, known.Caller).Caller
+            : null;
 
     public override void Dispose()
     {

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Buffers.Text;
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Concord.Mvcc.Auth;
@@ -37,13 +36,7 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
     /// </summary>
     private const int UsesMax = 50_000;
 
-    /// <summary>
-    /// A token contains the name of its user, and can take 2 KB. Longer tokens than this are remembered by their hash.
-    /// The others are found faster by their text.
-    /// </summary>
-    private const int KeptCharactersMax = 100;
-
-    private readonly Recent<(string? Text, Guid Hash), Use> _uses = new(UsesMax, ttl, time);
+    private readonly Recent<TokenId, Use> _uses = new(UsesMax, ttl, time);
     private volatile Derived? _derived;
 
     /// <summary>A genuine token and when it was used last.</summary>
@@ -81,35 +74,21 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
         );
 
     public override ValueTask<TokenVerdict> RecogniseAsync(AuthState state, string token) =>
-        new(Recognise(state, token));
+        new(_uses.TryGet(TokenId.Of(token), out var known) ? UseAgain(state, known) : Read(state, token));
 
-    private TokenVerdict Recognise(AuthState state, string token)
+    public override Caller? Recall(AuthState state, TokenId token) =>
+        _uses.TryGet(token, out var known) ? UseAgain(state, known).Caller : null;
+
+    private TokenVerdict UseAgain(AuthState state, Use known)
     {
-        if (_uses.TryGet(IdOf(token), out var use))
+        var now = time.GetTimestamp();
+        if (Key(state, known.KeyNumber) is null || time.GetElapsedTime(known.LastUsed, now) > ttl)
         {
-            var now = time.GetTimestamp();
-            if (Key(state, use.KeyNumber) is null || time.GetElapsedTime(use.LastUsed, now) > ttl)
-            {
-                return TokenVerdict.Bad(AuthRefusal.InvalidToken);
-            }
-
-            use.LastUsed = now;
-            return Evaluate(state, use.Caller);
+            return TokenVerdict.Bad(AuthRefusal.InvalidToken);
         }
 
-        return Read(state, token);
-    }
-
-    private static (string? Text, Guid Hash) IdOf(string token)
-    {
-        if (token.Length <= KeptCharactersMax)
-        {
-            return (token, default);
-        }
-
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(MemoryMarshal.AsBytes(token.AsSpan()), hash);
-        return (null, new(hash[..16]));
+        known.LastUsed = now;
+        return Evaluate(state, known.Caller);
     }
 
     private TokenVerdict Read(AuthState state, string token)
@@ -161,7 +140,7 @@ internal sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider t
         var verdict = Evaluate(state, caller);
         if (verdict.Caller is not null)
         {
-            _uses.Set(IdOf(token), new(caller, number, time.GetTimestamp()));
+            _uses.Set(TokenId.Of(token), new(caller, number, time.GetTimestamp()));
         }
 
         return verdict;

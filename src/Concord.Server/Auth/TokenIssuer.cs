@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using Concord.Checks;
 using Concord.Mvcc.Auth;
 using Concord.Server.Calls;
@@ -22,6 +24,27 @@ internal readonly record struct TokenVerdict(Caller? Caller, AuthRefusal Refusal
     public static TokenVerdict Ahead => new(null, AuthRefusal.InvalidToken, true);
 }
 
+/// <summary>
+/// Identifies a token in little memory. A token contains the name of its user, and can take kilobytes. So a long one is
+/// known by its hash. The others are found faster by their text.
+/// </summary>
+internal readonly record struct TokenId(string? Text, Guid Hash)
+{
+    private const int KeptCharactersMax = 100;
+
+    public static TokenId Of(string token)
+    {
+        if (token.Length <= KeptCharactersMax)
+        {
+            return new(token, default);
+        }
+
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(MemoryMarshal.AsBytes(token.AsSpan()), hash);
+        return new(null, new(hash[..16]));
+    }
+}
+
 /// <summary>Makes tokens after a sign-in and recognises them later, also those of other members.</summary>
 internal abstract class TokenIssuer : IDisposable
 {
@@ -34,6 +57,12 @@ internal abstract class TokenIssuer : IDisposable
     public abstract string Issue(AuthState state, string user);
 
     public abstract ValueTask<TokenVerdict> RecogniseAsync(AuthState state, string token);
+
+    /// <summary>
+    /// The user of a token that was recognised recently and is still valid. This checks no signature. If the result is
+    /// null, only <see cref="RecogniseAsync"/> can decide.
+    /// </summary>
+    public abstract Caller? Recall(AuthState state, TokenId token);
 
     /// <summary>Makes a token when it is the turn of the client's address.</summary>
     public ValueTask<string> IssueAsync(AuthState state, string user, string address, CancellationToken cancellation) =>

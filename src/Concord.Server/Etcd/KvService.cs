@@ -16,16 +16,17 @@ namespace Concord.Server.Etcd;
 /// The KV service of etcd: reads from a view, writes through the log. The gRPC framework calls the overridden methods,
 /// and <see cref="KvFastPath"/> calls the four frequent ones directly. Refusals are <see cref="RpcException"/>.
 /// </summary>
-/// <remarks>A call that bypasses the web server has no request. It has no caller, and it reads little.</remarks>
+/// <remarks>A call that bypasses the web server has no request. It names its caller itself, and it reads little.</remarks>
 internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBase
 {
     public async ValueTask<RangeAnswer> RangeAsync(
         RangeRequest request,
         HttpContext? http,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        Caller? caller = null
     )
     {
-        var caller = store.Enter(http);
+        caller ??= store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
 
         // The range is measured after the wait, because one write can make it long for all reads that wait.
@@ -43,9 +44,14 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
                 : new(Find(view, caller, operation, http), request.KeysOnly, store.Header(view.Revision));
     }
 
-    public async ValueTask<PutResponse> PutAsync(PutRequest request, HttpContext? http, CancellationToken cancellation)
+    public async ValueTask<PutResponse> PutAsync(
+        PutRequest request,
+        HttpContext? http,
+        CancellationToken cancellation,
+        Caller? caller = null
+    )
     {
-        var caller = store.Enter(http);
+        caller ??= store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
         var result = await store
             .ProposeAsync(new WriteCommand(operation) { Caller = caller }, isBrief: http is null, cancellation)
@@ -56,10 +62,11 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     public async ValueTask<DeleteRangeResponse> DeleteRangeAsync(
         DeleteRangeRequest request,
         HttpContext? http,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        Caller? caller = null
     )
     {
-        var caller = store.Enter(http);
+        caller ??= store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
         var write = new WriteCommand(operation) { Caller = caller };
         var proposal =
@@ -71,9 +78,14 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         return EtcdAnswers.ToAnswer((DeleteResult)result.Result!, store.Header(result.Revision));
     }
 
-    public async ValueTask<TxnResponse> TxnAsync(TxnRequest request, HttpContext? http, CancellationToken cancellation)
+    public async ValueTask<TxnResponse> TxnAsync(
+        TxnRequest request,
+        HttpContext? http,
+        CancellationToken cancellation,
+        Caller? caller = null
+    )
     {
-        var caller = store.Enter(http);
+        caller ??= store.Enter(http);
         var transaction = EtcdRequests.Read(request, store.Limits.Operations);
         var isSmall = TransactionCost.IsSmall(transaction, store.Limits);
         CommandResult result;

@@ -53,6 +53,10 @@ internal static class StoredSecrets
 
     private sealed record Place(KeyRange Range, Func<ReadOnlySpan<byte>, byte[]> Clean);
 
+    /// <summary>True if the range has keys that only the server and the root role write.</summary>
+    public static bool MayBeIn(KeyRange range) =>
+        range.IsSingle ? AuthNames.Reserved.Contains(range.Start.Span) : Common(range, AuthNames.Reserved) is not null;
+
     /// <summary>The pair as the caller may see it.</summary>
     public static KeyVersion Hide(AuthState auth, Caller? caller, KeyVersion pair) =>
         MustHide(auth, caller, [pair]) ? Clean(pair, null) : pair;

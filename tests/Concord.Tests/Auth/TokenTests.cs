@@ -50,6 +50,40 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
+    public async Task A_token_that_is_only_recalled_lasts_from_its_last_use_too()
+    {
+        using var tokens = Signed();
+        var token = tokens.Issue(_store.Auth, "alice");
+        Assert.Null(tokens.Recall(_store.Auth, TokenId.Of(token)));
+        await tokens.RecogniseAsync(_store.Auth, token);
+        for (var i = 0; i < 8; i++)
+        {
+            _time.Advance(Ttl / 2);
+            Assert.Equal("alice", tokens.Recall(_store.Auth, TokenId.Of(token))?.User);
+        }
+
+        _time.Advance(Ttl + TimeSpan.FromSeconds(1));
+        Assert.Null(tokens.Recall(_store.Auth, TokenId.Of(token)));
+    }
+
+    [Fact]
+    public async Task A_json_web_token_is_recalled_only_until_it_expires()
+    {
+        using var tokens = new JwtTokens(
+            AuthTokenOption.Parse($"jwt,sign-method=HS256,priv-key={PrivateKey("HS256")},ttl=1m"),
+            _time
+        );
+        var token = tokens.Issue(_store.Auth, "alice");
+        Assert.Null(tokens.Recall(_store.Auth, TokenId.Of(token)));
+        await tokens.RecogniseAsync(_store.Auth, token);
+
+        _time.Advance(TimeSpan.FromSeconds(59));
+        Assert.Equal(new("alice", _store.Auth.Revision), tokens.Recall(_store.Auth, TokenId.Of(token)));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await RefusedAsync(tokens, token, AuthRefusal.InvalidToken);
+    }
+
+    [Fact]
     public async Task A_long_token_is_remembered_without_its_text_or_a_copy_of_its_name()
     {
         var name = new string('n', AuthLimits.NameCharactersMax);
@@ -288,6 +322,7 @@ public sealed class TokenTests : IDisposable
     {
         var verdict = await tokens.RecogniseAsync(_store.Auth, token);
         Assert.Equal((null, refusal, false), (verdict.Caller, verdict.Refusal, verdict.IsAhead));
+        Assert.Null(tokens.Recall(_store.Auth, TokenId.Of(token)));
     }
 
     private string PrivateKey(string method)

@@ -36,6 +36,9 @@ internal sealed class StrictHttp2Client : IDisposable
 
     public int Pongs { get; private set; }
 
+    /// <summary>The payloads of the server's settings.</summary>
+    public List<byte[]> ServerSettings { get; } = [];
+
     public static async Task<StrictHttp2Client> ConnectAsync(Uri server, int streamWindow = FirstWindow)
     {
         var client = new StrictHttp2Client { _streamWindow = streamWindow };
@@ -53,7 +56,14 @@ internal sealed class StrictHttp2Client : IDisposable
     public static byte[] Block(byte[] path) =>
         [0x83, 0x86, .. path, 0x01, .. Text("localhost"), 0x0f, 0x10, .. Text("application/grpc")];
 
-    public static byte[] Text(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
+    /// <summary>A further field of a block. It changes no table.</summary>
+    public static byte[] Header(string name, string value) => [0, .. Text(name), .. Text(value)];
+
+    /// <param name="text">At most 16,000 characters.</param>
+    public static byte[] Text(string text) =>
+        text.Length - 0x7f is >= 0 and var rest
+            ? [0x7f, (byte)(0x80 | rest), (byte)(rest >> 7), .. Encoding.ASCII.GetBytes(text)]
+            : [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
 
     public static byte[] Framed(IMessage message) => [0, .. Number(message.CalculateSize()), .. message.ToByteArray()];
 
@@ -172,6 +182,10 @@ internal sealed class StrictHttp2Client : IDisposable
                 break;
             case FrameType.Settings when frame.Flags != FrameOptions.None:
                 _streamWindow = _settings.Dequeue();
+                break;
+            case FrameType.Settings:
+                ServerSettings.Add(payload);
+                Write(FrameType.Settings, FrameOptions.EndStream, 0, []);
                 break;
             case FrameType.Ping:
                 Pongs++;

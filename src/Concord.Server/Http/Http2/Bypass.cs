@@ -32,8 +32,19 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     /// <summary>One for each method, and some for other calls on the same connection.</summary>
     private const int BlocksMax = 16;
 
-    /// <summary>A block with the usual headers has about 150 bytes, even without compression.</summary>
-    private const int BlockBytesMax = 512;
+    /// <summary>Without a table, the usual headers have about 200 bytes, and a signed web token up to 800.</summary>
+    private const int BlockBytesMax = 1024;
+
+    /// <summary>
+    /// A new block sends its call through Kestrel. That costs about as much as the header table saves in this number of
+    /// calls.
+    /// </summary>
+    private const int NewBlockCost = 16;
+
+    /// <summary>
+    /// At this loss, the client is told not to use the table. One that only calls many methods stays below it.
+    /// </summary>
+    private const int TableLossMax = 64 * NewBlockCost;
 
     /// <summary>
     /// After this many further streams, the class tries again to learn a block that it has not learned.
@@ -63,6 +74,9 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     private int _nextBlock;
     private int _begunBytes;
 
+    /// <summary>What new blocks have cost, minus what the header table has saved since.</summary>
+    private int _tableLoss;
+
     /// <summary>The bytes that go to Kestrel unread.</summary>
     private long _skip = Frame.PrefaceBytes;
 
@@ -85,6 +99,28 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     private int _steps;
 
     public HeldStreams Streams => output.Streams;
+
+    /// <summary>
+    /// Kestrel has received a call of a kind that could bypass it. True if this class wants to <see cref="Learn"/> from
+    /// it. May be called on any thread.
+    /// </summary>
+    public bool Notice(int stream)
+    {
+        if (_tableLoss > TableLossMax - NewBlockCost && !_isOff)
+        {
+            output.ForbidHeaderTable();
+        }
+
+        foreach (var block in _blocks)
+        {
+            if (block?.Stream == stream)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>
     /// From now on, calls with the same header block as this stream go to <paramref name="method"/>. May be called on
@@ -337,7 +373,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         )
         {
             _lastStream = frame.Stream;
-            _begun.Add(new(frame.Stream, known.Bytes, method));
+            _begun.Add(new(frame.Stream, known, known.DeadlineIn(block), method));
             return true;
         }
 
@@ -354,14 +390,17 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         if (known is not null)
         {
             known.Stream = frame.Stream - known.Stream > 2 * StreamsToLearn ? frame.Stream : known.Stream;
+            return false;
         }
-        else if ((frame.Flags & ~FrameOptions.EndStream) != FrameOptions.EndHeaders || !HeaderFields.KeepTable(block))
+
+        _tableLoss = Math.Min(_tableLoss + NewBlockCost, TableLossMax);
+        if ((frame.Flags & ~FrameOptions.EndStream) != FrameOptions.EndHeaders || !HeaderFields.KeepTable(block))
         {
             Array.Clear(_blocks);
         }
         else if (isNew && frame.Flags == FrameOptions.EndHeaders && block.Length <= BlockBytesMax)
         {
-            _blocks[_nextBlock] = new(block.ToArray()) { Stream = frame.Stream };
+            _blocks[_nextBlock] = new(block, frame.Stream);
             _nextBlock = (_nextBlock + 1) % BlocksMax;
         }
 
@@ -394,6 +433,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
 
         _begun.RemoveAt(index);
         _begunBytes -= call.Data?.Length ?? 0;
+        _tableLoss = Math.Max(_tableLoss - 1, 0);
 
         // Kestrel does not see these bytes, so it does not give their part of the connection's window back.
         _received += data.Length;
@@ -413,8 +453,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     {
         foreach (var call in _begun)
         {
-            Frame.Write(_passed, FrameType.Headers, FrameOptions.EndHeaders, call.Stream, call.Block);
-            Streams.Received(new(call.Block.Length, FrameType.Headers, FrameOptions.EndHeaders, call.Stream));
+            Streams.Received(call.Block.WriteTo(_passed, call.Stream, call.Deadline));
             if (call.Data is not null)
             {
                 Frame.Write(_passed, FrameType.Data, FrameOptions.None, call.Stream, call.Data);
@@ -453,7 +492,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     {
         foreach (var block in _blocks)
         {
-            if (block is not null && bytes.SequenceEqual(block.Bytes))
+            if (block is not null && block.Matches(bytes))
             {
                 return block;
             }
@@ -473,16 +512,11 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         return index;
     }
 
-    private readonly record struct BegunCall(int Stream, byte[] Block, IBypassMethod Method, byte[]? Data = null);
-
-    private sealed class KnownBlock(byte[] bytes)
-    {
-        public byte[] Bytes => bytes;
-
-        /// <summary>A stream that Kestrel has received with this block.</summary>
-        public int Stream { get; set; }
-
-        /// <summary>Null until the handler of that stream has named it.</summary>
-        public IBypassMethod? Method { get; set; }
-    }
+    private readonly record struct BegunCall(
+        int Stream,
+        KnownBlock Block,
+        KnownBlock.Deadline Deadline,
+        IBypassMethod Method,
+        byte[]? Data = null
+    );
 }

@@ -69,6 +69,7 @@ internal sealed class BypassOutput : PipeWriter
     private int _lastOpened;
     private bool _isInBatch;
     private bool _hasKestrelAnswered;
+    private bool _isTableForbidden;
     private bool _isClosing;
     private TaskCompletionSource? _allAnswered;
 
@@ -87,6 +88,9 @@ internal sealed class BypassOutput : PipeWriter
     public override bool CanGetUnflushedBytes => true;
 
     public override long UnflushedBytes => _written.Length;
+
+    /// <summary>The setting 1, the size of the header table, with the value 0.</summary>
+    private static ReadOnlySpan<byte> NoHeaderTable => [0, 1, 0, 0, 0, 0];
 
     private PooledBytes Outgoing => _sender.Outgoing;
 
@@ -234,6 +238,23 @@ internal sealed class BypassOutput : PipeWriter
         lock (_lock)
         {
             Frame.Write(Outgoing, FrameType.WindowUpdate, 0, bytes);
+        }
+    }
+
+    /// <summary>
+    /// Tells the client not to use its header table any more, so that its blocks can repeat. Kestrel keeps its table,
+    /// so blocks that are already on the way stay valid. It ignores the client's acknowledgement.
+    /// </summary>
+    public void ForbidHeaderTable()
+    {
+        lock (_lock)
+        {
+            // The first frame of a connection must be the settings of Kestrel.
+            if (_hasKestrelAnswered && !_isTableForbidden && !_isClosing)
+            {
+                _isTableForbidden = true;
+                Frame.Write(Outgoing, FrameType.Settings, FrameOptions.None, 0, NoHeaderTable);
+            }
         }
     }
 

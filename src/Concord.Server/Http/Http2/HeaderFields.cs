@@ -11,6 +11,9 @@ internal ref struct HeaderFields(ReadOnlySpan<byte> block)
     /// <summary>The table entry with the name of the field. 0 if the block itself contains the name.</summary>
     public int Index { get; private set; }
 
+    /// <summary>Where the name is in the block; null if it is in the table.</summary>
+    public (int Start, int Length, bool IsHuffman)? Name { get; private set; }
+
     /// <summary>Where the value is in the block; null if it is in the table.</summary>
     public (int Start, int Length, bool IsHuffman)? Value { get; private set; }
 
@@ -62,8 +65,10 @@ internal ref struct HeaderFields(ReadOnlySpan<byte> block)
             return false;
         }
 
-        (Index, Value, ChangesTable) = (index, null, isAdded || isResize);
-        return isIndexed || isResize || ((index != 0 || ReadText() is not null) && (Value = ReadText()) is not null);
+        (Index, Name, Value, ChangesTable) = (index, null, null, isAdded || isResize);
+        return isIndexed
+            || isResize
+            || ((index != 0 || (Name = ReadText()) is not null) && (Value = ReadText()) is not null);
     }
 
     private (int Start, int Length, bool IsHuffman)? ReadText()

@@ -1,0 +1,232 @@
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Protocol.Etcd;
+using Concord.Server.Auth;
+using Concord.Server.Http.Grpc;
+using Concord.Server.Http.Http2;
+using Concord.Store;
+using Google.Protobuf;
+using Google.Protobuf.Collections;
+using Grpc.Core;
+
+namespace Concord.Server.Etcd;
+
+/// <summary>
+/// Answers the calls of <see cref="KvService"/> that bypass the web server (<see cref="Bypass"/>). It takes only calls
+/// with short answers, because it writes an answer in one piece, and other calls of the connection wait meanwhile.
+/// </summary>
+/// <param name="atOnceMax">
+/// The maximum number of calls in progress. They do not count towards the memory of their address.
+/// </param>
+internal sealed class KvBypass(
+    KvService calls,
+    IStore store,
+    CallerAuthenticator callers,
+    int atOnceMax,
+    int receiveBytesMax,
+    ILogger logger
+)
+{
+    /// <summary>The settings of a large service are within both limits.</summary>
+    private const int KeysMax = 256;
+
+    private const int BytesMax = 64 << 10;
+
+    /// <summary>A compare-and-swap reads its key if it fails, and a lock reads one or two.</summary>
+    private const int ReadsPerBranchMax = 2;
+
+    private readonly ILogger _logger = logger;
+    private int _atOnce;
+
+    /// <summary>Returns a function that gives the method for the calls with certain credentials.</summary>
+    /// <param name="name">The name of a method of <see cref="KvService"/>.</param>
+    public Func<Credentials?, IBypassMethod> For(string name, GrpcCallCount count) =>
+        name switch
+        {
+            nameof(KvService.Range) => new Method<RangeRequest, RangeAnswer, RangeAnswerWriter>(
+                this,
+                count,
+                RangeRequest.Parser,
+                IsShort,
+                (request, caller) => calls.RangeAsync(request, null, CancellationToken.None, caller)
+            ).With,
+            nameof(KvService.Put) => new Method<PutRequest, PutResponse, MessageWriter<PutResponse>>(
+                this,
+                count,
+                PutRequest.Parser,
+                static (request, _) => !request.PrevKv,
+                (request, caller) => calls.PutAsync(request, null, CancellationToken.None, caller)
+            ).With,
+            nameof(KvService.DeleteRange) => new Method<
+                DeleteRangeRequest,
+                DeleteRangeResponse,
+                MessageWriter<DeleteRangeResponse>
+            >(
+                this,
+                count,
+                DeleteRangeRequest.Parser,
+                static (request, _) => !request.PrevKv,
+                (request, caller) => calls.DeleteRangeAsync(request, null, CancellationToken.None, caller)
+            ).With,
+            nameof(KvService.Txn) => new Method<TxnRequest, TxnResponse, MessageWriter<TxnResponse>>(
+                this,
+                count,
+                TxnRequest.Parser,
+                IsShort,
+                (request, caller) => calls.TxnAsync(request, null, CancellationToken.None, caller)
+            ).With,
+            _ => throw new ArgumentException($"{name} is not a frequent method.", nameof(name)),
+        };
+
+    private bool IsShort(RangeRequest request, Caller? caller)
+    {
+        var (view, range) = (store.View, new KeyRange(request.Key.Memory, request.RangeEnd.Memory));
+        return request.Revision <= 0
+            && (caller is null || MayMeasure(view, caller, range))
+            && view.HasAtMost(range, KeysMax, BytesMax);
+    }
+
+    /// <summary>
+    /// A client can see which way its call has taken. That must not tell it the size of keys that it may not read, or
+    /// of the secrets that the server hides in its own keys.
+    /// </summary>
+    private static bool MayMeasure(KeySpaceView view, Caller caller, KeyRange range) =>
+        !StoredSecrets.MayBeIn(range) && view.CheckAccess(caller, new RangeOperation(range)) == StoreError.None;
+
+    private bool IsShort(TxnRequest request, Caller? caller) =>
+        request.Compare.All(static compare => compare.RangeEnd.IsEmpty)
+        && IsShort(request.Success, caller)
+        && IsShort(request.Failure, caller);
+
+    private bool IsShort(RepeatedField<RequestOp> branch, Caller? caller)
+    {
+        var reads = 0;
+        for (var i = 0; i < branch.Count; i++)
+        {
+            var isShort = branch[i] switch
+            {
+                { RequestPut.PrevKv: false } or { RequestDeleteRange: { PrevKv: false, RangeEnd.IsEmpty: true } } =>
+                    true,
+                { RequestRange: { RangeEnd.IsEmpty: true } range } => ++reads <= ReadsPerBranchMax
+                    && IsShort(range, caller),
+                _ => false,
+            };
+            if (!isShort)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// The credentials are checked for each call. The gate refuses what is wrong with them, so that it alone has the
+    /// errors. If access control begins after this check, the call is refused as one without a user.
+    /// </summary>
+    private bool MayTake(int messageBytes, Credentials? credentials, out Caller? caller)
+    {
+        var auth = store.View.Auth;
+        caller = auth.IsEnabled && credentials is not null ? callers.Recall(auth, credentials) : null;
+
+        // Without a leader, the answer depends on a header.
+        return messageBytes <= receiveBytesMax && (!auth.IsEnabled || caller is not null) && store.LeaderId != 0;
+    }
+
+    private bool TryOpen(BypassOutput output, int stream)
+    {
+        if (Interlocked.Increment(ref _atOnce) <= atOnceMax && output.TryOpen(stream))
+        {
+            return true;
+        }
+
+        Ended();
+        return false;
+    }
+
+    private void Ended() => Interlocked.Decrement(ref _atOnce);
+
+    private sealed class Method<TRequest, TAnswer, TWriter>(
+        KvBypass owner,
+        GrpcCallCount count,
+        MessageParser<TRequest> parser,
+        Func<TRequest, Caller?, bool> isShort,
+        Func<TRequest, Caller?, ValueTask<TAnswer>> call
+    )
+        where TRequest : class, IMessage<TRequest>
+        where TWriter : IAnswerWriter<TWriter, TAnswer>
+    {
+        private readonly MessageParser<TRequest> _parser = parser.WithDiscardUnknownFields(true);
+
+        public IBypassMethod With(Credentials? credentials) => new OfCaller(this, credentials);
+
+        private bool TryBegin(ReadOnlySpan<byte> message, Credentials? credentials, BypassOutput output, int stream)
+        {
+            if (
+                !owner.MayTake(message.Length, credentials, out var caller)
+                || Parse(message) is not { } request
+                || !isShort(request, caller)
+                || !owner.TryOpen(output, stream)
+            )
+            {
+                return false;
+            }
+
+            _ = AnswerAsync(request, caller, output, stream);
+            return true;
+        }
+
+        private TRequest? Parse(ReadOnlySpan<byte> message)
+        {
+            try
+            {
+                return _parser.ParseFrom(message);
+            }
+            catch (InvalidProtocolBufferException)
+            {
+                // The handler of the framework reports the error to the client.
+                return null;
+            }
+        }
+
+        private async Task AnswerAsync(TRequest request, Caller? caller, BypassOutput output, int stream)
+        {
+            count.Started();
+            var (answer, size, status) = (default(TAnswer), 0, Status.DefaultSuccess);
+            try
+            {
+                answer = await call(request, caller).ConfigureAwait(false);
+                size = checked((int)TWriter.Size(answer));
+            }
+            catch (RpcException error)
+            {
+                status = error.Status;
+            }
+#pragma warning disable CA1031 // As in the framework, only the call fails, not the server.
+            catch (Exception error)
+#pragma warning restore CA1031
+            {
+                LeanCall.Failed(owner._logger, error, $"/{KvFastPath.Service}");
+                status = LeanCall.Bug;
+            }
+
+            owner.Ended();
+            count.Handled(status.StatusCode);
+            if (status.StatusCode == StatusCode.OK)
+            {
+                output.Answer<TAnswer, TWriter>(stream, answer!, size);
+            }
+            else
+            {
+                output.Refuse(stream, status);
+            }
+        }
+
+        private sealed class OfCaller(Method<TRequest, TAnswer, TWriter> method, Credentials? credentials)
+            : IBypassMethod
+        {
+            public bool TryBegin(ReadOnlySpan<byte> message, BypassOutput output, int stream) =>
+                method.TryBegin(message, credentials, output, stream);
+        }
+    }
+}

@@ -1,0 +1,125 @@
+using Concord.Protocol.Etcd;
+using Concord.Server.Http.Http2;
+using Concord.Tests.Etcd;
+using static Concord.Tests.Etcd.EtcdServer;
+using static Concord.Tests.Hosting.StrictHttp2Client;
+
+namespace Concord.Tests.Hosting;
+
+/// <summary>Each call has another deadline. Such calls must count as repeated too.</summary>
+public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdServer>
+{
+    private const string Name = "grpc-timeout";
+
+    private static readonly byte[] Range = Block("Range");
+    private static readonly byte[] Last = Header("te", "trailers");
+    private static readonly byte[] HuffmanName = [0x9a, 0xca, 0xc8, 0xb2, 0x4d, 0x49, 0x4f, 0x6a, 0x7f];
+    private static readonly RangeRequest Get = new() { Key = Bytes("deadline/none") };
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Calls_that_differ_only_in_their_deadline_are_repeated_calls(bool isHuffman)
+    {
+        Assert.Equal(Name, HpackHuffman.Decode(HuffmanName));
+        byte[] name = isHuffman ? [0x89, .. HuffmanName] : Text(Name);
+        using var client = await ConnectAsync(new(server.Url));
+        List<(bool, string?)> answers = [];
+        foreach (var deadline in (string[])["19999987u", "5S", "19999999u"])
+        {
+            var call = await client.CallAsync([.. Range, 0, .. name, .. Text(deadline), .. Last], Get);
+            answers.Add((call.HasBypassed, call.Status.Code));
+        }
+
+        Assert.Equal([(false, "0"), (true, "0"), (true, "0")], answers);
+    }
+
+    [Fact]
+    public void Nothing_else_may_stand_in_the_place_of_the_deadline()
+    {
+        byte[] before = [.. Range, 0, .. Text(Name)];
+        var known = new KnownBlock([.. before, .. Text("5S"), .. Last], 1);
+
+        Assert.True(known.Matches([.. before, .. Text("12345678u"), .. Last]));
+
+        // The byte after the value is an entry of the table, which could be a token.
+        Assert.False(known.Matches([.. before, .. Text("5S"), 0x80 | 62, .. Last]));
+
+        // The value would swallow the beginning of the next field.
+        Assert.False(known.Matches([.. before, 5, .. "5S"u8, .. Last]));
+        Assert.False(known.Matches([.. before, .. Last]));
+        Assert.False(known.Matches([.. before, .. Text("123456789u"), .. Last]));
+        Assert.False(known.Matches([.. before, .. Text("5S"), .. Header("te", "trailerz")]));
+        Assert.False(known.Matches([.. Block("Rangf"), 0, .. Text(Name), .. Text("5S"), .. Last]));
+        Assert.False(known.Matches(Last));
+        Assert.False(
+            new KnownBlock([.. Range, .. Header("token", "a")], 1).Matches([.. Range, .. Header("token", "b")])
+        );
+        Assert.False(new KnownBlock(Range, 1).Matches([.. Range, 0]));
+    }
+
+    [Theory]
+    [InlineData("5S", "19999987u")]
+    [InlineData("19999987u", "")]
+    [InlineData(null, null)]
+    public void A_call_that_goes_to_Kestrel_after_all_keeps_its_own_deadline(string? first, string? own)
+    {
+        var known = new KnownBlock(With(first), 1);
+        var frames = new PooledBytes();
+
+        var frame = known.WriteTo(frames, 3, known.DeadlineIn(With(own)));
+
+        Assert.Equal(new(With(own).Length, FrameType.Headers, FrameOptions.EndHeaders, 3), frame);
+        Assert.Equal(frame, Frame.Read(frames.Span));
+        Assert.Equal(With(own), frames.Span[Frame.HeaderBytes..].ToArray());
+
+        static byte[] With(string? deadline) =>
+            deadline is null ? Range : [.. Range, .. Header(Name, deadline), .. Last];
+    }
+
+    /// <summary>Go's library adds each deadline to the table, and names it by its number if it comes again.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_client_whose_blocks_do_not_repeat_is_told_once_not_to_use_the_table(bool findsThemInTable)
+    {
+        const int Deadlines = 20;
+        using var client = await ConnectAsync(new(server.Url));
+        for (var i = 0; i < 100; i++)
+        {
+            byte[] field =
+                findsThemInTable && i >= Deadlines
+                    ? [(byte)(0x80 | (62 + (i % Deadlines)))]
+                    : [0x40, .. Text(Name), .. Text($"{100 + i}S")];
+            var call = await client.CallAsync([.. Range, .. field], Get);
+            Assert.Equal((false, "0"), (call.HasBypassed, call.Status.Code));
+            Assert.Equal(i < 63 ? 1 : 2, client.ServerSettings.Count);
+        }
+
+        Assert.Equal([0, 1, 0, 0, 0, 0], client.ServerSettings[1]);
+
+        // The client confirms the size 0 at the beginning of its next block.
+        await client.CallAsync([0x20, .. Range, .. Header(Name, "20S")], Get);
+        await client.CallAsync([.. Range, .. Header(Name, "21S")], Get);
+        var repeated = await client.CallAsync([.. Range, .. Header(Name, "22S")], Get);
+        Assert.Equal((true, "0"), (repeated.HasBypassed, repeated.Status.Code));
+        Assert.Empty(client.GoAways);
+    }
+
+    [Fact]
+    public async Task A_client_that_seldom_changes_its_table_keeps_it()
+    {
+        using var client = await ConnectAsync(new(server.Url));
+        for (var change = 0; change < 40; change++)
+        {
+            await client.CallAsync([.. Range, 0x40, .. Text("x-run"), .. Text($"{change}")], Get);
+            for (var i = 0; i < 40; i++)
+            {
+                await client.CallAsync([.. Range, 0x80 | 62], Get);
+                client.Allow(null, 100);
+            }
+        }
+
+        Assert.Single(client.ServerSettings);
+    }
+}
