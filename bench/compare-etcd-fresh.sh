@@ -1,26 +1,38 @@
 #!/bin/bash
 # Compares Concord and etcd with a small, new store, as a new installation has it. etcd is fastest then: it gets slower
 # with the history that it keeps. Each workload gets new servers, which take short turns, so that a change in the speed
-# of the machine affects all of them. Needs etcd in PATH. Writes bench/results/compare-etcd-fresh.md and .jsonl.
+# of the machine affects all of them. Needs etcd and etcdctl in PATH.
+# Writes bench/results/compare-etcd-fresh.md and .jsonl.
 #
-#   bench/compare-etcd-fresh.sh                                 about seven minutes
+#   bench/compare-etcd-fresh.sh                                 about nine minutes
 #   OTHER=/path/to/concord-server bench/compare-etcd-fresh.sh   also compares with another build of Concord
 #
 # Variables: ROUNDS (5), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, OTHER, OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
 command -v etcd >/dev/null || { echo "etcd is not in PATH; install Debian's etcd-server to compare." >&2; exit 1; }
+command -v etcdctl >/dev/null || { echo "etcdctl is not in PATH; install Debian's etcd-client." >&2; exit 1; }
 ROUNDS="${ROUNDS:-5}"
 SECONDS_EACH="${SECONDS_EACH:-1}"
 WARM_UP="${WARM_UP:-6}"
 KEYS="${KEYS:-100000}"
-WORKLOADS="${WORKLOADS:-put:1 put:64 put:256 compare-and-swap:64 range:64 range-50:32 fan-out:10000 streams:10000}"
+WORKLOADS="${WORKLOADS:-put:1 put:64 put:256 compare-and-swap:64 range:64 range-50:32 fan-out:10000 streams:10000
+  put-as-user:64 range-as-user:64}"
 OUT="${OUT:-$ROOT/bench/results/compare-etcd-fresh}"
 RESULTS="$WORK/results.jsonl"
 NAMES=(concord etcd ${OTHER:+other})
 declare -A PORTS PEERS PIDS
 
 other_line() { CONCORD="$OTHER" concord_line "$@"; }
+
+# add_user PORT: switches access control on. The user "bench" may read and write the keys of the workloads.
+add_user() {
+  local command
+  for command in "user add root:root" "user grant-role root root" "user add bench:bench" "role add bench" \
+    "role grant-permission bench --prefix readwrite bench/" "user grant-role bench bench" "auth enable"; do
+    etcdctl --endpoints "127.0.0.1:$1" $command >/dev/null
+  done
+}
 
 # measure NAME WORKLOAD:CLIENTS SECONDS [OPTION…]
 measure() {
@@ -30,6 +42,7 @@ measure() {
     # Each watch has a stream of its own, as in a fleet. Each turn opens them again, and the garbage collector needs
     # seconds until it has moved their objects.
     streams) what=(fan-out --watchers "${2#*:}" --streams 0 --warm-up 3) ;;
+    *-as-user) what=(load --workload "${2%-as-user:*}" --clients "${2#*:}" --user bench:bench --warm-up 0.5) ;;
     *) what=(load --workload "${2%:*}" --clients "${2#*:}" --warm-up 0.5) ;;
   esac
   "$BENCH" "${what[@]}" --endpoint "127.0.0.1:${PORTS[$1]}" --server-pid "${PIDS[$1]}" --label "$1" \
@@ -52,6 +65,7 @@ for workload in $WORKLOADS; do
     sync -f "$WORK"
     start "$name" "$WORK/$name" "${PORTS[$name]}" "${PEERS[$name]}"
     PIDS[$name]=$PID
+    [[ "$workload" != *-as-user:* ]] || add_user "${PORTS[$name]}"
     measure "$name" "$workload" "$WARM_UP"
   done
   for _ in $(seq "$ROUNDS"); do
@@ -85,6 +99,7 @@ done
   echo "- new servers with $KEYS keys for each workload; $WARM_UP s to warm up, then $ROUNDS turns of $SECONDS_EACH s each"
   echo "- values of 256 bytes; every write flushed; the servers and the load generator share the processors"
   echo "- fan-out-N: N watches of one key; \"clients\" is the number of their streams"
+  echo "- as-user: access control is on, and each call has a token and a deadline"
   echo "- the memory includes the history of the run, so a server that takes more writes needs more of it"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd

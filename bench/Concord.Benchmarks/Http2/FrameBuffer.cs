@@ -14,11 +14,17 @@ internal sealed class FrameBuffer
     private const int GrpcPrefixBytes = 5;
     private const int HeaderBlockBytesMax = 1024;
 
+    /// <summary>Go's library sends the microseconds that are left of a time limit, so the text differs between calls.</summary>
+    private static readonly string[] Deadlines = [.. Enumerable.Range(1, 30).Select(static i => $"{10_000_000 - i}u")];
+
     private readonly HpackWriter _headers = new();
     private byte[] _bytes = new byte[1024];
     private byte[] _spare = new byte[1024];
 
     public int Length { get; private set; }
+
+    /// <summary>If it is set, each call has this token and a deadline, as the calls of a real service have.</summary>
+    public string? Token { get; set; }
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
@@ -45,21 +51,24 @@ internal sealed class FrameBuffer
         }
     }
 
+    public void LimitHeaderTable(uint bytes) => _headers.Limit(bytes);
+
     public void WriteHeaders(int streamId, string authority, string path)
     {
         Span<byte> block = stackalloc byte[HeaderBlockBytesMax];
-        var length = _headers.Write(
-            [
-                (":method", "POST"),
-                (":scheme", "http"),
-                (":path", path),
-                (":authority", authority),
-                ("content-type", "application/grpc"),
-                ("te", "trailers"),
-                ("user-agent", "concord-bench"),
-            ],
-            block
-        );
+        ReadOnlySpan<(string, string)> headers =
+        [
+            (":method", "POST"),
+            (":scheme", "http"),
+            (":path", path),
+            (":authority", authority),
+            ("content-type", "application/grpc"),
+            ("te", "trailers"),
+            ("user-agent", "concord-bench"),
+            ("grpc-timeout", Deadlines[streamId / 2 % Deadlines.Length]),
+            ("token", Token ?? ""),
+        ];
+        var length = _headers.Write(Token is null ? headers[..^2] : headers, block);
         WriteFrame(FrameType.Headers, FrameFlags.EndHeaders, streamId, block[..length]);
     }
 

@@ -71,6 +71,15 @@ internal sealed class HpackTable(int sizeMax)
         ("www-authenticate", ""),
     ];
 
+    private static readonly Dictionary<(string, string), int> StaticEntries = Static
+        .Index()
+        .ToDictionary(static one => ((string, string))one.Item, static one => one.Index + 1);
+
+    private static readonly Dictionary<string, int> StaticNames = Static
+        .Index()
+        .DistinctBy(static one => one.Item.Name)
+        .ToDictionary(static one => one.Item.Name, static one => one.Index + 1);
+
     // The newest entry is the last.
     private readonly List<(string Name, string Value)> _dynamic = [];
     private int _size;
@@ -98,10 +107,12 @@ internal sealed class HpackTable(int sizeMax)
     public int Find(string name, string value)
     {
         var position = _dynamic.IndexOf((name, value));
-        return position >= 0 ? Static.Length + _dynamic.Count - position : Array.IndexOf(Static, (name, value)) + 1;
+        return position >= 0
+            ? Static.Length + _dynamic.Count - position
+            : StaticEntries.GetValueOrDefault((name, value));
     }
 
-    public static int FindName(string name) => Array.FindIndex(Static, entry => entry.Name == name) + 1;
+    public static int FindName(string name) => StaticNames.GetValueOrDefault(name);
 
     public void Add(string name, string value)
     {

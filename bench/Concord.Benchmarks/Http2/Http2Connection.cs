@@ -77,6 +77,15 @@ internal sealed class Http2Connection : IAsyncDisposable
         }
     }
 
+    /// <summary>All later calls have this token and a deadline.</summary>
+    public void UseToken(string token)
+    {
+        lock (_sync)
+        {
+            _output.Token = token;
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         _socket.Dispose();
@@ -353,6 +362,9 @@ internal sealed class Http2Connection : IAsyncDisposable
                         }
 
                         _sender.StreamWindow = (int)value;
+                        break;
+                    case Setting.HeaderTableSize:
+                        _output.LimitHeaderTable(value);
                         break;
                     case Setting.MaxConcurrentStreams:
                         MaxConcurrentStreams = value;

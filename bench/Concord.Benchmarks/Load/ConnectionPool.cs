@@ -1,5 +1,6 @@
 using System.Net;
 using Concord.Benchmarks.Http2;
+using Concord.Protocol.Etcd;
 
 namespace Concord.Benchmarks.Load;
 
@@ -75,6 +76,18 @@ internal sealed class ConnectionPool : IAsyncDisposable
             connections != 0 ? connections : Math.Max(needed, Math.Min(ConnectionsDefault, streams)),
             cancellation
         );
+    }
+
+    /// <summary>All later calls are made as this user.</summary>
+    /// <param name="user">The name and the password, with a colon between them.</param>
+    public async Task SignInAsync(string user)
+    {
+        var request = user.Split(':', 2) is [var name, var password]
+            ? new AuthenticateRequest { Name = name, Password = password }
+            : throw new ArgumentException("--user has no password. Write it as NAME:PASSWORD.");
+        var call = new UnaryCall<AuthenticateResponse>(this[0], EtcdMethods.Authenticate, AuthenticateResponse.Parser);
+        var token = (await call.CallAsync(request)).Token;
+        _connections.ForEach(connection => connection.UseToken(token));
     }
 
     public async ValueTask DisposeAsync()

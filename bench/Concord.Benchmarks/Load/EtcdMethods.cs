@@ -9,5 +9,6 @@ internal static class EtcdMethods
     public const string Watch = "/etcdserverpb.Watch/Watch";
     public const string LeaseGrant = "/etcdserverpb.Lease/LeaseGrant";
     public const string LeaseKeepAlive = "/etcdserverpb.Lease/LeaseKeepAlive";
+    public const string Authenticate = "/etcdserverpb.Auth/Authenticate";
     public const string Status = "/etcdserverpb.Maintenance/Status";
 }
