@@ -35,7 +35,7 @@ internal static class LoadCommand
         var user = new Option<string>("--user")
         {
             Description =
-                "Signs in as NAME:PASSWORD. Each call then has the token and a deadline, as the calls of a real service have.",
+                "Signs in as NAME:PASSWORD. Each call then has the token and a deadline, as in a real service.",
         };
         var (connections, seconds, warmUp) = (
             CommonOptions.Connections(),

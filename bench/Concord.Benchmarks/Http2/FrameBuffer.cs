@@ -14,7 +14,7 @@ internal sealed class FrameBuffer
     private const int GrpcPrefixBytes = 5;
     private const int HeaderBlockBytesMax = 1024;
 
-    /// <summary>Go's library sends the microseconds that are left of a time limit, so the text differs between calls.</summary>
+    /// <summary>Go's library sends the microseconds that are left of a time limit, so the text varies.</summary>
     private static readonly string[] Deadlines = [.. Enumerable.Range(1, 30).Select(static i => $"{10_000_000 - i}u")];
 
     private readonly HpackWriter _headers = new();

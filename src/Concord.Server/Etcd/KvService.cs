@@ -16,7 +16,7 @@ namespace Concord.Server.Etcd;
 /// The KV service of etcd: reads from a view, writes through the log. The gRPC framework calls the overridden methods,
 /// and <see cref="KvFastPath"/> calls the four frequent ones directly. Refusals are <see cref="RpcException"/>.
 /// </summary>
-/// <remarks>A call that bypasses the web server has no request. It names its caller itself, and it reads little.</remarks>
+/// <remarks>A call that bypasses the web server has no request. It brings its caller, and it reads little.</remarks>
 internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBase
 {
     public async ValueTask<RangeAnswer> RangeAsync(
