@@ -106,6 +106,29 @@ public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdS
         Assert.Empty(client.GoAways);
     }
 
+    /// <summary>gRPC's library for C marks its fields as added, even if the table has no room.</summary>
+    [Fact]
+    public async Task Fields_change_nothing_while_the_table_has_the_size_0()
+    {
+        byte[] adding = [.. Range, 0x40, .. Text(Name), .. Text("20S")];
+        using var client = await ConnectAsync(new(server.Url));
+        (byte[] Sizes, bool IsClosed)[] steps =
+        [
+            ([], false),
+            ([0x20], true),
+            ([0x3f, 0x7f], false),
+            ([0x20], true),
+            ([0x20, 0x3f, 0x7f], false),
+        ];
+        foreach (var (sizes, isClosed) in steps)
+        {
+            await client.CallAsync([.. sizes, .. adding], Get);
+            await client.CallAsync(adding, Get);
+            var call = await client.CallAsync(adding, Get);
+            Assert.Equal((isClosed, "0"), (call.HasBypassed, call.Status.Code));
+        }
+    }
+
     [Fact]
     public async Task A_client_that_seldom_changes_its_table_keeps_it()
     {

@@ -221,6 +221,51 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         Assert.Empty(client.GoAways);
     }
 
+    /// <summary>gRPC's library for C does this in each call. The answer needs the increments.</summary>
+    [Theory]
+    [InlineData(1, 1_000, true)]
+    [InlineData(2, 1_000, false)]
+    [InlineData(1, 70_000, false)]
+    public async Task An_increment_before_the_message_counts_for_the_answer(int increments, int bytes, bool bypasses)
+    {
+        await server.PutAsync($"early/{bytes}", new string('x', bytes));
+        using var client = await ConnectAsync(streamWindow: 100);
+        client.Allow(null, bytes);
+        await client.CallAsync(Range, Get("early/none"));
+
+        var call = client.Begin(Range);
+        for (var i = 0; i < increments; i++)
+        {
+            client.Allow(call, bytes / increments);
+        }
+
+        client.Write(FrameType.Data, FrameOptions.EndStream, call.Stream, Framed(Get($"early/{bytes}")));
+        await client.ReadUntilAsync(() => call.IsOver);
+        Assert.Equal(
+            (bypasses, bytes),
+            (call.HasBypassed, call.Answer(RangeResponse.Parser).Kvs.Single().Value.Length)
+        );
+    }
+
+    [Fact]
+    public async Task One_ping_after_a_bypassed_call_is_answered_without_Kestrel()
+    {
+        var wire = new Wire();
+        byte[] ping = [0, 0, 8, (byte)FrameType.Ping, 0, 0, 0, 0, 0, .. "12345678"u8];
+        byte[] pong = [.. ping[..4], 1, .. ping[5..]];
+        wire.Call(1);
+        wire.Bypass.Learn(1, wire);
+        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        Assert.True(wire.Passes(ping));
+        Assert.False(wire.Call(3));
+
+        // The answer to a ping of Kestrel must reach it.
+        Assert.Equal((true, false, true), (wire.Passes(pong), wire.Passes(ping), wire.Passes(ping)));
+
+        var sent = await wire.ToClient.Reader.ReadAtLeastAsync(10 + pong.Length).AsTask().WaitAsync(Patience);
+        Assert.Equal(pong, sent.Buffer.ToArray()[10..]);
+    }
+
     [Fact]
     public async Task Late_frames_for_an_answered_stream_are_ignored_and_its_number_cannot_be_used_again()
     {
@@ -495,6 +540,14 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
             var frames = new PooledBytes();
             Frame.Write(frames, FrameType.Headers, FrameOptions.EndHeaders, stream, Range);
             Frame.Write(frames, FrameType.Data, FrameOptions.EndStream, stream, Framed(Get("a")));
+            return Passes(frames.Span);
+        }
+
+        /// <summary>True if the web server would get some of the bytes.</summary>
+        public bool Passes(ReadOnlySpan<byte> bytes)
+        {
+            var frames = new PooledBytes();
+            frames.Add(bytes);
             Send(frames);
             if (!Bypass.TryRead(out var read))
             {

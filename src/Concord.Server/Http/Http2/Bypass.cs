@@ -23,34 +23,10 @@ internal interface IBypassMethod
 /// </summary>
 /// <remarks>
 /// This class does not decode headers. Kestrel handles the first call, and its handler says what the header block means
-/// (<see cref="Learn"/>). The same bytes mean the same as long as the header table does not change. So a block that
-/// changes the table always goes to Kestrel, and all learned blocks are forgotten. Anything unusual or invalid goes to
-/// Kestrel too. docs/design/0035-bypass.md has the reasons.
+/// (<see cref="Learn"/>). Anything unusual or invalid goes to Kestrel too. docs/design/0035-bypass.md has the reasons.
 /// </remarks>
 internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider time) : PipeReader
 {
-    /// <summary>One for each method, and some for other calls on the same connection.</summary>
-    private const int BlocksMax = 16;
-
-    /// <summary>Without a table, the usual headers have about 200 bytes, and a signed web token up to 800.</summary>
-    private const int BlockBytesMax = 1024;
-
-    /// <summary>
-    /// A new block sends its call through Kestrel. That costs about as much as the header table saves in this number of
-    /// calls.
-    /// </summary>
-    private const int NewBlockCost = 16;
-
-    /// <summary>
-    /// At this loss, the client is told not to use the table. One that only calls many methods stays below it.
-    /// </summary>
-    private const int TableLossMax = 64 * NewBlockCost;
-
-    /// <summary>
-    /// After this many further streams, the class tries again to learn a block that it has not learned.
-    /// </summary>
-    private const int StreamsToLearn = 64;
-
     /// <summary>The maximum number of calls whose headers have arrived, but not their end.</summary>
     private const int BegunMax = 64;
 
@@ -63,19 +39,16 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     private const ushort HeaderTableSize = 1;
     private const ushort InitialWindowSize = 4;
     private const int SettingBytes = 6;
+    private const int PingBytes = 8;
 
     /// <summary>Kestrel closes a connection after two minutes without requests, so it gets one now and then.</summary>
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(10);
 
     private readonly PooledBytes _unsorted = new();
     private readonly PooledBytes _passed = new();
-    private readonly KnownBlock?[] _blocks = new KnownBlock?[BlocksMax];
+    private readonly KnownBlocks _blocks = new();
     private readonly List<BegunCall> _begun = [];
-    private int _nextBlock;
     private int _begunBytes;
-
-    /// <summary>What new blocks have cost, minus what the header table has saved since.</summary>
-    private int _tableLoss;
 
     /// <summary>The bytes that go to Kestrel unread.</summary>
     private long _skip = Frame.PrefaceBytes;
@@ -87,6 +60,12 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
 
     /// <summary>Bytes of bypassed messages that were not yet returned to the client's flow-control window.</summary>
     private int _received;
+
+    /// <summary>
+    /// gRPC libraries send a ping after an answer, to measure the bandwidth. Kestrel would wake two threads for it. It
+    /// still gets all pings beyond one for each bypassed call, so its limits and its timers apply to them.
+    /// </summary>
+    private bool _mayAnswerPing;
     private bool _isInHeaderBlock;
     private bool _hasSettings;
     private bool _isOff;
@@ -106,36 +85,19 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     /// </summary>
     public bool Notice(int stream)
     {
-        if (_tableLoss > TableLossMax - NewBlockCost && !_isOff)
+        if (_blocks.IsTableCostly && !_isOff)
         {
             output.ForbidHeaderTable();
         }
 
-        foreach (var block in _blocks)
-        {
-            if (block?.Stream == stream)
-            {
-                return true;
-            }
-        }
-
-        return false;
+        return _blocks.Of(stream) is not null;
     }
 
     /// <summary>
     /// From now on, calls with the same header block as this stream go to <paramref name="method"/>. May be called on
     /// any thread.
     /// </summary>
-    public void Learn(int stream, IBypassMethod method)
-    {
-        foreach (var block in _blocks)
-        {
-            if (block?.Stream == stream)
-            {
-                block.Method = method;
-            }
-        }
-    }
+    public void Learn(int stream, IBypassMethod method) => _blocks.Of(stream)?.Method = method;
 
     public override bool TryRead(out ReadResult result)
     {
@@ -328,13 +290,16 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
                 }
 
                 return true;
+            case { Type: FrameType.Ping, Stream: 0, Flags: FrameOptions.None, Length: PingBytes } when _mayAnswerPing:
+                _mayAnswerPing = false;
+                return output.TryAnswerPing(payload);
             case { Stream: 0 }:
                 return false;
         }
 
         if (FindBegun(frame.Stream) is >= 0 and var begun)
         {
-            if (frame.Type == FrameType.Data && KeepsData(begun, frame, payload))
+            if (frame.Type == FrameType.Data ? KeepsData(begun, frame, payload) : KeepsIncrement(begun, frame, payload))
             {
                 return true;
             }
@@ -364,7 +329,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     private bool KeepsHeaders(Frame frame, ReadOnlySpan<byte> block)
     {
         var isNew = frame.Stream > _lastStream && frame.Stream % 2 == 1;
-        var known = isNew && frame.Flags == FrameOptions.EndHeaders ? FindBlock(block) : null;
+        var known = isNew && frame.Flags == FrameOptions.EndHeaders ? _blocks.Find(block) : null;
         if (
             known?.Method is { } method
             && !_isOff
@@ -387,24 +352,24 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         _lastStream = Math.Max(_lastStream, frame.Stream);
         (_lastPassedStream, _passedAt) = (Math.Max(_lastPassedStream, frame.Stream), _now);
         _isInHeaderBlock = !frame.Flags.HasFlag(FrameOptions.EndHeaders);
-        if (known is not null)
+        _blocks.Passed(frame, block, known, isNew);
+        return false;
+    }
+
+    /// <summary>gRPC's library for C, Python and other languages increases the window before its message.</summary>
+    private bool KeepsIncrement(int index, Frame frame, ReadOnlySpan<byte> payload)
+    {
+        if (
+            frame is not { Type: FrameType.WindowUpdate, Length: sizeof(int) }
+            || Frame.ReadNumber(payload) is not (> 0 and var increment)
+            || _begun[index].Increment > 0
+        )
         {
-            known.Stream = frame.Stream - known.Stream > 2 * StreamsToLearn ? frame.Stream : known.Stream;
             return false;
         }
 
-        _tableLoss = Math.Min(_tableLoss + NewBlockCost, TableLossMax);
-        if ((frame.Flags & ~FrameOptions.EndStream) != FrameOptions.EndHeaders || !HeaderFields.KeepTable(block))
-        {
-            Array.Clear(_blocks);
-        }
-        else if (isNew && frame.Flags == FrameOptions.EndHeaders && block.Length <= BlockBytesMax)
-        {
-            _blocks[_nextBlock] = new(block, frame.Stream);
-            _nextBlock = (_nextBlock + 1) % BlocksMax;
-        }
-
-        return false;
+        _begun[index] = _begun[index] with { Increment = increment };
+        return true;
     }
 
     /// <summary>
@@ -433,7 +398,12 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
 
         _begun.RemoveAt(index);
         _begunBytes -= call.Data?.Length ?? 0;
-        _tableLoss = Math.Max(_tableLoss - 1, 0);
+        _blocks.Bypassed();
+        _mayAnswerPing = true;
+        if (call.Increment > 0)
+        {
+            output.GrowWindow(call.Stream, call.Increment);
+        }
 
         // Kestrel does not see these bytes, so it does not give their part of the connection's window back.
         _received += data.Length;
@@ -454,6 +424,11 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         foreach (var call in _begun)
         {
             Streams.Received(call.Block.WriteTo(_passed, call.Stream, call.Deadline));
+            if (call.Increment > 0)
+            {
+                Frame.Write(_passed, FrameType.WindowUpdate, call.Stream, call.Increment);
+            }
+
             if (call.Data is not null)
             {
                 Frame.Write(_passed, FrameType.Data, FrameOptions.None, call.Stream, call.Data);
@@ -488,19 +463,6 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         _hasSettings = true;
     }
 
-    private KnownBlock? FindBlock(ReadOnlySpan<byte> bytes)
-    {
-        foreach (var block in _blocks)
-        {
-            if (block is not null && block.Matches(bytes))
-            {
-                return block;
-            }
-        }
-
-        return null;
-    }
-
     private int FindBegun(int stream)
     {
         var index = _begun.Count - 1;
@@ -517,6 +479,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         KnownBlock Block,
         KnownBlock.Deadline Deadline,
         IBypassMethod Method,
-        byte[]? Data = null
+        byte[]? Data = null,
+        int Increment = 0
     );
 }

@@ -241,6 +241,21 @@ internal sealed class BypassOutput : PipeWriter
         }
     }
 
+    /// <summary>False if the client does not read fast enough or the connection is ending.</summary>
+    public bool TryAnswerPing(ReadOnlySpan<byte> payload)
+    {
+        lock (_lock)
+        {
+            if (_isClosing || _sender.IsBehind)
+            {
+                return false;
+            }
+
+            Frame.Write(Outgoing, FrameType.Ping, FrameOptions.EndStream, 0, payload);
+            return true;
+        }
+    }
+
     /// <summary>
     /// Tells the client not to use its header table any more, so that its blocks can repeat. Kestrel keeps its table,
     /// so blocks that are already on the way stay valid. It ignores the client's acknowledgement.

@@ -19,7 +19,7 @@ internal enum FrameOptions : byte
 {
     None = 0,
 
-    /// <summary>In a frame of settings, the same bit marks the acknowledgement.</summary>
+    /// <summary>In settings and pings, the same bit marks the acknowledgement.</summary>
     EndStream = 1,
     EndHeaders = 4,
     Padded = 8,

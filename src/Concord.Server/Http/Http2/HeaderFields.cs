@@ -1,5 +1,20 @@
 namespace Concord.Server.Http.Http2;
 
+/// <summary>What a field or a block does to the header table.</summary>
+internal enum TableChange
+{
+    None,
+
+    /// <summary>It adds entries, if the table has room for them.</summary>
+    Adds,
+
+    /// <summary>It sets the size of the table to 0.</summary>
+    Closes,
+
+    /// <summary>It sets another size, or the change is not known.</summary>
+    Other,
+}
+
 /// <summary>
 /// Steps through the fields of a header block (RFC 7541, section 6). It has no header table and decodes no text.
 /// </summary>
@@ -17,25 +32,25 @@ internal ref struct HeaderFields(ReadOnlySpan<byte> block)
     /// <summary>Where the value is in the block; null if it is in the table.</summary>
     public (int Start, int Length, bool IsHuffman)? Value { get; private set; }
 
-    /// <summary>The field is added to the table, or it changes the size of the table.</summary>
-    public bool ChangesTable { get; private set; }
+    public TableChange Change { get; private set; }
 
     /// <summary>The block ends in the middle of a field. Kestrel refuses it.</summary>
     public bool IsBroken { get; private set; }
 
-    /// <summary>True if a block is complete and leaves the header table as it is.</summary>
-    public static bool KeepTable(ReadOnlySpan<byte> block)
+    /// <summary>If a block sets sizes, the last one counts.</summary>
+    public static TableChange ChangeOf(ReadOnlySpan<byte> block)
     {
+        var change = TableChange.None;
         var fields = new HeaderFields(block);
         while (fields.MoveNext())
         {
-            if (fields.ChangesTable)
+            if (change == TableChange.None || fields.Change is TableChange.Closes or TableChange.Other)
             {
-                return false;
+                change = fields.Change;
             }
         }
 
-        return !fields.IsBroken;
+        return fields.IsBroken ? TableChange.Other : change;
     }
 
     public bool MoveNext()
@@ -65,7 +80,12 @@ internal ref struct HeaderFields(ReadOnlySpan<byte> block)
             return false;
         }
 
-        (Index, Name, Value, ChangesTable) = (index, null, null, isAdded || isResize);
+        (Index, Name, Value) = (index, null, null);
+        Change =
+            isAdded ? TableChange.Adds
+            : !isResize ? TableChange.None
+            : index == 0 ? TableChange.Closes
+            : TableChange.Other;
         return isIndexed
             || isResize
             || ((index != 0 || (Name = ReadText()) is not null) && (Value = ReadText()) is not null);
