@@ -17,7 +17,7 @@ SECONDS_EACH="${SECONDS_EACH:-1}"
 WARM_UP="${WARM_UP:-6}"
 KEYS="${KEYS:-100000}"
 WORKLOADS="${WORKLOADS:-put:1 put:64 put:256 compare-and-swap:64 range:64 range-50:32 fan-out:10000 streams:10000
-  put-as-user:64 range-as-user:64}"
+  put-as-user:64 range-as-user:64 fan-out-as-user:10000}"
 OUT="${OUT:-$ROOT/bench/results/compare-etcd-fresh}"
 RESULTS="$WORK/results.jsonl"
 NAMES=(concord etcd ${OTHER:+other})
@@ -36,16 +36,16 @@ add_user() {
 
 # measure NAME WORKLOAD:CLIENTS SECONDS [OPTION…]
 measure() {
-  local what
-  case "${2%:*}" in
+  local what kind="${2%:*}" user=()
+  [[ "$kind" != *-as-user ]] || { kind="${kind%-as-user}" user=(--user bench:bench); }
+  case "$kind" in
     fan-out) what=(fan-out --watchers "${2#*:}" --warm-up 0.5) ;;
     # Each watch has a stream of its own, as in a fleet. Each turn opens them again, and the garbage collector needs
     # seconds until it has moved their objects.
     streams) what=(fan-out --watchers "${2#*:}" --streams 0 --warm-up 3) ;;
-    *-as-user) what=(load --workload "${2%-as-user:*}" --clients "${2#*:}" --user bench:bench --warm-up 0.5) ;;
-    *) what=(load --workload "${2%:*}" --clients "${2#*:}" --warm-up 0.5) ;;
+    *) what=(load --workload "$kind" --clients "${2#*:}" --warm-up 0.5) ;;
   esac
-  "$BENCH" "${what[@]}" --endpoint "127.0.0.1:${PORTS[$1]}" --server-pid "${PIDS[$1]}" --label "$1" \
+  "$BENCH" "${what[@]}" "${user[@]}" --endpoint "127.0.0.1:${PORTS[$1]}" --server-pid "${PIDS[$1]}" --label "$1" \
     --seconds "$3" "${@:4}" >/dev/null
 }
 

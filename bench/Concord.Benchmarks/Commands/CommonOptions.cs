@@ -19,6 +19,13 @@ internal static class CommonOptions
             Description = "The process id of the server, to read its processor time and memory from /proc.",
         };
 
+    public static Option<string> User() =>
+        new("--user")
+        {
+            Description =
+                "Signs in as NAME:PASSWORD. Each call then has the token and a deadline, as in a real service.",
+        };
+
     public static Option<string> Label() =>
         new("--label")
         {

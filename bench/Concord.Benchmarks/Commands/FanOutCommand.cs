@@ -20,6 +20,7 @@ internal static class FanOutCommand
             Description = "Streams that the watches share; 0 gives each watch its own.",
             DefaultValueFactory = _ => 100,
         };
+        var user = CommonOptions.User();
         var (connections, seconds, warmUp) = (
             CommonOptions.Connections(),
             CommonOptions.Seconds(5),
@@ -35,6 +36,7 @@ internal static class FanOutCommand
             endpoint,
             watchers,
             streams,
+            user,
             connections,
             seconds,
             warmUp,
@@ -54,7 +56,8 @@ internal static class FanOutCommand
                         CommonOptions.Parse(arguments.GetRequiredValue(endpoint)),
                         count,
                         shared == 0 ? count : Math.Min(count, shared),
-                        arguments.GetValue(connections)
+                        arguments.GetValue(connections),
+                        arguments.GetValue(user)
                     );
                     var result = await run.RunAsync(
                         TimeSpan.FromSeconds(arguments.GetValue(warmUp)),

@@ -32,11 +32,7 @@ internal static class LoadCommand
             Description = "The size of the values.",
             DefaultValueFactory = _ => 256,
         };
-        var user = new Option<string>("--user")
-        {
-            Description =
-                "Signs in as NAME:PASSWORD. Each call then has the token and a deadline, as in a real service.",
-        };
+        var user = CommonOptions.User();
         var (connections, seconds, warmUp) = (
             CommonOptions.Connections(),
             CommonOptions.Seconds(5),
@@ -73,16 +69,10 @@ internal static class LoadCommand
                             used,
                             cancellation
                         );
-                        var name = workload.Name;
-                        if (arguments.GetValue(user) is { } nameAndPassword)
-                        {
-                            await pool.SignInAsync(nameAndPassword);
-                            name += "-as-user";
-                        }
-
+                        await pool.SignInAsync(arguments.GetValue(user));
                         var bytes = arguments.GetValue(valueBytes);
                         await workload.PrepareAsync(pool[0], bytes);
-                        var run = new LoadRun(name, count, pool.Count, client =>
+                        var run = new LoadRun(workload.Name + pool.Remark, count, pool.Count, client =>
                             workload.Client(pool[client], client, bytes)
                         );
                         var result = await run.RunAsync(

@@ -14,6 +14,9 @@ internal sealed class ConnectionPool : IAsyncDisposable
 
     public int Count => _connections.Count;
 
+    /// <summary>The ending for the name of a result. Calls of a user are not comparable with others.</summary>
+    public string Remark { get; private set; } = "";
+
     public Http2Connection this[int client] => _connections[client % _connections.Count];
 
     public static async Task<ConnectionPool> OpenAsync(
@@ -79,15 +82,21 @@ internal sealed class ConnectionPool : IAsyncDisposable
     }
 
     /// <summary>All later calls are made as this user.</summary>
-    /// <param name="user">The name and the password, with a colon between them.</param>
-    public async Task SignInAsync(string user)
+    /// <param name="user">The name and the password, with a colon between them. Null for calls without a user.</param>
+    public async Task SignInAsync(string? user)
     {
+        if (user is null)
+        {
+            return;
+        }
+
         var request = user.Split(':', 2) is [var name, var password]
             ? new AuthenticateRequest { Name = name, Password = password }
             : throw new ArgumentException("--user has no password. Write it as NAME:PASSWORD.");
         var call = new UnaryCall<AuthenticateResponse>(this[0], EtcdMethods.Authenticate, AuthenticateResponse.Parser);
         var token = (await call.CallAsync(request)).Token;
         _connections.ForEach(connection => connection.UseToken(token));
+        Remark = "-as-user";
     }
 
     public async ValueTask DisposeAsync()

@@ -10,7 +10,7 @@ namespace Concord.Benchmarks.Load;
 /// <summary>
 /// Many watches follow one key, over etcd's API. The next put is sent when every watch has received the last one.
 /// </summary>
-internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int streams, int connections)
+internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int streams, int connections, string? user = null)
 {
     private const string KeyText = "bench/fan-out";
     private const int ValueBytes = 256;
@@ -25,12 +25,14 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
     )
     {
         await using var pool = await ConnectionPool.OpenForStreamsAsync(endpoint, streams, connections, cancellation);
-        await using var publisher = await Http2Connection.ConnectAsync(endpoint, isOneOfMany: false, cancellation);
+        await using var publisher = await ConnectionPool.OpenAsync(endpoint, 1, cancellation);
+        await pool.SignInAsync(user);
+        await publisher.SignInAsync(user);
         var warm = new DeliveryMeter(watchers, pool.Count);
         var meter = warm;
         await WatchAsync(pool, () => Volatile.Read(ref meter), cancellation);
 
-        var put = new UnaryCall<PutResponse>(publisher, EtcdMethods.Put, PutResponse.Parser);
+        var put = new UnaryCall<PutResponse>(publisher[0], EtcdMethods.Put, PutResponse.Parser);
         await RepeatAsync(warm, put, warmUp, cancellation);
         var measured = new DeliveryMeter(watchers, pool.Count);
         Volatile.Write(ref meter, measured);
@@ -41,7 +43,7 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
         var deliveries = measured.Last.Count * watchers;
         return new Result
         {
-            Workload = $"fan-out-{watchers}",
+            Workload = $"fan-out-{watchers}{pool.Remark}",
             Clients = streams,
             Connections = pool.Count,
             Operations = deliveries,
