@@ -6,28 +6,35 @@ using static Concord.Tests.Hosting.StrictHttp2Client;
 
 namespace Concord.Tests.Hosting;
 
-/// <summary>Each call has another deadline. Such calls must count as repeated too.</summary>
+/// <summary>Each call has another deadline, and perhaps another trace. Such calls must count as repeated too.</summary>
 public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdServer>
 {
     private const string Name = "grpc-timeout";
+    private const string Trace = "traceparent";
 
     private static readonly byte[] Range = Block("Range");
     private static readonly byte[] Last = Header("te", "trailers");
     private static readonly byte[] HuffmanName = [0x9a, 0xca, 0xc8, 0xb2, 0x4d, 0x49, 0x4f, 0x6a, 0x7f];
+    private static readonly byte[] HuffmanTrace = [0x4d, 0x83, 0x21, 0x6b, 0x1d, 0x85, 0xa9, 0x3f];
     private static readonly RangeRequest Get = new() { Key = Bytes("deadline/none") };
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Calls_that_differ_only_in_their_deadline_are_repeated_calls(bool isHuffman)
+    public async Task Calls_that_differ_only_in_their_deadline_and_trace_are_repeated_calls(bool isHuffman)
     {
-        Assert.Equal(Name, HpackHuffman.Decode(HuffmanName));
+        Assert.Equal((Name, Trace), (HpackHuffman.Decode(HuffmanName), HpackHuffman.Decode(HuffmanTrace)));
         byte[] name = isHuffman ? [0x89, .. HuffmanName] : Text(Name);
+        byte[] trace = isHuffman ? [0x88, .. HuffmanTrace] : Text(Trace);
         using var client = await ConnectAsync(new(server.Url));
         List<(bool, string?)> answers = [];
         foreach (var deadline in (string[])["19999987u", "5S", "19999999u"])
         {
-            var call = await client.CallAsync([.. Range, 0, .. name, .. Text(deadline), .. Last], Get);
+            var id = Text($"00-{Guid.NewGuid():n}-00f067aa0ba902b7-01");
+            var call = await client.CallAsync(
+                [.. Range, 0, .. name, .. Text(deadline), .. Last, 0, .. trace, .. id],
+                Get
+            );
             answers.Add((call.HasBypassed, call.Status.Code));
         }
 
@@ -48,7 +55,10 @@ public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdS
         // The value would swallow the beginning of the next field.
         Assert.False(known.Matches([.. before, 5, .. "5S"u8, .. Last]));
         Assert.False(known.Matches([.. before, .. Last]));
-        Assert.False(known.Matches([.. before, .. Text("123456789u"), .. Last]));
+        Assert.False(known.Matches(before));
+
+        // The number 127 says that the length has more bytes.
+        Assert.False(known.Matches([.. before, 0x7f, .. new byte[0x7f], .. Last]));
         Assert.False(known.Matches([.. before, .. Text("5S"), .. Header("te", "trailerz")]));
         Assert.False(known.Matches([.. Block("Rangf"), 0, .. Text(Name), .. Text("5S"), .. Last]));
         Assert.False(known.Matches(Last));
@@ -58,23 +68,12 @@ public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdS
         Assert.False(new KnownBlock(Range, 1).Matches([.. Range, 0]));
     }
 
-    [Theory]
-    [InlineData("5S", "19999987u")]
-    [InlineData("19999987u", "")]
-    [InlineData(null, null)]
-    public void A_call_that_goes_to_Kestrel_after_all_keeps_its_own_deadline(string? first, string? own)
+    [Fact]
+    public void A_call_that_goes_to_Kestrel_after_all_keeps_its_own_deadline()
     {
-        var known = new KnownBlock(With(first), 1);
-        var frames = new PooledBytes();
+        byte[] own = [.. Range, .. Header(Name, "19999987u")];
 
-        var frame = known.WriteTo(frames, 3, known.DeadlineIn(With(own)));
-
-        Assert.Equal(new(With(own).Length, FrameType.Headers, FrameOptions.EndHeaders, 3), frame);
-        Assert.Equal(frame, Frame.Read(frames.Span));
-        Assert.Equal(With(own), frames.Span[Frame.HeaderBytes..].ToArray());
-
-        static byte[] With(string? deadline) =>
-            deadline is null ? Range : [.. Range, .. Header(Name, deadline), .. Last];
+        Assert.Equal(own, new KnownBlock([.. Range, .. Header(Name, "5S")], 1).Keep(own));
     }
 
     /// <summary>Go's library adds each deadline to the table, and names it by its number if it comes again.</summary>

@@ -267,6 +267,27 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
+    public async Task The_headers_of_calls_without_a_message_are_kept_up_to_20_KiB()
+    {
+        byte[] block = [.. Range, .. Header("grpc-timeout", "5S"), .. Header("x-long", new string('x', 900))];
+        var wire = new Wire();
+        Assert.True(wire.Call(1, block));
+        wire.Bypass.Learn(1, wire);
+        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        var stream = 1;
+
+        // The room of a finished call is free again.
+        Assert.All(Enumerable.Range(0, 50), _ => Assert.False(wire.Call(stream += 2, block)));
+        var kept = 0;
+        while (!wire.Passes([.. Number((block.Length << 8) | 1), 4, .. Number(stream += 2), .. block]))
+        {
+            kept++;
+        }
+
+        Assert.Equal(20_480 / block.Length, kept);
+    }
+
+    [Fact]
     public async Task Late_frames_for_an_answered_stream_are_ignored_and_its_number_cannot_be_used_again()
     {
         using var client = await ConnectAsync();
@@ -535,10 +556,10 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         PipeWriter IDuplexPipe.Output => ToClient.Writer;
 
         /// <summary>True if the web server would get the call.</summary>
-        public bool Call(int stream)
+        public bool Call(int stream, byte[]? block = null)
         {
             var frames = new PooledBytes();
-            Frame.Write(frames, FrameType.Headers, FrameOptions.EndHeaders, stream, Range);
+            Frame.Write(frames, FrameType.Headers, FrameOptions.EndHeaders, stream, block ?? Range);
             Frame.Write(frames, FrameType.Data, FrameOptions.EndStream, stream, Framed(Get("a")));
             return Passes(frames.Span);
         }

@@ -30,6 +30,9 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     /// <summary>The maximum number of calls whose headers have arrived, but not their end.</summary>
     private const int BegunMax = 64;
 
+    /// <summary>The blocks and messages of those calls. No limit of the client's address counts them.</summary>
+    private const int BegunBytesMax = 20 << 10;
+
     /// <summary>
     /// The connection gives its thread back after so many steps. A limit on its reads is not enough, because one read
     /// can bring thousands of short frames.
@@ -334,11 +337,13 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
             known?.Method is { } method
             && !_isOff
             && _begun.Count < BegunMax
+            && _begunBytes + block.Length <= BegunBytesMax
             && time.GetElapsedTime(_passedAt, _now) < IdleMax
         )
         {
             _lastStream = frame.Stream;
-            _begun.Add(new(frame.Stream, known, known.DeadlineIn(block), method));
+            _begun.Add(new(frame.Stream, known.Keep(block), method));
+            _begunBytes += block.Length;
             return true;
         }
 
@@ -384,7 +389,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
             return false;
         }
 
-        if (frame.Flags == FrameOptions.None && call.Data is null && _begunBytes + data.Length <= Frame.LengthMax)
+        if (frame.Flags == FrameOptions.None && call.Data is null && _begunBytes + data.Length <= BegunBytesMax)
         {
             _begun[index] = call with { Data = data.ToArray() };
             _begunBytes += data.Length;
@@ -397,7 +402,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         }
 
         _begun.RemoveAt(index);
-        _begunBytes -= call.Data?.Length ?? 0;
+        _begunBytes -= call.Block.Length + (call.Data?.Length ?? 0);
         _blocks.Bypassed();
         _mayAnswerPing = true;
         if (call.Increment > 0)
@@ -423,7 +428,8 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     {
         foreach (var call in _begun)
         {
-            Streams.Received(call.Block.WriteTo(_passed, call.Stream, call.Deadline));
+            Frame.Write(_passed, FrameType.Headers, FrameOptions.EndHeaders, call.Stream, call.Block);
+            Streams.Received(new(call.Block.Length, FrameType.Headers, FrameOptions.EndHeaders, call.Stream));
             if (call.Increment > 0)
             {
                 Frame.Write(_passed, FrameType.WindowUpdate, call.Stream, call.Increment);
@@ -476,8 +482,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
 
     private readonly record struct BegunCall(
         int Stream,
-        KnownBlock Block,
-        KnownBlock.Deadline Deadline,
+        byte[] Block,
         IBypassMethod Method,
         byte[]? Data = null,
         int Increment = 0

@@ -1,36 +1,33 @@
-using System.Runtime.CompilerServices;
-
 namespace Concord.Server.Http.Http2;
 
 /// <summary>
-/// A header block that Kestrel has received. It stands for all blocks that differ from it only in the value of the
-/// deadline, because that is different for each call.
+/// A header block that Kestrel has received. It stands for all blocks that differ from it only in the deadline and in
+/// the id of the trace. These change with each call, and the bypass uses neither.
 /// </summary>
 internal sealed class KnownBlock
 {
-    /// <summary>gRPC allows eight digits and a unit. One byte with their number comes before them.</summary>
-    private const int DeadlineBytesMax = 10;
-
+    /// <summary>The length of a shorter value takes one byte. Its first bit says how the value is encoded.</summary>
     private const int LengthMask = 0x7f;
+
+    /// <summary>One for the deadline and one for the trace. The values of repeated fields must be equal.</summary>
+    private const int GapsMax = 2;
 
     private readonly byte[] _bytes;
 
-    /// <summary>The bytes before and after the value of the deadline. Without a deadline, all are before it.</summary>
-    private readonly int _before,
-        _after;
+    /// <summary>The values that may differ, with their lengths.</summary>
+    private readonly Range[] _gaps = [];
 
     public KnownBlock(ReadOnlySpan<byte> block, int stream)
     {
-        (_bytes, _before, Stream) = (block.ToArray(), block.Length, stream);
-        for (var fields = new HeaderFields(block); fields.MoveNext(); )
+        (_bytes, Stream) = (block.ToArray(), stream);
+        for (var fields = new HeaderFields(block); _gaps.Length < GapsMax && fields.MoveNext(); )
         {
             if (
-                fields is { Name: { } name, Value: { Length: < DeadlineBytesMax } value }
-                && block.Slice(name.Start, name.Length).SequenceEqual(name.IsHuffman ? HuffmanName : PlainName)
+                fields is { Name: { } name, Value: { Length: < LengthMask } value }
+                && MayDiffer(block.Slice(name.Start, name.Length), name.IsHuffman)
             )
             {
-                _before = name.Start + name.Length;
-                _after = block.Length - value.Start - value.Length;
+                _gaps = [.. _gaps, (name.Start + name.Length)..(value.Start + value.Length)];
             }
         }
     }
@@ -41,45 +38,39 @@ internal sealed class KnownBlock
     /// <summary>Null until the handler of that stream has named it.</summary>
     public IBypassMethod? Method { get; set; }
 
-    private static ReadOnlySpan<byte> PlainName => "grpc-timeout"u8;
+    private static ReadOnlySpan<byte> HuffmanTimeout => [0x9a, 0xca, 0xc8, 0xb2, 0x4d, 0x49, 0x4f, 0x6a, 0x7f];
 
-    private static ReadOnlySpan<byte> HuffmanName => [0x9a, 0xca, 0xc8, 0xb2, 0x4d, 0x49, 0x4f, 0x6a, 0x7f];
-
-    private bool HasDeadline => _before < _bytes.Length;
+    private static ReadOnlySpan<byte> HuffmanTraceParent => [0x4d, 0x83, 0x21, 0x6b, 0x1d, 0x85, 0xa9, 0x3f];
 
     public bool Matches(ReadOnlySpan<byte> block)
     {
-        var between = block.Length - _before - _after;
-        var fits = HasDeadline
-            ? between is > 0 and <= DeadlineBytesMax && (block[_before] & LengthMask) == between - 1
-            : between == 0;
-        return fits && block.StartsWith(_bytes.AsSpan(.._before)) && block.EndsWith(_bytes.AsSpan(^_after..));
+        Index start = 0;
+        foreach (var gap in _gaps)
+        {
+            var same = _bytes.AsSpan(start..gap.Start);
+            if (block.Length <= same.Length || !block.StartsWith(same))
+            {
+                return false;
+            }
+
+            var length = block[same.Length] & LengthMask;
+            var end = same.Length + 1 + length;
+            if (length == LengthMask || end > block.Length)
+            {
+                return false;
+            }
+
+            block = block[end..];
+            start = gap.End;
+        }
+
+        return block.SequenceEqual(_bytes.AsSpan(start..));
     }
 
-    /// <param name="block">A block that matches.</param>
-    public Deadline DeadlineIn(ReadOnlySpan<byte> block)
-    {
-        Deadline deadline = default;
-        block[_before..^_after].CopyTo(deadline);
-        return deadline;
-    }
+    /// <summary>The bytes of a block that matches. They are copied only if they can differ.</summary>
+    public byte[] Keep(ReadOnlySpan<byte> block) => _gaps.Length == 0 ? _bytes : block.ToArray();
 
-    /// <summary>Writes the block of a call as the client has sent it, and returns its frame.</summary>
-    public Frame WriteTo(PooledBytes output, int stream, in Deadline deadline)
-    {
-        var value = deadline[..(HasDeadline ? 1 + (deadline[0] & LengthMask) : 0)];
-        var frame = new Frame(_before + value.Length + _after, FrameType.Headers, FrameOptions.EndHeaders, stream);
-        frame.WriteTo(output);
-        output.Add(_bytes.AsSpan(.._before));
-        output.Add(value);
-        output.Add(_bytes.AsSpan(^_after..));
-        return frame;
-    }
-
-    /// <summary>The encoded value of one call's deadline, with its length.</summary>
-    [InlineArray(DeadlineBytesMax)]
-    internal struct Deadline
-    {
-        private byte _first;
-    }
+    private static bool MayDiffer(ReadOnlySpan<byte> name, bool isHuffman) =>
+        name.SequenceEqual(isHuffman ? HuffmanTimeout : "grpc-timeout"u8)
+        || name.SequenceEqual(isHuffman ? HuffmanTraceParent : "traceparent"u8);
 }
