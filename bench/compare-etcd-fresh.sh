@@ -4,15 +4,15 @@
 # of the machine affects all of them. Needs etcd and etcdctl in PATH.
 # Writes bench/results/compare-etcd-fresh.md and .jsonl.
 #
-#   bench/compare-etcd-fresh.sh                                 about nine minutes
+#   bench/compare-etcd-fresh.sh                                 about a quarter of an hour
 #   OTHER=/path/to/concord-server bench/compare-etcd-fresh.sh   also compares with another build of Concord
 #
-# Variables: ROUNDS (5), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, OTHER, OUT, SKIP_BUILD.
+# Variables: ROUNDS (12), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, OTHER, OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
 command -v etcd >/dev/null || { echo "etcd is not in PATH; install Debian's etcd-server to compare." >&2; exit 1; }
 command -v etcdctl >/dev/null || { echo "etcdctl is not in PATH; install Debian's etcd-client." >&2; exit 1; }
-ROUNDS="${ROUNDS:-5}"
+ROUNDS="${ROUNDS:-12}"
 SECONDS_EACH="${SECONDS_EACH:-1}"
 WARM_UP="${WARM_UP:-6}"
 KEYS="${KEYS:-100000}"

@@ -1,69 +1,91 @@
 #!/bin/bash
-# Compares Concord and etcd on this machine with the same load generator. Both start with an empty store and flush every
-# write. They run in turns (A B A B …), so that both have the same conditions. Needs etcd in PATH (Debian: etcd-server).
-# Writes bench/results/compare-etcd.md and .jsonl. The servers and the load generator share the processors.
+# Compares Concord and etcd with many workloads, on one pair of servers whose history grows. They take short turns, so
+# that a change in the speed of the machine affects both. Then it fills and restarts new servers. Needs etcd in PATH
+# (Debian: etcd-server). Writes bench/results/compare-etcd.md and .jsonl.
 #
-#   bench/compare-etcd.sh              everything, about ROUNDS × 4 minutes
-#   ROUNDS=1 SECONDS_EACH=1 KEYS=50000 bench/compare-etcd.sh    a quick look
+#   bench/compare-etcd.sh                       about ten minutes
+#   ROUNDS=1 KEYS=50000 bench/compare-etcd.sh   a quick look
 #
-# Variables: ROUNDS (3), SECONDS_EACH (5), CLIENTS ("1 64 256"), WATCHERS ("100 1000 10000"), KEYS (1000000), OUT,
-# SKIP_BUILD.
+# Variables: ROUNDS (3), SECONDS_EACH (1), WARM_UP (3), CLIENTS ("1 64 256"), WATCHERS ("100 1000 10000"),
+# KEYS (1000000), OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
 command -v etcd >/dev/null || { echo "etcd is not in PATH; install Debian's etcd-server to compare." >&2; exit 1; }
 ROUNDS="${ROUNDS:-3}"
-SECONDS_EACH="${SECONDS_EACH:-5}"
+SECONDS_EACH="${SECONDS_EACH:-1}"
+WARM_UP="${WARM_UP:-3}"
 read -ra CLIENTS <<<"${CLIENTS:-1 64 256}"
 read -ra WATCHERS <<<"${WATCHERS:-100 1000 10000}"
 KEYS="${KEYS:-1000000}"
 OUT="${OUT:-$ROOT/bench/results/compare-etcd}"
 RESULTS="$WORK/results.jsonl"
+NAMES=(concord etcd)
+declare -A PORTS PEERS PIDS
 
-# round NAME: runs all workloads against one new server.
-round() {
-  local name="$1" dir="$WORK/$1-data" port peer line
-  port="$(free_port)"
-  peer="$(free_port)"
-  rm -rf "$dir"
-  local common=(--endpoint "127.0.0.1:$port" --label "$name" --out "$RESULTS")
-  mapfile -t line < <("${name}_line" "$dir" "$port" "$peer")
+# measure NAME COMMAND [OPTION…]
+measure() {
+  "$BENCH" "${@:2}" --endpoint "127.0.0.1:${PORTS[$1]}" --server-pid "${PIDS[$1]}" --label "$1" >/dev/null
+}
 
-  say "$name: start"
-  "$BENCH" start "${common[@]}" --name start --times 3 -- "${line[@]}"
-  start "$name" "$dir" "$port" "$peer"
-  "$BENCH" idle --server-pid "$PID" --label "$name" --out "$RESULTS" --name idle
-  say "$name: load"
-  "$BENCH" load "${common[@]}" --server-pid "$PID" --seconds "$SECONDS_EACH" --clients "${CLIENTS[@]}" \
-    --workload put range range-serializable range-50 range-100 compare-and-swap mixed-90-10 lease-grant keep-alive
-  "$BENCH" load "${common[@]}" --server-pid "$PID" --seconds "$SECONDS_EACH" --clients 1000 --workload put range
-  say "$name: fan-out"
-  "$BENCH" fan-out "${common[@]}" --server-pid "$PID" --seconds "$SECONDS_EACH" --watchers "${WATCHERS[@]}"
-  stop "$PID"
-  rm -rf "$dir"
+# in_turns COMMAND [OPTION…]: warms both servers up, and then measures them.
+in_turns() {
+  local name
+  for name in "${NAMES[@]}"; do measure "$name" "$@" --warm-up 0 --seconds "$WARM_UP"; done
+  for _ in $(seq "$ROUNDS"); do
+    for name in "${NAMES[@]}"; do measure "$name" "$@" --warm-up 0.5 --seconds "$SECONDS_EACH" --out "$RESULTS"; done
+  done
+}
 
-  say "$name: $KEYS keys"
-  start "$name" "$dir" "$port" "$peer"
-  "$BENCH" fill "${common[@]}" --server-pid "$PID" --keys "$KEYS"
-  "$BENCH" load "${common[@]}" --server-pid "$PID" --seconds "$SECONDS_EACH" --clients 8 --workload range-10000
-  stop "$PID"
-  "$BENCH" start "${common[@]}" --name "restart-$KEYS-keys" --times 1 -- "${line[@]}"
-  rm -rf "$dir"
+# time_starts TITLE: starts each server on its present data, in turns.
+time_starts() {
+  local name line
+  for _ in $(seq "$ROUNDS"); do
+    for name in "${NAMES[@]}"; do
+      mapfile -t line < <("${name}_line" "$WORK/$name" "${PORTS[$name]}" "${PEERS[$name]}")
+      "$BENCH" start --endpoint "127.0.0.1:${PORTS[$name]}" --label "$name" --out "$RESULTS" --name "$1" --times 1 \
+        -- "${line[@]}" >/dev/null
+    done
+  done
+}
+
+start_new() {
+  rm -rf "${WORK:?}/$1"
+  start "$1" "$WORK/$1" "${PORTS[$1]}" "${PEERS[$1]}"
+  PIDS[$1]=$PID
 }
 
 build
 mkdir -p "$(dirname "$OUT")"
-for i in $(seq 1 "$ROUNDS"); do
-  say "round $i of $ROUNDS"
-  round concord
-  round etcd
+for name in "${NAMES[@]}"; do
+  PORTS[$name]="$(free_port)" PEERS[$name]="$(free_port)"
+  start_new "$name"
 done
 
+for workload in put range range-serializable range-50 range-100 compare-and-swap mixed-90-10 lease-grant keep-alive; do
+  for clients in "${CLIENTS[@]}"; do in_turns load --workload "$workload" --clients "$clients"; done
+done
+for workload in put range; do in_turns load --workload "$workload" --clients 1000; done
+for watchers in "${WATCHERS[@]}"; do in_turns fan-out --watchers "$watchers"; done
+
+say "$KEYS keys"
+for _ in $(seq "$ROUNDS"); do
+  for name in "${NAMES[@]}"; do
+    stop "${PIDS[$name]}"
+    start_new "$name"
+    measure "$name" fill --keys "$KEYS" --out "$RESULTS"
+  done
+done
+in_turns load --workload range-10000 --clients 8
+for name in "${NAMES[@]}"; do stop "${PIDS[$name]}"; done
+time_starts "restart-$KEYS-keys"
+
 {
-  echo "# Concord and etcd side by side"
+  echo "# Concord and etcd side by side, with a long history"
   echo
   machine
   echo "- etcd: $(etcd --version | head -1)"
-  echo "- rounds: $ROUNDS, in turns; $SECONDS_EACH s for each measurement; values of 256 bytes; one node each; every write flushed"
+  echo "- $WARM_UP s to warm up, then $ROUNDS turns of $SECONDS_EACH s each; values of 256 bytes; one node each; every write flushed"
+  echo "- the memory includes the history of all earlier rows, so a server that takes more writes needs more of it"
   echo "- clients, server and both ends of every connection share the processors; the load generator is the same program"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd

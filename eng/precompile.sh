@@ -103,6 +103,7 @@ etcd_call user grant-role root root
 etcd_call auth enable
 etcd_call --user root:secret put greeting hello
 concord --user root:secret config get orders/prod
+load load --user root:secret --workload put range --clients 4 --seconds 1 --warm-up 0
 finish one
 
 say "a cluster with TLS and gossip"
