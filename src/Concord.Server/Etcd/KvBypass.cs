@@ -15,6 +15,10 @@ namespace Concord.Server.Etcd;
 /// Answers the calls of <see cref="KvService"/> that bypass the web server (<see cref="Bypass"/>). It takes only calls
 /// with short answers, because it writes an answer in one piece, and other calls of the connection wait meanwhile.
 /// </summary>
+/// <remarks>
+/// These calls have no address, so they must need no place of <see cref="LongReads"/>. All users would wait for it in
+/// one line, and one of them could fill that line.
+/// </remarks>
 /// <param name="atOnceMax">
 /// The maximum number of calls in progress. They do not count towards the memory of their address.
 /// </param>
@@ -34,6 +38,12 @@ internal sealed class KvBypass(
 
     /// <summary>A compare-and-swap reads its key if it fails, and a lock reads one or two.</summary>
     private const int ReadsPerBranchMax = 2;
+
+    /// <summary>
+    /// The comparisons and both branches together. The objects of thousands of them fit into one frame, and they would
+    /// take far more memory than a call is given.
+    /// </summary>
+    private const int OperationsMax = 64;
 
     private readonly ILogger _logger = logger;
     private int _atOnce;
@@ -65,7 +75,7 @@ internal sealed class KvBypass(
                 this,
                 count,
                 DeleteRangeRequest.Parser,
-                static (request, _) => !request.PrevKv,
+                static (request, _) => IsShort(request),
                 (request, caller) => calls.DeleteRangeAsync(request, null, CancellationToken.None, caller)
             ).With,
             nameof(KvService.Txn) => new Method<TxnRequest, TxnResponse, MessageWriter<TxnResponse>>(
@@ -78,12 +88,15 @@ internal sealed class KvBypass(
             _ => throw new ArgumentException($"{name} is not a frequent method.", nameof(name)),
         };
 
+    /// <summary>True if a read of the range is short, whatever its limit and its order are.</summary>
+    public static bool IsShort(KeySpaceView view, KeyRange range) => view.HasAtMost(range, KeysMax, BytesMax);
+
+    private static bool IsShort(DeleteRangeRequest request) => request is { PrevKv: false, RangeEnd.IsEmpty: true };
+
     private bool IsShort(RangeRequest request, Caller? caller)
     {
         var (view, range) = (store.View, new KeyRange(request.Key.Memory, request.RangeEnd.Memory));
-        return request.Revision <= 0
-            && (caller is null || MayMeasure(view, caller, range))
-            && view.HasAtMost(range, KeysMax, BytesMax);
+        return request.Revision <= 0 && (caller is null || MayMeasure(view, caller, range)) && IsShort(view, range);
     }
 
     /// <summary>
@@ -94,7 +107,8 @@ internal sealed class KvBypass(
         !StoredSecrets.MayBeIn(range) && view.CheckAccess(caller, new RangeOperation(range)) == StoreError.None;
 
     private bool IsShort(TxnRequest request, Caller? caller) =>
-        request.Compare.All(static compare => compare.RangeEnd.IsEmpty)
+        request.Compare.Count + request.Success.Count + request.Failure.Count <= OperationsMax
+        && request.Compare.All(static compare => compare.RangeEnd.IsEmpty)
         && IsShort(request.Success, caller)
         && IsShort(request.Failure, caller);
 
@@ -105,8 +119,8 @@ internal sealed class KvBypass(
         {
             var isShort = branch[i] switch
             {
-                { RequestPut.PrevKv: false } or { RequestDeleteRange: { PrevKv: false, RangeEnd.IsEmpty: true } } =>
-                    true,
+                { RequestPut.PrevKv: false } => true,
+                { RequestDeleteRange: { } delete } => IsShort(delete),
                 { RequestRange: { RangeEnd.IsEmpty: true } range } => ++reads <= ReadsPerBranchMax
                     && IsShort(range, caller),
                 _ => false,

@@ -38,8 +38,10 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         var (found, header) = await FindLongAsync(caller, operation, http, cancellation).ConfigureAwait(false);
         return new(found, request.KeysOnly, header);
 
+        // A limit counts as that many keys. But a call without an address must not wait for a place because of it.
         RangeAnswer? FindShort(KeySpaceView view) =>
             LongReads.KeysOf(view, operation) > LongReads.KeysWithoutPlace
+            && (http is not null || !KvBypass.IsShort(view, operation.Range))
                 ? null
                 : new(Find(view, caller, operation, http), request.KeysOnly, store.Header(view.Revision));
     }

@@ -1,11 +1,13 @@
 using System.Security.Cryptography;
 using Concord.Protocol.Etcd;
 using Concord.Server.Etcd;
+using Concord.Tests.Client;
 using Concord.Tests.Hosting;
 using Concord.Tests.Tls;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Microsoft.Extensions.DependencyInjection;
 using static Concord.Tests.Etcd.EtcdServer;
 using static Concord.Tests.Hosting.StrictHttp2Client;
 
@@ -142,6 +144,65 @@ public sealed class BypassAccessTests : IDisposable
         }
     }
 
+    /// <summary>These calls have no address, so all users would wait in one line.</summary>
+    [Fact]
+    public async Task A_short_range_with_a_high_limit_waits_for_no_place()
+    {
+        await using var server = await StartAsync();
+        byte[] block = [.. Block("Range"), .. Header("token", await server.TokenAsync("alice", "alice"))];
+        var page = new RangeRequest
+        {
+            Key = Bytes("own/"),
+            RangeEnd = Bytes("own0"),
+            Limit = 500,
+        };
+        using var client = await ConnectAsync(new(server.Url));
+        await client.CallAsync(block, page);
+        var places = server.Server.Services.GetRequiredService<EtcdStore>().LongReads.OfFewKeys;
+        for (var i = 0; i < Environment.ProcessorCount; i++)
+        {
+            await places.EnterAsync("other", default);
+        }
+
+        var read = CallAsync(client, block, page);
+        await Wait.UntilAsync(() => places.HasWaitingBesides("other") || read.IsCompleted, "the read arrives");
+        var hasWaited = places.HasWaitingBesides("other");
+        for (var i = 0; i < Environment.ProcessorCount; i++)
+        {
+            places.Leave();
+        }
+
+        Assert.Equal((true, null), await read);
+        Assert.False(hasWaited);
+    }
+
+    /// <summary>The gate knows the address of a call. So it can count its memory and give it a turn.</summary>
+    [Fact]
+    public async Task Calls_that_may_need_a_place_or_much_memory_pass_the_gate()
+    {
+        await using var server = await StartAsync();
+        var token = Header("token", await server.TokenAsync("alice", "alice"));
+        var compares = Enumerable.Repeat(new Compare { Key = Bytes("own/a") }, 128);
+        (string Method, IMessage Cheap, IMessage Costly)[] calls =
+        [
+            ("Txn", new TxnRequest { Compare = { compares.Take(8) } }, new TxnRequest { Compare = { compares } }),
+            (
+                "DeleteRange",
+                new DeleteRangeRequest { Key = Bytes("own/") },
+                new DeleteRangeRequest { Key = Bytes("own/"), RangeEnd = Bytes("own0") }
+            ),
+        ];
+        using var client = await ConnectAsync(new(server.Url));
+        foreach (var (method, cheap, costly) in calls)
+        {
+            byte[] block = [.. Block(method), .. token];
+            await client.CallAsync(block, cheap);
+
+            Assert.Equal((true, null), await CallAsync(client, block, cheap));
+            Assert.Equal((false, null), await CallAsync(client, block, costly));
+        }
+    }
+
     /// <summary>The first calls come before access control begins, and the connection stays open.</summary>
     [Fact]
     public async Task A_certificate_names_the_user_of_repeated_calls_until_the_user_is_deleted()
@@ -179,6 +240,20 @@ public sealed class BypassAccessTests : IDisposable
         await auth.UserDeleteAsync(new() { Name = "ada" });
         Assert.Equal(Denied, (await Assert.ThrowsAsync<RpcException>(() => HasBypassedAsync(ada))).Status.Detail);
 
+        // A proxy may have the certificate of root. That must not count for a call with a token or a password.
+        await auth.UserAddAsync(new() { Name = "alice", Password = "alice" });
+        var token = (await auth.AuthenticateAsync(new() { Name = "alice", Password = "alice" })).Token;
+        foreach (var value in new[] { token, "Basic YWxpY2U6YWxpY2U=", "invented" })
+        {
+            for (var i = 0; i < 3; i++)
+            {
+                var error = await Assert.ThrowsAsync<RpcException>(() =>
+                    HasBypassedAsync(root, new() { { "authorization", value } })
+                );
+                Assert.Equal(value == "invented" ? InvalidToken : Denied, error.Status.Detail);
+            }
+        }
+
         GrpcChannel Channel(string user) =>
             GrpcChannel.ForAddress(
                 server.Url,
@@ -186,9 +261,9 @@ public sealed class BypassAccessTests : IDisposable
             );
 
         // Kestrel adds the date to each answer. It also gets one call every ten seconds.
-        static async Task<bool> HasBypassedAsync(GrpcChannel channel)
+        static async Task<bool> HasBypassedAsync(GrpcChannel channel, Metadata? headers = null)
         {
-            using var call = new KV.KVClient(channel).PutAsync(Put("a"));
+            using var call = new KV.KVClient(channel).PutAsync(Put("a"), headers);
             await call;
             return (await call.ResponseHeadersAsync).Get("date") is null;
         }
