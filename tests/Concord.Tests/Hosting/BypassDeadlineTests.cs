@@ -56,6 +56,7 @@ public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdS
         Assert.False(known.Matches([.. before, 5, .. "5S"u8, .. Last]));
         Assert.False(known.Matches([.. before, .. Last]));
         Assert.False(known.Matches(before));
+        Assert.False(known.Matches([.. before, 100, .. Last]));
 
         // The number 127 says that the length has more bytes.
         Assert.False(known.Matches([.. before, 0x7f, .. new byte[0x7f], .. Last]));
@@ -66,6 +67,43 @@ public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdS
             new KnownBlock([.. Range, .. Header("token", "a")], 1).Matches([.. Range, .. Header("token", "b")])
         );
         Assert.False(new KnownBlock(Range, 1).Matches([.. Range, 0]));
+    }
+
+    [Fact]
+    public void Only_two_short_values_may_differ()
+    {
+        byte[] two = [.. Range, .. Header(Name, "5S"), .. Header(Name, "5S")];
+        Assert.False(new KnownBlock([.. two, .. Header(Name, "5S")], 1).Matches([.. two, .. Header(Name, "6S")]));
+
+        byte[] withLongTrace = [.. Range, .. Header(Trace, new string('0', 0x7f))];
+        Assert.True(new KnownBlock(withLongTrace, 1).Matches(withLongTrace));
+    }
+
+    /// <summary>The same number can then name the token of another user.</summary>
+    [Fact]
+    public void A_block_in_several_frames_may_change_the_table_in_a_later_one()
+    {
+        byte[] block = [.. Range, 0x80 | 62];
+        var blocks = new KnownBlocks();
+        blocks.Passed(new(block.Length, FrameType.Headers, FrameOptions.EndHeaders, 1), block, null, isNew: true);
+        Assert.NotNull(blocks.Find(block));
+
+        blocks.Passed(new(Range.Length, FrameType.Headers, FrameOptions.None, 3), Range, null, isNew: true);
+
+        Assert.Null(blocks.Find(block));
+    }
+
+    [Theory]
+    [InlineData(1024, true)]
+    [InlineData(1025, false)]
+    public void Blocks_are_kept_up_to_1_KiB(int bytes, bool isKept)
+    {
+        var block = Enumerable.Repeat((byte)0x83, bytes).ToArray();
+        var blocks = new KnownBlocks();
+
+        blocks.Passed(new(bytes, FrameType.Headers, FrameOptions.EndHeaders, 1), block, null, isNew: true);
+
+        Assert.Equal(isKept, blocks.Find(block) is not null);
     }
 
     [Fact]

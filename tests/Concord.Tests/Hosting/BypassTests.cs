@@ -267,6 +267,32 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
+    public async Task Kestrel_gets_the_ping_of_a_client_that_does_not_read()
+    {
+        var wire = new Wire();
+        byte[] ping = [0, 0, 8, (byte)FrameType.Ping, 0, 0, 0, 0, 0, .. "12345678"u8];
+        wire.Call(1);
+        wire.Bypass.Learn(1, wire);
+        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        Assert.False(wire.Call(3));
+
+        var unread = wire.Output.WriteAsync(Enumerable.Repeat(ping, 5_000).SelectMany(bytes => bytes).ToArray());
+
+        Assert.Equal((false, true), (unread.AsTask().IsCompleted, wire.Passes(ping)));
+    }
+
+    [Fact]
+    public void The_table_is_not_forbidden_before_Kestrel_has_sent_its_settings()
+    {
+        var wire = new Wire();
+
+        wire.Output.ForbidHeaderTable();
+        wire.Output.EndBatch();
+
+        Assert.False(wire.ToClient.Reader.TryRead(out _));
+    }
+
+    [Fact]
     public async Task The_headers_of_calls_without_a_message_are_kept_up_to_20_KiB()
     {
         byte[] block = [.. Range, .. Header("grpc-timeout", "5S"), .. Header("x-long", new string('x', 900))];
