@@ -369,6 +369,10 @@ internal sealed class ConcordServer : IAsyncDisposable
         // A client without TLS says "http", although the connection has a TLS feature (ClientPort).
         kestrel.AllowAlternateSchemes = true;
 
+        // The bypass may forbid the header table for calls. Java's grpc-okhttp then empties its table for answers. It
+        // would fail on the next answer that uses it, and would repeat a write that was already applied.
+        kestrel.AllowResponseHeaderCompression = false;
+
         // The largest write as JSON, with base64 or with every character escaped, and the rest of the request. The
         // server reads it as a whole.
         kestrel.Limits.MaxRequestBodySize = (8L * options.MaxRequestBytes) + (1 << 20);

@@ -143,6 +143,18 @@ public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdS
         Assert.Empty(client.GoAways);
     }
 
+    /// <summary>Java's grpc-okhttp empties its table for answers when the server forbids the one for calls.</summary>
+    [Fact]
+    public async Task Answers_use_no_table_although_the_client_allows_one()
+    {
+        using var client = await ConnectAsync(new(server.Url), table: 4096);
+
+        var call = await client.CallAsync(Range, Get);
+
+        Assert.False(call.HasBypassed);
+        Assert.Equal([TableChange.None, TableChange.None], call.Headers.Select(block => HeaderFields.ChangeOf(block)));
+    }
+
     /// <summary>gRPC's library for C marks its fields as added, even if the table has no room.</summary>
     [Fact]
     public async Task Fields_change_nothing_while_the_table_has_the_size_0()

@@ -9,7 +9,7 @@ namespace Concord.Tests.Hosting;
 
 /// <summary>
 /// A gRPC client that sends single frames and checks every frame of the server: its size, both windows, and the order
-/// within its stream. It allows no header table, so the headers of answers are plain text.
+/// within its stream. By default it allows no header table, so the headers of answers are plain text.
 /// </summary>
 internal sealed class StrictHttp2Client : IDisposable
 {
@@ -39,12 +39,12 @@ internal sealed class StrictHttp2Client : IDisposable
     /// <summary>The payloads of the server's settings.</summary>
     public List<byte[]> ServerSettings { get; } = [];
 
-    public static async Task<StrictHttp2Client> ConnectAsync(Uri server, int streamWindow = FirstWindow)
+    public static async Task<StrictHttp2Client> ConnectAsync(Uri server, int streamWindow = FirstWindow, int table = 0)
     {
         var client = new StrictHttp2Client { _streamWindow = streamWindow };
         await client._tcp.ConnectAsync(IPAddress.Parse(server.Host), server.Port);
         client._unsent.Add("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8);
-        client.Write(FrameType.Settings, FrameOptions.None, 0, [0, 1, .. Number(0), 0, 4, .. Number(streamWindow)]);
+        client.Write(FrameType.Settings, FrameOptions.None, 0, [0, 1, .. Number(table), 0, 4, .. Number(streamWindow)]);
         client._settings.Enqueue(streamWindow);
         return client;
     }
