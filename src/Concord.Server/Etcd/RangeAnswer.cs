@@ -18,6 +18,7 @@ internal readonly record struct RangeAnswer(RangeResult Result, bool KeysOnly, R
 /// Writes a <see cref="RangeResponse"/> directly from the stored versions. It creates no object for each pair and
 /// copies the bytes once. Tests compare the result with the generated message.
 /// </summary>
+/// <remarks>It asks for no spare bytes, because a buffer with the exact size of the answer would then double.</remarks>
 internal sealed class RangeAnswerWriter : IAnswerWriter<RangeAnswerWriter, RangeAnswer>
 {
     private const byte HeaderTag = 1 << 3 | 2;
@@ -38,8 +39,7 @@ internal sealed class RangeAnswerWriter : IAnswerWriter<RangeAnswerWriter, Range
             size += 1 + VarintSize((ulong)pair) + pair;
         }
 
-        size += answer.Result.More ? 2 : 0;
-        return size + NumberSize(answer.Result.Count);
+        return size + EndSize(answer);
     }
 
     public static void Write(RangeAnswer answer, int size, IBufferWriter<byte> output)
@@ -77,16 +77,18 @@ internal sealed class RangeAnswerWriter : IAnswerWriter<RangeAnswerWriter, Range
     private static void WriteHeader(RangeAnswer answer, IBufferWriter<byte> output)
     {
         var header = answer.Header.CalculateSize();
-        var span = output.GetSpan(FieldBytesMax + header);
+        var span = output.GetSpan(FieldSize(header));
         span[0] = HeaderTag;
         var at = WriteVarint(span, 1, (ulong)header);
         answer.Header.WriteTo(span.Slice(at, header));
         output.Advance(at + header);
     }
 
+    private static int EndSize(RangeAnswer answer) => (answer.Result.More ? 2 : 0) + NumberSize(answer.Result.Count);
+
     private static void WriteEnd(RangeAnswer answer, IBufferWriter<byte> output)
     {
-        var span = output.GetSpan(2 + FieldBytesMax);
+        var span = output.GetSpan(EndSize(answer));
         var at = 0;
         if (answer.Result.More)
         {
@@ -100,7 +102,7 @@ internal sealed class RangeAnswerWriter : IAnswerWriter<RangeAnswerWriter, Range
     private static void WritePair(KeyVersion version, bool keysOnly, IBufferWriter<byte> output)
     {
         var size = PairSize(version, keysOnly);
-        var span = output.GetSpan(FieldBytesMax + size);
+        var span = output.GetSpan(FieldSize(size));
         output.Advance(ProtoPairs.WritePair(span, 0, PairTag, version, keysOnly, size));
     }
 }
