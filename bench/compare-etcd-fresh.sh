@@ -99,7 +99,7 @@ done
   echo "- new servers with $KEYS keys for each workload; $WARM_UP s to warm up, then $ROUNDS turns of $SECONDS_EACH s each"
   echo "- values of 256 bytes; every write flushed; the servers and the load generator share the processors"
   echo "- fan-out-N: N watches of one key; \"clients\" is the number of their streams"
-  echo "- as-user: access control is on, and each call has a token and a deadline"
+  echo "- as-user: access control is on, and each call has the headers of a Go service, with a token and a deadline"
   echo "- the memory includes the history of the run, so a server that takes more writes needs more of it"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd

@@ -23,7 +23,9 @@ internal sealed class FrameBuffer
 
     public int Length { get; private set; }
 
-    /// <summary>If it is set, each call has this token and a deadline, as the calls of a real service have.</summary>
+    /// <summary>
+    /// If it is set, the calls have the headers of a Go service: this token, a deadline and the name of Go's library.
+    /// </summary>
     public string? Token { get; set; }
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
@@ -64,7 +66,7 @@ internal sealed class FrameBuffer
             (":authority", authority),
             ("content-type", "application/grpc"),
             ("te", "trailers"),
-            ("user-agent", "concord-bench"),
+            ("user-agent", Token is null ? "concord-bench" : "concord-bench like grpc-go/1"),
             ("grpc-timeout", Deadlines[streamId / 2 % Deadlines.Length]),
             ("token", Token ?? ""),
         ];

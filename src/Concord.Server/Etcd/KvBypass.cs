@@ -2,6 +2,7 @@ using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
 using Concord.Server.Auth;
+using Concord.Server.Errors;
 using Concord.Server.Http.Grpc;
 using Concord.Server.Http.Http2;
 using Concord.Store;
@@ -44,6 +45,8 @@ internal sealed class KvBypass(
     /// take far more memory than a call is given.
     /// </summary>
     private const int OperationsMax = 64;
+
+    private static readonly Status NoRoom = EtcdErrors.TooManyRequests().Status;
 
     private readonly ILogger _logger = logger;
     private int _atOnce;
@@ -228,7 +231,7 @@ internal sealed class KvBypass(
             count.Handled(status.StatusCode);
             if (status.StatusCode == StatusCode.OK)
             {
-                output.Answer<TAnswer, TWriter>(stream, answer!, size);
+                output.Answer<TAnswer, TWriter>(stream, answer!, size, request is RangeRequest ? NoRoom : null);
             }
             else
             {

@@ -129,7 +129,7 @@ internal sealed class KvFastPath
                 && request.ContentLength is null
                 && http.Features.Get<Bypass>() is { } bypass
                 && http.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId is var stream
-                && bypass.Notice(stream)
+                && bypass.Notice(stream, request.Headers.UserAgent)
             )
             {
                 bypass.Learn(stream, hot.Bypass(_callers.CredentialsOf(http)));

@@ -116,9 +116,14 @@ public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdS
 
     /// <summary>Go's library adds each deadline to the table, and names it by its number if it comes again.</summary>
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_client_whose_blocks_do_not_repeat_is_told_once_not_to_use_the_table(bool findsThemInTable)
+    [InlineData(false, "orders/2 grpc-go/1.70.0")]
+    [InlineData(true, "grpc-go/1.33.3")]
+    [InlineData(false, "grpc-python/1.51.1 grpc-c/29.0.0 (linux; chttp2)")]
+    [InlineData(false, "grpc-node-js/1.14.0")]
+    public async Task A_client_whose_blocks_do_not_repeat_is_told_once_not_to_use_the_table(
+        bool findsThemInTable,
+        string library
+    )
     {
         const int Deadlines = 20;
         using var client = await ConnectAsync(new(server.Url));
@@ -128,7 +133,7 @@ public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdS
                 findsThemInTable && i >= Deadlines
                     ? [(byte)(0x80 | (62 + (i % Deadlines)))]
                     : [0x40, .. Text(Name), .. Text($"{100 + i}S")];
-            var call = await client.CallAsync([.. Range, .. field], Get);
+            var call = await client.CallAsync([.. Range, .. Header("user-agent", library), .. field], Get);
             Assert.Equal((false, "0"), (call.HasBypassed, call.Status.Code));
             Assert.Equal(i < 63 ? 1 : 2, client.ServerSettings.Count);
         }
@@ -141,6 +146,24 @@ public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdS
         var repeated = await client.CallAsync([.. Range, .. Header(Name, "22S")], Get);
         Assert.Equal((true, "0"), (repeated.HasBypassed, repeated.Status.Code));
         Assert.Empty(client.GoAways);
+    }
+
+    [Theory]
+    [InlineData("grpc-java-okhttp/1.41.0")]
+    [InlineData("grpc-csharp/2.70")]
+    [InlineData("")]
+    public async Task Other_libraries_keep_their_table(string library)
+    {
+        using var client = await ConnectAsync(new(server.Url));
+        for (var i = 0; i < 100; i++)
+        {
+            await client.CallAsync(
+                [.. Range, .. Header("user-agent", library), 0x40, .. Text(Name), .. Text($"{100 + i}S")],
+                Get
+            );
+        }
+
+        Assert.Single(client.ServerSettings);
     }
 
     /// <summary>Java's grpc-okhttp empties its table for answers when the server forbids the one for calls.</summary>
@@ -181,13 +204,14 @@ public sealed class BypassDeadlineTests(EtcdServer server) : IClassFixture<EtcdS
     [Fact]
     public async Task A_client_that_seldom_changes_its_table_keeps_it()
     {
+        var go = Header("user-agent", "grpc-go/1.70.0");
         using var client = await ConnectAsync(new(server.Url));
         for (var change = 0; change < 40; change++)
         {
-            await client.CallAsync([.. Range, 0x40, .. Text("x-run"), .. Text($"{change}")], Get);
+            await client.CallAsync([.. Range, .. go, 0x40, .. Text("x-run"), .. Text($"{change}")], Get);
             for (var i = 0; i < 40; i++)
             {
-                await client.CallAsync([.. Range, 0x80 | 62], Get);
+                await client.CallAsync([.. Range, .. go, 0x80 | 62], Get);
                 client.Allow(null, 100);
             }
         }

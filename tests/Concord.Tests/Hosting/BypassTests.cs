@@ -403,6 +403,24 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
+    public async Task A_read_whose_answer_has_no_room_gets_a_status()
+    {
+        var wire = new Wire();
+        wire.Call(1);
+        wire.Bypass.Learn(1, wire);
+        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        Assert.False(wire.Call(3));
+
+        var answer = new PutRequest { Value = ByteString.CopyFrom(new byte[100_000]) };
+        var noRoom = new Grpc.Core.Status(Grpc.Core.StatusCode.ResourceExhausted, "no room");
+        wire.Output.Answer<PutRequest, MessageWriter<PutRequest>>(3, answer, answer.CalculateSize(), noRoom);
+
+        await wire.Output.EndAsync(Patience);
+        Assert.True(wire.ToClient.Reader.TryRead(out var sent));
+        Assert.EndsWith("no room", Encoding.ASCII.GetString(sent.Buffer), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Short_answers_that_wait_count_with_their_buffers()
     {
         var wire = new Wire { Room = long.MaxValue };

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Concord.Store;
+using Microsoft.Extensions.Primitives;
 
 namespace Concord.Server.Http.Http2;
 
@@ -47,6 +48,12 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     /// <summary>Kestrel closes a connection after two minutes without requests, so it gets one now and then.</summary>
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// The libraries that gain from losing their header table, and that were tried. Some others break the connection
+    /// when the table shrinks (RFC 9113, section 4.3.1).
+    /// </summary>
+    private static readonly string[] CanDropTable = ["grpc-go/", "grpc-c/", "grpc-node-js/"];
+
     private readonly PooledBytes _unsorted = new();
     private readonly PooledBytes _passed = new();
     private readonly KnownBlocks _blocks = new();
@@ -86,9 +93,9 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
     /// Kestrel has received a call of a kind that could bypass it. True if this class wants to <see cref="Learn"/> from
     /// it. May be called on any thread.
     /// </summary>
-    public bool Notice(int stream)
+    public bool Notice(int stream, StringValues userAgent)
     {
-        if (_blocks.IsTableCostly && !_isOff)
+        if (_blocks.IsTableCostly && !_isOff && CanDropTable.Any(userAgent.ToString().Contains))
         {
             output.ForbidHeaderTable();
         }

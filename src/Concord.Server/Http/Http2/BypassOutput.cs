@@ -132,7 +132,11 @@ internal sealed class BypassOutput : PipeWriter
         _sender.SendNow();
     }
 
-    public void Answer<TAnswer, TWriter>(int stream, TAnswer answer, int size)
+    /// <param name="noRoom">
+    /// The status if there is no memory for the answer. It is null for a write, because such a status would say that
+    /// the write was not applied. The stream is reset then.
+    /// </param>
+    public void Answer<TAnswer, TWriter>(int stream, TAnswer answer, int size, Status? noRoom = null)
         where TWriter : IAnswerWriter<TWriter, TAnswer>
     {
         var length = LeanCall.PrefixBytes + size;
@@ -157,9 +161,12 @@ internal sealed class BypassOutput : PipeWriter
                     _waiting.Add((stream, rest));
                     WriteWaiting();
                 }
+                else if (noRoom is { } status)
+                {
+                    GrpcFrames.WriteRefusal(Outgoing, stream, status);
+                }
                 else
                 {
-                    // A status such as "too many requests" would say that a write was not applied.
                     Frame.Write(Outgoing, FrameType.Reset, stream, InternalError);
                 }
             }
