@@ -72,7 +72,7 @@ internal static class LoadCommand
                         await pool.SignInAsync(arguments.GetValue(user));
                         var bytes = arguments.GetValue(valueBytes);
                         await workload.PrepareAsync(pool[0], bytes);
-                        var run = new LoadRun(workload.Name + pool.Remark, count, pool.Count, client =>
+                        var run = new LoadRun(workload.Name + pool.ResultSuffix, count, pool.Count, client =>
                             workload.Client(pool[client], client, bytes)
                         );
                         var result = await run.RunAsync(

@@ -14,8 +14,8 @@ internal sealed class ConnectionPool : IAsyncDisposable
 
     public int Count => _connections.Count;
 
-    /// <summary>The ending for the name of a result. Calls of a user are not comparable with others.</summary>
-    public string Remark { get; private set; } = "";
+    /// <summary>The calls of a user are not comparable with others, so their results get another name.</summary>
+    public string ResultSuffix { get; private set; } = "";
 
     public Http2Connection this[int client] => _connections[client % _connections.Count];
 
@@ -96,7 +96,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         var call = new UnaryCall<AuthenticateResponse>(this[0], EtcdMethods.Authenticate, AuthenticateResponse.Parser);
         var token = (await call.CallAsync(request)).Token;
         _connections.ForEach(connection => connection.UseToken(token));
-        Remark = "-as-user";
+        ResultSuffix = "-as-user";
     }
 
     public async ValueTask DisposeAsync()

@@ -10,7 +10,7 @@ namespace Concord.Benchmarks.Load;
 /// <summary>
 /// Many watches follow one key, over etcd's API. The next put is sent when every watch has received the last one.
 /// </summary>
-internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int streams, int connections, string? user = null)
+internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int streams, int connections, string? user)
 {
     private const string KeyText = "bench/fan-out";
     private const int ValueBytes = 256;
@@ -43,7 +43,7 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
         var deliveries = measured.Last.Count * watchers;
         return new Result
         {
-            Workload = $"fan-out-{watchers}{pool.Remark}",
+            Workload = $"fan-out-{watchers}{pool.ResultSuffix}",
             Clients = streams,
             Connections = pool.Count,
             Operations = deliveries,

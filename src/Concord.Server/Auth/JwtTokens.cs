@@ -19,8 +19,8 @@ internal sealed class JwtTokens : TokenIssuer
     private const string RevisionClaim = "revision";
 
     /// <summary>
-    /// The number of genuine tokens that are remembered. Two of these lists take about 5 MB. Further tokens only have
-    /// their signatures checked again.
+    /// The number of genuine tokens that are remembered. They take a few megabytes. If there are more, the server
+    /// checks their signatures again.
     /// </summary>
     private const int GenuineMax = 10_000;
 

@@ -17,8 +17,8 @@ namespace Concord.Server.Etcd;
 /// with short answers, because it writes an answer in one piece, and other calls of the connection wait meanwhile.
 /// </summary>
 /// <remarks>
-/// These calls have no address, so they must need no place of <see cref="LongReads"/>. All users would wait for it in
-/// one line, and one of them could fill that line.
+/// It takes no call that needs a place of <see cref="LongReads"/>. Its calls have no address, so all users would wait
+/// in one queue, and one user could fill that queue.
 /// </remarks>
 /// <param name="atOnceMax">
 /// The maximum number of calls in progress. They do not count towards the memory of their address.
@@ -138,8 +138,8 @@ internal sealed class KvBypass(
     }
 
     /// <summary>
-    /// The credentials are checked for each call. The gate refuses what is wrong with them, so that it alone has the
-    /// errors. If access control begins after this check, the call is refused as one without a user.
+    /// The credentials are checked for each call. A call with wrong ones goes to the gate, which sends the error.
+    /// If access control begins after this check, the call is refused as one without a user.
     /// </summary>
     private bool MayTake(int messageBytes, Credentials? credentials, out Caller? caller)
     {

@@ -369,8 +369,8 @@ internal sealed class ConcordServer : IAsyncDisposable
         // A client without TLS says "http", although the connection has a TLS feature (ClientPort).
         kestrel.AllowAlternateSchemes = true;
 
-        // The bypass may forbid the header table for calls. Java's grpc-okhttp then empties its table for answers. It
-        // would fail on the next answer that uses it, and would repeat a write that was already applied.
+        // The bypass may forbid the header table for calls. Some libraries then empty their table for answers by
+        // mistake, and a proxy may use one of them. It could then repeat a write. docs/design/0035-bypass.md.
         kestrel.AllowResponseHeaderCompression = false;
 
         // The largest write as JSON, with base64 or with every character escaped, and the rest of the request. The

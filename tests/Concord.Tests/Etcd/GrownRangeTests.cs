@@ -51,7 +51,7 @@ public sealed class GrownRangeTests
         Assert.InRange(buffer.Capacity, 0, PooledBytes.CapacityFor(buffer.Length));
     }
 
-    private sealed class GrowingStore(int valueBytes = 0, int keys = LongReads.FewKeys + 1)
+    internal sealed class GrowingStore(int valueBytes = 0, int keys = LongReads.FewKeys + 1)
         : BareStore(TimeProvider.System)
     {
         public override ValueTask<KeySpaceView> ReadAsync(CancellationToken cancellation)

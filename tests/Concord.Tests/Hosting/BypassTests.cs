@@ -2,12 +2,14 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using Concord.Protocol.Etcd;
+using Concord.Server.Etcd;
 using Concord.Server.Hosting;
 using Concord.Server.Http.Grpc;
 using Concord.Server.Http.Http2;
 using Concord.Tests.Etcd;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using static Concord.Tests.Etcd.EtcdServer;
 using static Concord.Tests.Hosting.StrictHttp2Client;
@@ -253,9 +255,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         var wire = new Wire();
         byte[] ping = [0, 0, 8, (byte)FrameType.Ping, 0, 0, 0, 0, 0, .. "12345678"u8];
         byte[] pong = [.. ping[..4], 1, .. ping[5..]];
-        wire.Call(1);
-        wire.Bypass.Learn(1, wire);
-        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        await wire.LearnAsync();
         Assert.True(wire.Passes(ping));
         Assert.False(wire.Call(3));
 
@@ -271,9 +271,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     {
         var wire = new Wire();
         byte[] ping = [0, 0, 8, (byte)FrameType.Ping, 0, 0, 0, 0, 0, .. "12345678"u8];
-        wire.Call(1);
-        wire.Bypass.Learn(1, wire);
-        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        await wire.LearnAsync();
         Assert.False(wire.Call(3));
 
         var unread = wire.Output.WriteAsync(Enumerable.Repeat(ping, 5_000).SelectMany(bytes => bytes).ToArray());
@@ -297,9 +295,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     {
         byte[] block = [.. Range, .. Header("grpc-timeout", "5S"), .. Header("x-long", new string('x', 900))];
         var wire = new Wire();
-        Assert.True(wire.Call(1, block));
-        wire.Bypass.Learn(1, wire);
-        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        await wire.LearnAsync(block);
         var stream = 1;
 
         // The room of a finished call is free again.
@@ -366,9 +362,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     public async Task The_end_of_a_connection_waits_for_the_calls_that_were_taken()
     {
         var wire = new Wire();
-        wire.Call(1);
-        wire.Bypass.Learn(1, wire);
-        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        await wire.LearnAsync();
         Assert.False(wire.Call(3));
 
         var end = wire.Output.EndAsync(Patience);
@@ -385,9 +379,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     {
         var wire = new Wire { Room = 100_000 };
         wire.Output.ApplySettings(streamWindow: 0);
-        wire.Call(1);
-        wire.Bypass.Learn(1, wire);
-        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        await wire.LearnAsync();
         Assert.False(wire.Call(3) || wire.Call(5));
 
         var answer = new PutRequest { Value = ByteString.CopyFrom(new byte[100_000]) };
@@ -403,21 +395,24 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
-    public async Task A_read_whose_answer_has_no_room_gets_a_status()
+    public async Task A_read_whose_range_has_grown_is_refused_if_its_answer_has_no_room()
     {
+        using var store = new GrownRangeTests.GrowingStore(valueBytes: 30_000, keys: 10);
+        var reads = new KvBypass(new(new(store, new(new()))), store, null!, 1, int.MaxValue, NullLogger.Instance);
+        var count = new GrpcCallCount(new(1), new(32), 0, 32);
         var wire = new Wire();
-        wire.Call(1);
-        wire.Bypass.Learn(1, wire);
-        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
-        Assert.False(wire.Call(3));
+        await wire.LearnAsync();
+        var range = new RangeRequest { Key = Bytes("a/"), RangeEnd = Bytes("a0") };
 
-        var answer = new PutRequest { Value = ByteString.CopyFrom(new byte[100_000]) };
-        var noRoom = new Grpc.Core.Status(Grpc.Core.StatusCode.ResourceExhausted, "no room");
-        wire.Output.Answer<PutRequest, MessageWriter<PutRequest>>(3, answer, answer.CalculateSize(), noRoom);
+        Assert.True(reads.For("Range", count)(null).TryBegin(range.ToByteArray(), wire.Output, 3));
 
         await wire.Output.EndAsync(Patience);
         Assert.True(wire.ToClient.Reader.TryRead(out var sent));
-        Assert.EndsWith("no room", Encoding.ASCII.GetString(sent.Buffer), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "etcdserver: too many requests",
+            Encoding.ASCII.GetString(sent.Buffer),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -425,9 +420,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     {
         var wire = new Wire { Room = long.MaxValue };
         wire.Output.ApplySettings(streamWindow: 0);
-        wire.Call(1);
-        wire.Bypass.Learn(1, wire);
-        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        await wire.LearnAsync();
         var streams = Enumerable.Range(1, 100).Select(static i => (2 * i) + 1).ToList();
         Assert.All(streams, stream => Assert.False(wire.Call(stream)));
 
@@ -512,9 +505,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     public async Task Kestrel_gets_a_call_every_ten_seconds()
     {
         var wire = new Wire();
-        Assert.True(wire.Call(1));
-        wire.Bypass.Learn(1, wire);
-        await wire.Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        await wire.LearnAsync();
 
         wire.Time.Advance(TimeSpan.FromSeconds(9));
         Assert.False(wire.Call(3));
@@ -598,6 +589,14 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         PipeReader IDuplexPipe.Input => _fromClient.Reader;
 
         PipeWriter IDuplexPipe.Output => ToClient.Writer;
+
+        /// <summary>The web server gets the first call, names its method and answers it.</summary>
+        public async Task LearnAsync(byte[]? block = null)
+        {
+            Assert.True(Call(1, block));
+            Bypass.Learn(1, this);
+            await Output.WriteAsync((byte[])[0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88]);
+        }
 
         /// <summary>True if the web server would get the call.</summary>
         public bool Call(int stream, byte[]? block = null)

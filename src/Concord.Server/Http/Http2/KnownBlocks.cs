@@ -9,7 +9,7 @@ internal sealed class KnownBlocks
     /// <summary>One for each method, and some for other calls on the same connection.</summary>
     private const int BlocksMax = 16;
 
-    /// <summary>Without a table, the usual headers have about 200 bytes, and a signed web token up to 800.</summary>
+    /// <summary>Without a table, the usual headers have about 200 bytes, and a JSON Web Token up to 800.</summary>
     private const int BlockBytesMax = 1024;
 
     /// <summary>After this many further streams, a block that was not learned gets another chance.</summary>
