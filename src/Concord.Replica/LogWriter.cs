@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Concord.Raft;
 using Concord.Storage;
+using Concord.Store;
 
 namespace Concord.Replica;
 
@@ -24,7 +25,8 @@ internal sealed class LogWriter
     private readonly ReplicaSteps? _steps;
     private readonly Thread _thread;
 
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
+    private readonly Sleeper _sleeper = new();
     private readonly Queue<LogWrite> _waiting = new();
     private readonly Queue<Action> _jobs = new();
     private SnapshotMetadata? _received;
@@ -108,8 +110,9 @@ internal sealed class LogWriter
         lock (_lock)
         {
             _waiting.Enqueue(write);
-            Wake();
         }
+
+        Wake();
     }
 
     /// <summary>
@@ -122,8 +125,9 @@ internal sealed class LogWriter
         lock (_lock)
         {
             _jobs.Enqueue(() => AdoptNow(snapshot, done));
-            Wake();
         }
+
+        Wake();
     }
 
     /// <summary>
@@ -162,8 +166,9 @@ internal sealed class LogWriter
                     made();
                 }
             });
-            Wake();
         }
+
+        Wake();
     }
 
     /// <summary>Ends the thread when all waiting writes are durable.</summary>
@@ -172,9 +177,9 @@ internal sealed class LogWriter
         lock (_lock)
         {
             _isStopping = true;
-            Monitor.Pulse(_lock);
         }
 
+        _sleeper.Wake();
         _thread.Join();
     }
 
@@ -197,7 +202,7 @@ internal sealed class LogWriter
     private void Wake()
     {
         _steps?.WriteIsDue();
-        Monitor.Pulse(_lock);
+        _sleeper.Wake();
     }
 
     private void Run()
@@ -220,33 +225,11 @@ internal sealed class LogWriter
     /// <summary>Waits for work and does the jobs. False when the thread should end.</summary>
     private bool Take()
     {
-        while (true)
+        while (WaitForWork())
         {
             Action? job;
             lock (_lock)
             {
-                while (_jobs.Count == 0 && _waiting.Count == 0 && _writes.Count == 0 && !_isStopping)
-                {
-                    if (_steps is not null)
-                    {
-                        if (_isDiskShort)
-                        {
-                            PrepareSegment();
-                        }
-
-                        return false;
-                    }
-
-                    if (!_isDiskShort)
-                    {
-                        Monitor.Wait(_lock);
-                    }
-                    else if (!Monitor.Wait(_lock, _retryInterval))
-                    {
-                        PrepareSegment();
-                    }
-                }
-
                 while (_waiting.TryDequeue(out var write))
                 {
                     _writes.Enqueue(write);
@@ -262,6 +245,36 @@ internal sealed class LogWriter
             }
 
             job();
+        }
+
+        return false;
+    }
+
+    /// <summary>False if there is no work and no thread that could wait for it, as in the simulator.</summary>
+    private bool WaitForWork()
+    {
+        while (true)
+        {
+            lock (_lock)
+            {
+                if (_jobs.Count > 0 || _waiting.Count > 0 || _writes.Count > 0 || _isStopping)
+                {
+                    return true;
+                }
+
+                _sleeper.Prepare();
+            }
+
+            var isWoken = _steps is null && _sleeper.Sleep(_isDiskShort ? _retryInterval : null);
+            if (!isWoken && _isDiskShort)
+            {
+                PrepareSegment();
+            }
+
+            if (_steps is not null)
+            {
+                return false;
+            }
         }
     }
 
@@ -400,11 +413,15 @@ internal sealed class LogWriter
     {
         lock (_lock)
         {
-            if (_jobs.Count == 0 && !_isStopping)
+            if (_jobs.Count > 0 || _isStopping)
             {
-                Monitor.Wait(_lock, _retryInterval);
+                return;
             }
+
+            _sleeper.Prepare();
         }
+
+        _sleeper.Sleep(_retryInterval);
     }
 
     private void AdoptNow(LogPosition snapshot, Action<bool> done)
@@ -445,9 +462,9 @@ internal sealed class LogWriter
             {
                 _jobs.Enqueue(() => TryMakeRoom());
             }
-
-            Wake();
         }
+
+        Wake();
 
         if (problem is null)
         {

@@ -37,6 +37,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     private const int CommandsPerTurn = 16;
 
     private readonly object _lock = new();
+    private readonly Sleeper _loop = new();
     private readonly CommandGathering _gathering = new(
         options.Time,
         options.GatheringTime,
@@ -50,7 +51,6 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     private ulong _persisted;
     private bool _isStopping;
     private bool _isClosed;
-    private bool _isWaiting;
 
     /// <summary>The loop's thread returns in time for the held commands, so it need not be woken for them.</summary>
     private bool _isWaitShort;
@@ -60,7 +60,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     /// <summary>Called after input was added, without a lock; see <see cref="ReplicaLoop.TakeTurns"/>.</summary>
     public Action InputAdded { get; set; } = static () => { };
 
-    /// <summary>Called instead of waking the loop's thread if there is none. The lock is held.</summary>
+    /// <summary>Called instead of waking the loop's thread if there is none.</summary>
     public Action? Woken { get; set; }
 
     /// <summary>
@@ -89,6 +89,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     /// <summary>Adds a request. False if the loop is stopping and will not handle it.</summary>
     public bool TryAdd(ReplicaRequest request)
     {
+        var (needsTurn, needsTimer) = (true, false);
         lock (_lock)
         {
             if (_isStopping)
@@ -96,17 +97,25 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
                 return false;
             }
 
-            if (request.Kind != RequestKind.Propose)
+            if (request.Kind == RequestKind.Propose)
+            {
+                (needsTurn, needsTimer) = AddCommand(request);
+            }
+            else
             {
                 _requests.Add(request);
             }
-            else if (!AddCommand(request))
-            {
-                return true;
-            }
         }
 
-        CallBatch.RunAtEnd(InputAdded);
+        if (needsTurn)
+        {
+            CallBatch.RunAtEnd(InputAdded);
+        }
+        else if (needsTimer)
+        {
+            Wake();
+        }
+
         return true;
     }
 
@@ -135,14 +144,16 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
         {
             _persisted = sequence;
             _isFlushing = false;
-            if (isBusy)
-            {
-                Wake();
-                return;
-            }
         }
 
-        InputAdded();
+        if (isBusy)
+        {
+            Wake();
+        }
+        else
+        {
+            InputAdded();
+        }
     }
 
     /// <summary>
@@ -179,11 +190,6 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
             {
                 _calls.Add((call, ended));
             }
-
-            if (!isClosed && !isUrgent)
-            {
-                Wake();
-            }
         }
 
         if (isClosed)
@@ -194,6 +200,10 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
         {
             InputAdded();
         }
+        else
+        {
+            Wake();
+        }
     }
 
     public void Stop()
@@ -201,8 +211,10 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
         lock (_lock)
         {
             _isStopping = true;
-            Wake();
+            Monitor.PulseAll(_lock);
         }
+
+        Wake();
     }
 
     /// <summary>Takes the remaining input after the last turn. Nothing is accepted from now on.</summary>
@@ -222,8 +234,9 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
         lock (_lock)
         {
             _isTurnForced = true;
-            Wake();
         }
+
+        Wake();
     }
 
     /// <summary>Waits until there is input, but no longer than <paramref name="timeLimit"/>.</summary>
@@ -231,18 +244,22 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     {
         lock (_lock)
         {
-            // One wake-up is enough. A needless one costs the loop an empty turn.
-            if (timeLimit > TimeSpan.Zero && !HasWorkNow && !_isTurnForced && !_isStopping)
+            if (timeLimit <= TimeSpan.Zero || HasWorkNow || _isTurnForced || _isStopping)
             {
-                (_isWaiting, _isWaitShort) = (true, _gathering.IsHolding);
-                Monitor.Wait(
-                    _lock,
-                    _isWaitShort && options.GatheringTime < timeLimit ? options.GatheringTime : timeLimit
-                );
-                (_isWaiting, _isWaitShort) = (false, false);
+                _isTurnForced = false;
+                return;
             }
 
-            _isTurnForced = false;
+            _isWaitShort = _gathering.IsHolding;
+            timeLimit = _isWaitShort && options.GatheringTime < timeLimit ? options.GatheringTime : timeLimit;
+            _loop.Prepare();
+        }
+
+        // One wake-up is enough. A needless one costs the loop an empty turn.
+        _loop.Sleep(timeLimit);
+        lock (_lock)
+        {
+            (_isWaitShort, _isTurnForced) = (false, false);
         }
     }
 
@@ -277,33 +294,22 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
         }
     }
 
-    /// <summary>True if the command needs a turn now.</summary>
-    private bool AddCommand(ReplicaRequest command)
+    /// <summary>Tells whether the command needs a turn now, or the loop's thread has to time its wait.</summary>
+    private (bool NeedsTurn, bool NeedsTimer) AddCommand(ReplicaRequest command)
     {
         var wasHolding = _gathering.IsHolding;
         var added = _gathering.Add(command, _requests);
-        if (added == 0 && !wasHolding && !_isWaitShort)
-        {
-            Wake();
-        }
 
         // During a flush, Persisted starts the turn when the flush has ended.
-        return added > 1 || (added == 1 && (!_isFlushing || !MayBatch || _requests.Count % CommandsPerTurn == 0));
+        return (
+            added > 1 || (added == 1 && (!_isFlushing || !MayBatch || _requests.Count % CommandsPerTurn == 0)),
+            added == 0 && !wasHolding && !_isWaitShort
+        );
     }
 
     private void Wake()
     {
         Woken?.Invoke();
-
-        // If a receiver waits too, all waiting threads are woken, because a single pulse could wake the receiver
-        // instead of the loop.
-        if (_isWaiting && _blockedReceivers == 0)
-        {
-            Monitor.Pulse(_lock);
-        }
-        else if (_isWaiting || _isStopping)
-        {
-            Monitor.PulseAll(_lock);
-        }
+        _loop.Wake();
     }
 }

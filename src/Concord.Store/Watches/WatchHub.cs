@@ -61,7 +61,8 @@ public sealed class WatchHub : IDisposable
     /// <summary>To write it, hold both locks. To read it, one of them is enough.</summary>
     private int _watchCount;
 
-    private readonly object _inbox = new();
+    private readonly Lock _inbox = new();
+    private readonly Sleeper _sleeper = new();
     private readonly Queue<KeySpaceView> _beforeCompaction = new();
     private volatile KeySpaceView _view;
     private bool _isViewNew;
@@ -218,12 +219,10 @@ public sealed class WatchHub : IDisposable
                 _beforeCompaction.Enqueue(last);
             }
 
-            if (!_isViewNew)
-            {
-                _isViewNew = true;
-                Monitor.Pulse(_inbox);
-            }
+            _isViewNew = true;
         }
+
+        _sleeper.Wake();
     }
 
     /// <summary>Ends all streams and accepts no new ones. Their readers learn that the server stops.</summary>
@@ -244,7 +243,7 @@ public sealed class WatchHub : IDisposable
         Close();
         lock (_inbox)
         {
-            Monitor.Pulse(_inbox);
+            _sleeper.Wake();
         }
 
         _progressTimer.Dispose();
@@ -522,14 +521,19 @@ public sealed class WatchHub : IDisposable
     /// <summary>False if the hub stops.</summary>
     private bool WaitForView()
     {
-        lock (_inbox)
+        while (true)
         {
-            while (!_isStopping && !_isViewNew && _beforeCompaction.Count == 0)
+            lock (_inbox)
             {
-                Monitor.Wait(_inbox);
+                if (_isStopping || _isViewNew || _beforeCompaction.Count > 0)
+                {
+                    return !_isStopping;
+                }
+
+                _sleeper.Prepare();
             }
 
-            return !_isStopping;
+            _sleeper.Sleep();
         }
     }
 
