@@ -11,6 +11,9 @@ public sealed class FairPlaces(int count)
     private readonly Queue<string> _turns = new();
     private int _free = count;
 
+    /// <summary>Nobody waits while this is true. Another thread may take the place at any time.</summary>
+    public bool HasFreePlace => Volatile.Read(ref _free) > 0;
+
     /// <summary>Waits for a place. The caller must return it with <see cref="Leave"/>.</summary>
     public Task EnterAsync(string group, CancellationToken cancellation)
     {

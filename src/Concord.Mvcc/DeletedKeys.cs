@@ -3,8 +3,9 @@ using Concord.Mvcc.Tree;
 namespace Concord.Mvcc;
 
 /// <summary>
-/// Counts the deleted keys that a read may pass over. They stay in the tree until a compaction. This takes one step for
-/// each leaf.
+/// Counts the deleted keys that a read may pass over. They stay in the tree until a compaction. A read skips the nodes
+/// without existing keys (<see cref="KeyTreeCursor.NextLive"/>), so a lock that was taken a million times is as short as
+/// a new one. This takes one step for each other leaf.
 /// </summary>
 /// <param name="wanted">The read ends after so many existing keys.</param>
 /// <param name="most">The count stops when it is above this.</param>
@@ -33,7 +34,10 @@ internal struct DeletedKeys(KeyRange range, long wanted, long most)
             var last = hasEnd ? inner.ChildFor(range.End.Span) : inner.ChildCount - 1;
             for (var child = first; child <= last && !IsDone; child++)
             {
-                Add(inner[child], hasStart && child == first, hasEnd && child == last);
+                if (inner.LiveAt(child) > 0)
+                {
+                    Add(inner[child], hasStart && child == first, hasEnd && child == last);
+                }
             }
 
             return;

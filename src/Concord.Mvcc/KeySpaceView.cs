@@ -91,8 +91,8 @@ public sealed class KeySpaceView
     public KeyVersion? Get(ReadOnlySpan<byte> key) => _state.Get(key);
 
     /// <summary>
-    /// True if a range has at most so many keys, including deleted ones, and they have at most so many bytes with their
-    /// values. It reads no further than that.
+    /// True if a range has at most so many keys, and they have at most so many bytes with their values. It reads no
+    /// further than that.
     /// </summary>
     public bool HasAtMost(KeyRange range, int keys, long bytes)
     {
@@ -102,7 +102,7 @@ public sealed class KeySpaceView
         }
 
         var cursor = new KeyTreeCursor(_state.Tree, range);
-        while (cursor.Next() is { } version)
+        while (cursor.NextLive() is { } version)
         {
             if (--keys < 0 || (bytes -= version.Length) < 0)
             {

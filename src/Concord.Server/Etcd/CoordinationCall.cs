@@ -29,10 +29,9 @@ internal static class CoordinationCall
             return new LeaseId(lease);
         }
 
-        var (granted, _, _) = await LeaseService
-            .GrantAsync(store, caller, 0, OwnLeaseSeconds, cancellation)
-            .ConfigureAwait(false);
-        return granted;
+        var grant = LeaseService.NewGrant(store, caller, 0, OwnLeaseSeconds);
+        await store.ProposeAsync(grant, cancellation).ConfigureAwait(false);
+        return grant.Lease;
     }
 
     /// <summary>

@@ -19,7 +19,8 @@ namespace Concord.Server.Etcd;
 /// Three short cuts for the four methods of <see cref="KvService"/> that are almost all of the load. Calls that are not
 /// plain use the handlers of the gRPC framework.
 /// <list type="number">
-/// <item><see cref="KvBypass"/> answers calls that repeat an earlier one, before the web server sees them.</item>
+/// <item><see cref="EtcdBypass"/> answers calls that repeat an earlier one, before the web server sees them. It also
+/// grants and revokes leases, because each lock needs that.</item>
 /// <item>
 /// <see cref="Answer"/> is the first middleware. It answers a call at once if the other middlewares would do nothing
 /// for it.
@@ -36,6 +37,8 @@ internal sealed class KvFastPath
     /// <summary>The generated descriptor has this name too, but reading it would delay the start.</summary>
     internal const string Service = "etcdserverpb.KV";
 
+    private const string Leases = "etcdserverpb.Lease";
+
     /// <summary>
     /// The maximum number of calls that <see cref="Answer"/> handles at the same time. Each can take 16 KiB for its
     /// message and 16 KiB for its answer, and does not count towards the limit of its address. With 1 GiB of memory the
@@ -50,12 +53,13 @@ internal sealed class KvFastPath
     private readonly CallerAuthenticator _callers;
     private readonly ILogger<KvFastPath> _logger;
     private readonly Func<object, Task> _ended;
-    private readonly KvBypass _bypass;
+    private readonly EtcdBypass _bypass;
     private FrozenDictionary<string, HotMethod> _calls = FrozenDictionary<string, HotMethod>.Empty;
     private int _atOnce;
 
     public KvFastPath(
         KvService calls,
+        LeaseService leases,
         IStore store,
         IOptions<GrpcServiceOptions> grpc,
         CallGate gate,
@@ -66,7 +70,15 @@ internal sealed class KvFastPath
     {
         (_store, _grpc, _gate, _newMember, _logger, _ended) = (store, grpc, gate, newMember, logger, Ended);
         _callers = callers;
-        _bypass = new(calls, store, callers, AtOnceMax, grpc.Value.MaxReceiveMessageSize ?? int.MaxValue, logger);
+        _bypass = new(
+            calls,
+            leases,
+            store,
+            callers,
+            AtOnceMax,
+            grpc.Value.MaxReceiveMessageSize ?? int.MaxValue,
+            logger
+        );
         Methods = new Dictionary<string, ILeanCall>
         {
             [nameof(KvService.Range)] = Bind<RangeRequest, RangeAnswer, RangeAnswerWriter>(
@@ -99,16 +111,24 @@ internal sealed class KvFastPath
     /// <summary>
     /// Enables <see cref="Answer"/>. It is not called if the middleware has to measure or trace each call.
     /// </summary>
-    public void Open(GrpcCallCounts counts) =>
-        _calls = Methods.ToFrozenDictionary(
-            static pair => $"/{Service}/{pair.Key}",
-            pair =>
-            {
-                var count = counts.Of(Service, pair.Key);
-                return new HotMethod(pair.Value, count, _bypass.For(pair.Key, count));
-            },
-            StringComparer.Ordinal
-        );
+    public void Open(GrpcCallCounts counts)
+    {
+        Dictionary<string, HotMethod> calls = [];
+        foreach (var (name, call) in Methods)
+        {
+            Add(Service, name, call);
+        }
+
+        Add(Leases, nameof(LeaseService.LeaseGrant), call: null);
+        Add(Leases, nameof(LeaseService.LeaseRevoke), call: null);
+        _calls = calls.ToFrozenDictionary(StringComparer.Ordinal);
+
+        void Add(string service, string name, ILeanCall? call)
+        {
+            var count = counts.Of(service, name);
+            calls.Add($"/{service}/{name}", new(call, count, _bypass.For(name, count)));
+        }
+    }
 
     public RequestDelegate Answer(RequestDelegate next) =>
         http =>
@@ -126,6 +146,7 @@ internal sealed class KvFastPath
             // Only the web server compares a length with the body.
             if (
                 LeanCall.IsPlain(request, anyDeadline: true)
+                && HttpMethods.IsPost(request.Method)
                 && request.ContentLength is null
                 && http.Features.Get<Bypass>() is { } bypass
                 && http.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId is var stream
@@ -136,7 +157,7 @@ internal sealed class KvFastPath
             }
 
             // With access control, a later middleware identifies the caller.
-            return !_store.View.Auth.IsEnabled && hot.Call.Takes(request) && TryBegin(http)
+            return !_store.View.Auth.IsEnabled && hot.Call?.Takes(request) == true && TryBegin(http)
                 ? hot.Call.AnswerAsync(http, hot.Count, next)
                 : next(http);
         };
@@ -192,5 +213,6 @@ internal sealed class KvFastPath
         return Task.CompletedTask;
     }
 
-    private sealed record HotMethod(ILeanCall Call, GrpcCallCount Count, Func<Credentials?, IBypassMethod> Bypass);
+    /// <param name="Call">Null if the method has only the bypass and the framework's handler.</param>
+    private sealed record HotMethod(ILeanCall? Call, GrpcCallCount Count, Func<Credentials?, IBypassMethod> Bypass);
 }

@@ -41,7 +41,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         // A limit counts as that many keys. But a call without an address must not wait for a place because of it.
         RangeAnswer? FindShort(KeySpaceView view) =>
             LongReads.KeysOf(view, operation) > LongReads.KeysWithoutPlace
-            && (http is not null || !KvBypass.IsShort(view, operation.Range))
+            && (http is not null || !EtcdBypass.IsShort(view, operation.Range))
                 ? null
                 : new(Find(view, caller, operation, http), request.KeysOnly, store.Header(view.Revision));
     }
@@ -143,6 +143,26 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         }
 
         return answer;
+    }
+
+    /// <summary>
+    /// True if a transaction with ranges would not wait for a place now. The caller must be allowed to read them.
+    /// </summary>
+    public bool NeedsNoWait(TxnRequest request)
+    {
+        TransactionOperation transaction;
+        try
+        {
+            transaction = EtcdRequests.Read(request, store.Limits.Operations);
+        }
+        catch (RpcException)
+        {
+            // The call itself reports this error.
+            return false;
+        }
+
+        return LongReads.KeysOf(store.View, transaction) <= LongReads.KeysWithoutPlace
+            && (OnlyReads(request) || (UnseenWrites.Passes(transaction) == 0 && store.ListingWrites.HasPassingPlace));
     }
 
     public override async Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
@@ -393,7 +413,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     }
 
     /// <summary>Nested transactions count as writes.</summary>
-    private static bool OnlyReads(TxnRequest request) => request.Success.All(IsRange) && request.Failure.All(IsRange);
+    public static bool OnlyReads(TxnRequest request) => request.Success.All(IsRange) && request.Failure.All(IsRange);
 
     private static bool IsRange(RequestOp op) => op.RequestCase == RequestOp.RequestOneofCase.RequestRange;
 

@@ -20,38 +20,35 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
     /// <summary>The memory of a lease or a key in a list. It is several times what they take in a message.</summary>
     private const long ListedBytes = 56;
 
-    public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
+    public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context) =>
+        await GrantAsync(request, store.Enter(context), isBrief: false, context.CancellationToken)
+            .ConfigureAwait(false);
+
+    /// <param name="isBrief">See <see cref="EtcdStore.ProposeAsync(Command, bool, CancellationToken)"/>.</param>
+    public async ValueTask<LeaseGrantResponse> GrantAsync(
+        LeaseGrantRequest request,
+        Caller? caller,
+        bool isBrief,
+        CancellationToken cancellation
+    )
     {
-        var caller = store.Enter(context);
         if (request.TTL > EtcdLimits.LeaseTtlSecondsMax)
         {
             throw EtcdErrors.LeaseTtlTooLarge();
         }
 
-        var (lease, seconds, revision) = await GrantAsync(
-                store,
-                caller,
-                request.ID,
-                request.TTL,
-                context.CancellationToken
-            )
-            .ConfigureAwait(false);
+        var grant = NewGrant(store, caller, request.ID, request.TTL);
+        var result = await store.ProposeAsync(grant, isBrief, cancellation).ConfigureAwait(false);
         return new LeaseGrantResponse
         {
-            Header = store.Header(revision),
-            ID = lease.Value,
-            TTL = seconds,
+            Header = store.Header(result.Revision),
+            ID = grant.Lease.Value,
+            TTL = grant.TtlSeconds,
         };
     }
 
     /// <param name="id">0 lets the server choose.</param>
-    public static async ValueTask<(LeaseId Lease, long TtlSeconds, long Revision)> GrantAsync(
-        EtcdStore store,
-        Caller? caller,
-        long id,
-        long ttlSeconds,
-        CancellationToken cancellation
-    )
+    public static LeaseGrantCommand NewGrant(EtcdStore store, Caller? caller, long id, long ttlSeconds)
     {
         // A collision of a random id is not the client's fault.
         LeaseId lease;
@@ -60,28 +57,32 @@ internal sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease
             lease = id == 0 ? RandomId(caller) : new(id);
         } while (id == 0 && store.View.LeaseTtl(lease) is not null);
 
-        var seconds = Math.Max(ttlSeconds, store.Limits.LeaseTtlSecondsMin);
-        var result = await store
-            .ProposeAsync(new LeaseGrantCommand(lease, seconds) { Caller = caller }, cancellation)
-            .ConfigureAwait(false);
-        return (lease, seconds, result.Revision);
+        return new(lease, Math.Max(ttlSeconds, store.Limits.LeaseTtlSecondsMin)) { Caller = caller };
     }
 
-    public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
+    public override async Task<LeaseRevokeResponse> LeaseRevoke(
+        LeaseRevokeRequest request,
+        ServerCallContext context
+    ) =>
+        await RevokeAsync(request, store.Enter(context), isBrief: false, context.CancellationToken)
+            .ConfigureAwait(false);
+
+    /// <inheritdoc cref="GrantAsync"/>
+    public async ValueTask<LeaseRevokeResponse> RevokeAsync(
+        LeaseRevokeRequest request,
+        Caller? caller,
+        bool isBrief,
+        CancellationToken cancellation
+    )
     {
-        var caller = store.Enter(context);
         if (request.ID == 0)
         {
             // This id means "no lease" everywhere, so no lease has it.
             throw EtcdErrors.LeaseNotFound();
         }
 
-        var result = await store
-            .ProposeAsync(
-                new LeaseRevokeCommand(new LeaseId(request.ID)) { Caller = caller },
-                context.CancellationToken
-            )
-            .ConfigureAwait(false);
+        var revoke = new LeaseRevokeCommand(new LeaseId(request.ID)) { Caller = caller };
+        var result = await store.ProposeAsync(revoke, isBrief, cancellation).ConfigureAwait(false);
         return new LeaseRevokeResponse { Header = store.Header(result.Revision) };
     }
 

@@ -24,6 +24,9 @@ internal sealed class ListingWrites
     private readonly FairPlaces _plain = new(AtOnceMax);
     private readonly FairPlaces _overlapping = new(OverlappingAtOnceMax);
 
+    /// <summary>True if a transaction that only passes a range would get its place at once.</summary>
+    public bool HasPassingPlace => _passing.HasFreePlace;
+
     /// <summary>Keeps a place until the write is applied. The write must measure in its place.</summary>
     /// <param name="passes">How often the transaction may examine the same key. 0 if it is as short as a lock.</param>
     public async ValueTask<T> WriteAsync<T>(

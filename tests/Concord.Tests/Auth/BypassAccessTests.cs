@@ -137,11 +137,31 @@ public sealed class BypassAccessTests : IDisposable
         {
             var transaction = new TxnRequest { Failure = { new RequestOp { RequestRange = range } } };
             Assert.Equal(isMeasured, (await client.CallAsync([.. Block("Range"), .. token], range)).HasBypassed);
-            Assert.Equal(
-                isMeasured && range.RangeEnd.IsEmpty,
-                (await client.CallAsync([.. Block("Txn"), .. token], transaction)).HasBypassed
-            );
+            Assert.Equal(isMeasured, (await client.CallAsync([.. Block("Txn"), .. token], transaction)).HasBypassed);
         }
+    }
+
+    [Fact]
+    public async Task A_user_can_lock_only_in_its_ranges_and_cannot_end_the_lock_of_another()
+    {
+        await using var server = await StartAsync();
+        var alice = Header("token", await server.TokenAsync("alice", "alice"));
+        var root = Header("token", await server.TokenAsync("root", "root"));
+        byte[] grant = [.. BypassLockTests.Grant, .. alice],
+            enter = [.. Block("Txn"), .. alice],
+            revoke = [.. BypassLockTests.Revoke, .. alice];
+        using var client = await ConnectAsync(new(server.Url));
+        await client.CallAsync([.. BypassLockTests.Grant, .. root], new LeaseGrantRequest { ID = 1, TTL = 600 });
+        await client.CallAsync([.. Block("Txn"), .. root], BypassLockTests.Enter("other/lock", lease: 1));
+        await client.CallAsync(grant, new LeaseGrantRequest { TTL = 600 });
+        await client.CallAsync(enter, new TxnRequest());
+        await client.CallAsync(revoke, new LeaseRevokeRequest());
+
+        Assert.Equal((true, null), await CallAsync(client, grant, new LeaseGrantRequest { ID = 2, TTL = 600 }));
+        Assert.Equal((true, null), await CallAsync(client, enter, BypassLockTests.Enter("own/lock", lease: 2)));
+        Assert.Equal((false, Denied), await CallAsync(client, enter, BypassLockTests.Enter("other/lock", lease: 2)));
+        Assert.Equal((true, Denied), await CallAsync(client, revoke, new LeaseRevokeRequest { ID = 1 }));
+        Assert.Equal((true, null), await CallAsync(client, revoke, new LeaseRevokeRequest { ID = 2 }));
     }
 
     /// <summary>These calls have no address, so all users would wait in one line.</summary>

@@ -19,10 +19,14 @@ public sealed class LongHistoryTests
     [InlineData("range")]
     [InlineData("delete")]
     [InlineData("comparison")]
-    public void A_transaction_counts_the_deleted_keys_of_its_ranges(string kind)
+    public void A_transaction_counts_the_deleted_keys_that_lie_between_existing_ones(string kind)
     {
-        Put(0, 4_000);
-        _store.Apply(new WriteCommand(new DeleteOperation(Keys)));
+        Put(0, 3_200);
+        _store.View.Range(new(Keys), out var all);
+        var deletes = all!
+            .Items.Where(static (_, i) => i % 32 != 0)
+            .Select(static pair => new DeleteOperation(KeyRange.Single(pair.Key)));
+        _store.Apply(new WriteCommand(new TransactionOperation([], [.. deletes], [])));
         Operation one = kind switch
         {
             "range" => new RangeOperation(Keys),
@@ -32,6 +36,10 @@ public sealed class LongHistoryTests
 
         Measure(one, one);
         Assert.Throws<RpcException>(() => Measure(one, one, one));
+
+        // A read skips the parts of the tree that have only deleted keys.
+        _store.Apply(new WriteCommand(new DeleteOperation(Keys)));
+        Assert.Equal(0, _store.View.CountHistory(new(Keys), most: 1_000));
     }
 
     [Fact]

@@ -237,7 +237,7 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
                 .ResponseAsync,
             "read of deleted keys" => server.Kv.RangeAsync(new() { Key = gone, RangeEnd = goneEnd }).ResponseAsync,
             "delete of deleted keys" => server
-                .Kv.DeleteRangeAsync(new() { Key = gone, RangeEnd = goneEnd })
+                .Kv.DeleteRangeAsync(new() { Key = EtcdServer.Bytes("going/"), RangeEnd = EtcdServer.Bytes("going0") })
                 .ResponseAsync,
             "leader" => server.Election.LeaderAsync(election).ResponseAsync,
             _ => FirstAsync(server.Election.Observe(election)),
@@ -261,15 +261,20 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
                 await Kv.TxnAsync(new() { Success = { puts } });
             }
 
-            // A deleted key counts as an eighth of an existing one.
+            // A deleted key among existing ones counts as an eighth of these.
             var store = Services.GetRequiredService<EtcdStore>();
-            foreach (var part in Enumerable.Range(0, 8 * (LongReads.FewKeys + 1)).Chunk(2000))
+            foreach (var part in Enumerable.Range(0, 18 * LongReads.FewKeys).Chunk(2000))
             {
-                var puts = part.Select(static i => new Concord.Mvcc.PutOperation(Bytes($"gone/{i}").Memory, default));
+                var puts = part.Select(static i => new Concord.Mvcc.PutOperation(Gone(i), default));
+                var deletes = part.Where(static i => i % 25 != 0)
+                    .Select(static i => new Concord.Mvcc.DeleteOperation(Concord.Mvcc.KeyRange.Single(Gone(i))));
                 await store.WriteAsync(null, new([], [.. puts], []), default);
+                await store.WriteAsync(null, new([], [.. deletes], []), default);
             }
 
-            await Kv.DeleteRangeAsync(new() { Key = Bytes("gone/"), RangeEnd = Bytes("gone0") });
+            // The test that deletes has a half of its own.
+            static ReadOnlyMemory<byte> Gone(int i) =>
+                Bytes($"{(i < 9 * LongReads.FewKeys ? "gone" : "going")}/{i:d6}").Memory;
         }
     }
 }

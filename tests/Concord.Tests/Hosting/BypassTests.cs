@@ -394,17 +394,28 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         Assert.Equal([0, 0, 4, (byte)FrameType.Reset, 0, .. Number(5), .. Number(2)], sent.Buffer.ToArray()[^13..]);
     }
 
-    [Fact]
-    public async Task A_read_whose_range_has_grown_is_refused_if_its_answer_has_no_room()
+    [Theory]
+    [InlineData("Range")]
+    [InlineData("Txn")]
+    public async Task A_read_whose_range_has_grown_is_refused_if_its_answer_has_no_room(string method)
     {
         using var store = new GrownRangeTests.GrowingStore(valueBytes: 30_000, keys: 10);
-        var reads = new KvBypass(new(new(store, new(new()))), store, null!, 1, int.MaxValue, NullLogger.Instance);
+        var reads = new EtcdBypass(
+            new(new(store, new(new()))),
+            null!,
+            store,
+            null!,
+            1,
+            int.MaxValue,
+            NullLogger.Instance
+        );
         var count = new GrpcCallCount(new(1), new(32), 0, 32);
         var wire = new Wire();
         await wire.LearnAsync();
         var range = new RangeRequest { Key = Bytes("a/"), RangeEnd = Bytes("a0") };
+        IMessage request = method == "Txn" ? new TxnRequest { Success = { Op(range) } } : range;
 
-        Assert.True(reads.For("Range", count)(null).TryBegin(range.ToByteArray(), wire.Output, 3));
+        Assert.True(reads.For(method, count)(null).TryBegin(request.ToByteArray(), wire.Output, 3));
 
         await wire.Output.EndAsync(Patience);
         Assert.True(wire.ToClient.Reader.TryRead(out var sent));

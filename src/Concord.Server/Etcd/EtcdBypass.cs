@@ -13,18 +13,19 @@ using Grpc.Core;
 namespace Concord.Server.Etcd;
 
 /// <summary>
-/// Answers the calls of <see cref="KvService"/> that bypass the web server (<see cref="Bypass"/>). It takes only calls
-/// with short answers, because it writes an answer in one piece, and other calls of the connection wait meanwhile.
+/// Answers the calls for keys and leases that bypass the web server (<see cref="Bypass"/>). It takes only calls with
+/// short answers, because it writes an answer in one piece, and other calls of the connection wait meanwhile.
 /// </summary>
 /// <remarks>
-/// It takes no call that needs a place of <see cref="LongReads"/>. Its calls have no address, so all users would wait
-/// in one queue, and one user could fill that queue.
+/// It takes no call that has to wait for a place. Its calls have no address, so all users would wait in one queue, and
+/// one user could fill that queue.
 /// </remarks>
 /// <param name="atOnceMax">
 /// The maximum number of calls in progress. They do not count towards the memory of their address.
 /// </param>
-internal sealed class KvBypass(
+internal sealed class EtcdBypass(
     KvService calls,
+    LeaseService leases,
     IStore store,
     CallerAuthenticator callers,
     int atOnceMax,
@@ -37,7 +38,7 @@ internal sealed class KvBypass(
 
     private const int BytesMax = 64 << 10;
 
-    /// <summary>A compare-and-swap reads its key if it fails, and a lock reads one or two.</summary>
+    /// <summary>A compare-and-swap reads its key if it fails, and a lock reads its key and its queue.</summary>
     private const int ReadsPerBranchMax = 2;
 
     /// <summary>
@@ -52,7 +53,7 @@ internal sealed class KvBypass(
     private int _atOnce;
 
     /// <summary>Returns a function that gives the method for the calls with certain credentials.</summary>
-    /// <param name="name">The name of a method of <see cref="KvService"/>.</param>
+    /// <param name="name">The name of a method of <see cref="KvService"/> or <see cref="LeaseService"/>.</param>
     public Func<Credentials?, IBypassMethod> For(string name, GrpcCallCount count) =>
         name switch
         {
@@ -61,7 +62,8 @@ internal sealed class KvBypass(
                 count,
                 RangeRequest.Parser,
                 IsShort,
-                (request, caller) => calls.RangeAsync(request, null, CancellationToken.None, caller)
+                (request, caller) => calls.RangeAsync(request, null, CancellationToken.None, caller),
+                onlyReads: static _ => true
             ).With,
             nameof(KvService.Put) => new Method<PutRequest, PutResponse, MessageWriter<PutResponse>>(
                 this,
@@ -86,7 +88,30 @@ internal sealed class KvBypass(
                 count,
                 TxnRequest.Parser,
                 IsShort,
-                (request, caller) => calls.TxnAsync(request, null, CancellationToken.None, caller)
+                (request, caller) => calls.TxnAsync(request, null, CancellationToken.None, caller),
+                KvService.OnlyReads
+            ).With,
+            nameof(LeaseService.LeaseGrant) => new Method<
+                LeaseGrantRequest,
+                LeaseGrantResponse,
+                MessageWriter<LeaseGrantResponse>
+            >(
+                this,
+                count,
+                LeaseGrantRequest.Parser,
+                static (_, _) => true,
+                (request, caller) => leases.GrantAsync(request, caller, isBrief: true, CancellationToken.None)
+            ).With,
+            nameof(LeaseService.LeaseRevoke) => new Method<
+                LeaseRevokeRequest,
+                LeaseRevokeResponse,
+                MessageWriter<LeaseRevokeResponse>
+            >(
+                this,
+                count,
+                LeaseRevokeRequest.Parser,
+                static (_, _) => true,
+                (request, caller) => leases.RevokeAsync(request, caller, isBrief: true, CancellationToken.None)
             ).With,
             _ => throw new ArgumentException($"{name} is not a frequent method.", nameof(name)),
         };
@@ -113,7 +138,10 @@ internal sealed class KvBypass(
         request.Compare.Count + request.Success.Count + request.Failure.Count <= OperationsMax
         && request.Compare.All(static compare => compare.RangeEnd.IsEmpty)
         && IsShort(request.Success, caller)
-        && IsShort(request.Failure, caller);
+        && IsShort(request.Failure, caller)
+        && (!(request.Success.Any(ReadsManyKeys) || request.Failure.Any(ReadsManyKeys)) || calls.NeedsNoWait(request));
+
+    private static bool ReadsManyKeys(RequestOp operation) => operation.RequestRange is { RangeEnd.IsEmpty: false };
 
     private bool IsShort(RepeatedField<RequestOp> branch, Caller? caller)
     {
@@ -124,8 +152,7 @@ internal sealed class KvBypass(
             {
                 { RequestPut.PrevKv: false } => true,
                 { RequestDeleteRange: { } delete } => IsShort(delete),
-                { RequestRange: { RangeEnd.IsEmpty: true } range } => ++reads <= ReadsPerBranchMax
-                    && IsShort(range, caller),
+                { RequestRange: { } range } => ++reads <= ReadsPerBranchMax && IsShort(range, caller),
                 _ => false,
             };
             if (!isShort)
@@ -164,11 +191,12 @@ internal sealed class KvBypass(
     private void Ended() => Interlocked.Decrement(ref _atOnce);
 
     private sealed class Method<TRequest, TAnswer, TWriter>(
-        KvBypass owner,
+        EtcdBypass owner,
         GrpcCallCount count,
         MessageParser<TRequest> parser,
         Func<TRequest, Caller?, bool> isShort,
-        Func<TRequest, Caller?, ValueTask<TAnswer>> call
+        Func<TRequest, Caller?, ValueTask<TAnswer>> call,
+        Func<TRequest, bool>? onlyReads = null
     )
         where TRequest : class, IMessage<TRequest>
         where TWriter : IAnswerWriter<TWriter, TAnswer>
@@ -223,7 +251,7 @@ internal sealed class KvBypass(
             catch (Exception error)
 #pragma warning restore CA1031
             {
-                LeanCall.Failed(owner._logger, error, $"/{KvFastPath.Service}");
+                LeanCall.Failed(owner._logger, error, $"/{request.Descriptor.FullName}");
                 status = LeanCall.Bug;
             }
 
@@ -231,7 +259,12 @@ internal sealed class KvBypass(
             count.Handled(status.StatusCode);
             if (status.StatusCode == StatusCode.OK)
             {
-                output.Answer<TAnswer, TWriter>(stream, answer!, size, request is RangeRequest ? NoRoom : null);
+                output.Answer<TAnswer, TWriter>(
+                    stream,
+                    answer!,
+                    size,
+                    onlyReads?.Invoke(request) == true ? NoRoom : null
+                );
             }
             else
             {

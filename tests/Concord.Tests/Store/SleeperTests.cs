@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using Concord.Store;
+using Concord.Tests.Client;
+
+namespace Concord.Tests.Store;
+
+/// <summary>A lost wake-up would stop all writes. Each test runs with Linux's futex and with the other way.</summary>
+public sealed class SleeperTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_wake_up_counts_from_the_preparation_on(bool usesFutex)
+    {
+        var sleeper = new Sleeper(usesFutex);
+
+        sleeper.Wake();
+        sleeper.Prepare();
+        Assert.False(sleeper.Sleep(TimeSpan.FromMilliseconds(1)));
+
+        sleeper.Prepare();
+        sleeper.Wake();
+        Assert.True(sleeper.Sleep(Wait.Bound));
+    }
+
+    /// <summary>The limit has whole seconds and a rest, which the system gets as two numbers.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_sleep_does_not_end_before_its_time(bool usesFutex)
+    {
+        var (sleeper, limit) = (new Sleeper(usesFutex), TimeSpan.FromMilliseconds(1_050.5));
+        var began = Stopwatch.GetTimestamp();
+        sleeper.Prepare();
+
+        Assert.False(sleeper.Sleep(limit));
+        Assert.InRange(Stopwatch.GetElapsedTime(began), limit, TimeSpan.MaxValue);
+    }
+
+    /// <summary>The garbage collector may move a sleeper, and the futex is found by its address.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Two_threads_that_wake_each_other_lose_no_turn(bool usesFutex)
+    {
+        const int Turns = 20_000;
+        Sleeper[] sleepers = [new(usesFutex), new(usesFutex)];
+        var (gate, turn) = (new Lock(), 0);
+
+        await Task.WhenAll(Start(0), Start(1)).WaitAsync(Wait.Bound);
+
+        Assert.Equal(Turns, turn);
+
+        Task Start(int me) =>
+            Task.Factory.StartNew(() => Play(me), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        void Play(int me)
+        {
+            for (var mine = me; mine < Turns; mine += 2)
+            {
+                while (!TryTake(me, mine))
+                {
+                    Assert.True(sleepers[me].Sleep());
+                }
+
+                if (mine is 1 or 100)
+                {
+                    GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
+                }
+
+                sleepers[1 - me].Wake();
+            }
+        }
+
+        bool TryTake(int me, int mine)
+        {
+            lock (gate)
+            {
+                if (turn == mine)
+                {
+                    turn++;
+                    return true;
+                }
+
+                sleepers[me].Prepare();
+                return false;
+            }
+        }
+    }
+}
