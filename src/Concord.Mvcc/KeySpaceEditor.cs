@@ -16,6 +16,9 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
     /// </summary>
     private const int PaddingMax = 24;
 
+    /// <summary>A long array may have this share of such bytes, so that the name of a user fits too.</summary>
+    private const int PaddingShare = 32;
+
     private int _changes;
 
     /// <summary>The bytes of the present command never change, so a version may keep them instead of a copy.</summary>
@@ -159,7 +162,7 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
             || !MemoryMarshal.TryGetArray(put.Value, out var value)
             || key.Array is not { } data
             || data != value.Array
-            || data.Length - key.Count - value.Count > PaddingMax
+            || data.Length - key.Count - value.Count > Math.Clamp(data.Length / PaddingShare, PaddingMax, byte.MaxValue)
             || value.Offset < key.Offset + key.Count
         )
         {

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Concord.Mvcc;
 using Concord.Node;
 using Concord.Node.State;
@@ -23,11 +22,6 @@ namespace Concord.Replica;
 public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDisposable
 {
     /// <summary>
-    /// The size of the encoding buffer that each thread keeps. Larger commands get a buffer of their own.
-    /// </summary>
-    private const int KeptBufferBytes = 64 << 10;
-
-    /// <summary>
     /// The pause between two tries to announce this member to the cluster. While there is no leader, a try costs
     /// nothing.
     /// </summary>
@@ -38,9 +32,6 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     /// an operator has made room.
     /// </summary>
     private const long OverQuotaBytesMax = 64 << 20;
-
-    [ThreadStatic]
-    private static ArrayBufferWriter<byte>? _buffer;
 
     private readonly ReplicaOptions _options;
     private readonly ReplicaEngine _engine;
@@ -346,7 +337,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             );
         }
 
-        var encoded = Encode(command);
+        var encoded = CommandCodec.Encode(command);
         if (encoded.Length > _requestBytesMax)
         {
             return ValueTask.FromException<CommandResult>(StoreFailures.TooLarge(encoded.Length, _requestBytesMax));
@@ -616,20 +607,6 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     }
 
     public async ValueTask DisposeAsync() => await StopAsync().ConfigureAwait(false);
-
-    private static byte[] Encode(Command command)
-    {
-        var buffer = _buffer ??= new(KeptBufferBytes);
-        buffer.ResetWrittenCount();
-        CommandCodec.Encode(command, buffer);
-        var encoded = buffer.WrittenSpan.ToArray();
-        if (buffer.Capacity > KeptBufferBytes)
-        {
-            _buffer = null;
-        }
-
-        return encoded;
-    }
 
     private ValueTask<T> Submit<T>(
         RequestKind kind,

@@ -36,6 +36,14 @@ public static class CommandCodec
         writer.Command(command);
     }
 
+    /// <inheritdoc cref="Encode(Command, IBufferWriter{byte})"/>
+    public static byte[] Encode(Command command)
+    {
+        var buffer = CommandBuffer.Take();
+        Encode(command, buffer);
+        return buffer.Finish();
+    }
+
     /// <summary>Decodes a command without copying: its keys and values refer to <paramref name="data"/>.</summary>
     /// <exception cref="FormatException">The bytes are not a command of a known version.</exception>
     public static Command Decode(ReadOnlyMemory<byte> data)

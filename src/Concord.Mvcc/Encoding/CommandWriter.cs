@@ -196,6 +196,13 @@ internal readonly struct CommandWriter(IBufferWriter<byte> output)
     public void Bytes(ReadOnlyMemory<byte> value)
     {
         Count(value.Length);
-        output.Write(value.Span);
+        if (value.Length >= CommandBuffer.LongBytes && output is CommandBuffer buffer)
+        {
+            buffer.AddLong(value);
+        }
+        else
+        {
+            output.Write(value.Span);
+        }
     }
 }
