@@ -17,7 +17,7 @@ SECONDS_EACH="${SECONDS_EACH:-1}"
 WARM_UP="${WARM_UP:-6}"
 KEYS="${KEYS:-100000}"
 WORKLOADS="${WORKLOADS:-put:1 put:64 put:256 compare-and-swap:64 range:64 range-50:32 fan-out:10000 streams:10000
-  put-as-user:64 range-as-user:64 fan-out-as-user:10000}"
+  lock:1 lock:64 long-put:1 put-as-user:64 range-as-user:64 fan-out-as-user:10000}"
 OUT="${OUT:-$ROOT/bench/results/compare-etcd-fresh}"
 RESULTS="$WORK/results.jsonl"
 NAMES=(concord etcd ${OTHER:+other})
@@ -43,6 +43,7 @@ measure() {
     # Each watch has a stream of its own, as in a fleet. Each turn opens them again, and the garbage collector needs
     # seconds until it has moved their objects.
     streams) what=(fan-out --watchers "${2#*:}" --streams 0 --warm-up 3) ;;
+    long-put) what=(load --workload put --value-bytes 65536 --clients "${2#*:}" --warm-up 0.5) ;;
     *) what=(load --workload "$kind" --clients "${2#*:}" --warm-up 0.5) ;;
   esac
   "$BENCH" "${what[@]}" "${user[@]}" --endpoint "127.0.0.1:${PORTS[$1]}" --server-pid "${PIDS[$1]}" --label "$1" \
@@ -97,8 +98,9 @@ done
   echo "- etcd: $(etcd --version | head -1)"
   [ -z "${OTHER:-}" ] || echo "- other: Concord $("$OTHER" --version)"
   echo "- new servers with $KEYS keys for each workload; $WARM_UP s to warm up, then $ROUNDS turns of $SECONDS_EACH s each"
-  echo "- values of 256 bytes; every write flushed; the servers and the load generator share the processors"
+  echo "- values of 256 bytes unless a row names a size; every write flushed; the servers and the load generator share the processors"
   echo "- fan-out-N: N watches of one key; \"clients\" is the number of their streams"
+  echo "- lock: a new lease, the transaction of etcd's Go client, and the end of the lease; each client has its own lock"
   echo "- as-user: access control is on, and each call has the headers of a Go service, with a token and a deadline"
   echo "- the memory includes the history of the run, so a server that takes more writes needs more of it"
   echo

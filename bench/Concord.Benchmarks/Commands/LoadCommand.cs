@@ -8,6 +8,8 @@ internal static class LoadCommand
 {
     private const int ConnectionsDefault = 8;
 
+    private const int ValueBytesDefault = 256;
+
     public static Command Create()
     {
         var endpoint = CommonOptions.Endpoint();
@@ -30,7 +32,7 @@ internal static class LoadCommand
         var valueBytes = new Option<int>("--value-bytes")
         {
             Description = "The size of the values.",
-            DefaultValueFactory = _ => 256,
+            DefaultValueFactory = _ => ValueBytesDefault,
         };
         var user = CommonOptions.User();
         var (connections, seconds, warmUp) = (
@@ -72,7 +74,8 @@ internal static class LoadCommand
                         await pool.SignInAsync(arguments.GetValue(user));
                         var bytes = arguments.GetValue(valueBytes);
                         await workload.PrepareAsync(pool[0], bytes);
-                        var run = new LoadRun(workload.Name + pool.ResultSuffix, count, pool.Count, client =>
+                        var name = workload.Name + (bytes == ValueBytesDefault ? "" : $"-of-{bytes}-bytes");
+                        var run = new LoadRun(name + pool.ResultSuffix, count, pool.Count, client =>
                             workload.Client(pool[client], client, bytes)
                         );
                         var result = await run.RunAsync(

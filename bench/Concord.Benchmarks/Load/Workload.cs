@@ -25,6 +25,7 @@ internal abstract class Workload(string name, string description)
         new CompareAndSwapWorkload(),
         new MixedWorkload(),
         new LeaseGrantWorkload(),
+        new LockWorkload(),
         new KeepAliveWorkload(),
         new RegisterWorkload(),
         new RenewWorkload(),

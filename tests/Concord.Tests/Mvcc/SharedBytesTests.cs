@@ -35,6 +35,28 @@ public sealed class SharedBytesTests
         Assert.Equal(VersionHash.Of(copied.View.Get(key)!), VersionHash.Of(version));
     }
 
+    /// <summary>The quota does not count the name, and its length must fit into one byte of the version.</summary>
+    [Theory]
+    [InlineData(40, 256, false)]
+    [InlineData(40, 2_000, true)]
+    [InlineData(230, 100_000, true)]
+    [InlineData(255, 100_000, false)]
+    public void A_value_keeps_the_name_of_its_user_only_if_that_is_a_small_part(int nameBytes, int bytes, bool keeps)
+    {
+        byte[] key = [1];
+        var value = new Random(bytes).GetItems<byte>([1, 2, 3], bytes);
+        var encoded = CommandCodec.Encode(
+            new WriteCommand(new PutOperation(key, value)) { Caller = new(new string('u', nameBytes), 1) }
+        );
+        var space = new KeySpace();
+
+        space.ApplyShared(CommandCodec.Decode(encoded));
+
+        var version = space.Publish().Get(key)!;
+        Assert.Equal(keeps, ArrayOf(version) == encoded);
+        Assert.Equal([.. key, .. value], [.. version.KeySpan, .. version.ValueSpan]);
+    }
+
     [Fact]
     public void A_small_value_does_not_keep_a_large_command_in_memory()
     {
