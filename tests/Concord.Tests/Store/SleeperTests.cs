@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Concord.Store;
 using Concord.Tests.Client;
 
@@ -7,6 +8,13 @@ namespace Concord.Tests.Store;
 /// <summary>A lost wake-up would stop all writes. Each test runs with Linux's futex and with the other way.</summary>
 public sealed class SleeperTests
 {
+    /// <summary>RUSAGE_THREAD.</summary>
+    private const int OfThread = 1;
+
+    /// <summary>The numbers of struct rusage. It begins with two times, each as seconds and microseconds.</summary>
+    private const int UsageFields = 18;
+    private const int SleepsField = 16;
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -23,7 +31,6 @@ public sealed class SleeperTests
         Assert.True(sleeper.Sleep(Wait.Bound));
     }
 
-    /// <summary>The limit has whole seconds and a rest, which the system gets as two numbers.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -35,6 +42,44 @@ public sealed class SleeperTests
 
         Assert.False(sleeper.Sleep(limit));
         Assert.InRange(Stopwatch.GetElapsedTime(began), limit, TimeSpan.MaxValue);
+    }
+
+    /// <summary>
+    /// A sleeper repeats a wait that ends early. So a wrong argument of the system call changes no result, but it keeps
+    /// a processor busy. The limit has whole seconds and a rest, which the system gets as two numbers.
+    /// </summary>
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public async Task A_sleeping_thread_does_not_run(bool usesFutex, bool hasLimit)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux tells what a single thread has used.");
+        var (sleeper, time) = (new Sleeper(usesFutex), TimeSpan.FromMilliseconds(1_500));
+        sleeper.Prepare();
+        sleeper.Sleep(TimeSpan.FromMilliseconds(1));
+        sleeper.Prepare();
+
+        var used = OnThread(() =>
+        {
+            long[] before = new long[UsageFields],
+                after = new long[UsageFields];
+            _ = getrusage(OfThread, before);
+            sleeper.Sleep(hasLimit ? time : null);
+            _ = getrusage(OfThread, after);
+            return after.Zip(before, static (last, first) => last - first).ToArray();
+        });
+        if (!hasLimit)
+        {
+            await Task.Delay(time, TestContext.Current.CancellationToken);
+            sleeper.Wake();
+        }
+
+        var usage = await used.WaitAsync(Wait.Bound);
+        var running = TimeSpan.FromSeconds(usage[0] + usage[2]) + TimeSpan.FromMicroseconds(usage[1] + usage[3]);
+        Assert.InRange(running, TimeSpan.Zero, TimeSpan.FromMilliseconds(50));
+        Assert.InRange(usage[SleepsField], 0, 100);
     }
 
     /// <summary>The garbage collector may move a sleeper, and the futex is found by its address.</summary>
@@ -87,4 +132,10 @@ public sealed class SleeperTests
             }
         }
     }
+
+    private static Task<T> OnThread<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    [DllImport("libc")]
+    private static extern int getrusage(int who, [Out] long[] usage);
 }
