@@ -36,6 +36,9 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     /// </summary>
     private const int CommandsPerTurn = 16;
 
+    /// <summary>A stop waits for calls in progress. The loop looks at the deadline of that wait so often.</summary>
+    private static readonly TimeSpan StoppingWait = TimeSpan.FromMilliseconds(10);
+
     private readonly object _lock = new();
     private readonly Sleeper _loop = new();
     private readonly CommandGathering _gathering = new(
@@ -210,7 +213,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     {
         lock (_lock)
         {
-            _isStopping = true;
+            (_isStopping, _isTurnForced) = (true, true);
             Monitor.PulseAll(_lock);
         }
 
@@ -244,7 +247,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     {
         lock (_lock)
         {
-            if (timeLimit <= TimeSpan.Zero || HasWorkNow || _isTurnForced || _isStopping)
+            if (timeLimit <= TimeSpan.Zero || HasWorkNow || _isTurnForced)
             {
                 _isTurnForced = false;
                 return;
@@ -252,6 +255,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
 
             _isWaitShort = _gathering.IsHolding;
             timeLimit = _isWaitShort && options.GatheringTime < timeLimit ? options.GatheringTime : timeLimit;
+            timeLimit = _isStopping && StoppingWait < timeLimit ? StoppingWait : timeLimit;
             _loop.Prepare();
         }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using Concord.Mvcc;
 using Concord.Replica;
@@ -44,6 +45,27 @@ public sealed class LostWakeUpTests
         await Task.WhenAll(callers).WaitAsync(Patience);
 
         Assert.Equal(1 + (Callers * Calls), replica.View.Revision);
+    }
+
+    /// <summary>A stop may wait seconds for a slow disk or a majority, and no tick may come in that time.</summary>
+    [Fact]
+    public async Task A_loop_that_stops_sleeps_briefly_between_its_turns()
+    {
+        var inbox = new ReplicaInbox(0, new() { Identity = new(1, 1, "n1") });
+        inbox.Stop();
+        var began = Stopwatch.GetTimestamp();
+
+        await Task.Run(() =>
+            {
+                for (var turns = 0; turns < 50; turns++)
+                {
+                    inbox.Wait(TimeSpan.FromHours(1));
+                    inbox.Take(new());
+                }
+            })
+            .WaitAsync(Patience);
+
+        Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.FromMilliseconds(200), TimeSpan.MaxValue);
     }
 
     /// <summary>
