@@ -606,7 +606,11 @@ public sealed class LocalReplicaTests
     {
         var disk = NewDisk();
         uint before;
-        await using (var replica = await StartAsync(disk, Options with { SnapshotEntries = 50 }))
+
+        // After a long rest, the older snapshot could be so old that most of the log stays.
+        await using (
+            var replica = await StartAsync(disk, Options with { SnapshotEntries = 50, SnapshotRestFactor = 0 })
+        )
         {
             for (var i = 0; i < 20; i++)
             {
