@@ -42,6 +42,33 @@ public sealed class LongHistoryTests
         Assert.Equal(0, _store.View.CountHistory(new(Keys), most: 1_000));
     }
 
+    /// <summary>A user can find the count through the limits, and may have no right to read the other keys.</summary>
+    [Theory]
+    [InlineData(-1, 0)]
+    [InlineData(0, 0)]
+    [InlineData(100, 0)]
+    [InlineData(100, 1)]
+    public void The_count_of_deleted_keys_does_not_depend_on_keys_outside_of_the_range(int kept, int limit)
+    {
+        Assert.Single(Enumerable.Range(0, 64).Select(CountBehind).Distinct());
+
+        long CountBehind(int hidden)
+        {
+            using var store = new BareStore(TimeProvider.System);
+            var own = Enumerable.Range(0, 300).Select(static i => Encoding.UTF8.GetBytes($"k/{i:d3}")).ToList();
+            var puts = Enumerable
+                .Range(0, hidden)
+                .Select(static i => Encoding.UTF8.GetBytes($"hidden/{i:d3}"))
+                .Concat(own)
+                .Select(static key => new PutOperation(key, default));
+            var deletes = own.Where((_, i) => kept < 0 || (i != kept && i != kept + 1))
+                .Select(static key => new DeleteOperation(KeyRange.Single(key)));
+            store.Apply(new WriteCommand(new TransactionOperation([], [.. puts], [])));
+            store.Apply(new WriteCommand(new TransactionOperation([], [.. deletes], [])));
+            return store.View.CountHistory(new(Keys) { Limit = limit }, most: 1_000);
+        }
+    }
+
     [Fact]
     public void A_transaction_counts_the_later_versions_of_a_key_and_all_its_branches()
     {
