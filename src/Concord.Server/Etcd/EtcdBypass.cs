@@ -49,6 +49,9 @@ internal sealed class EtcdBypass(
 
     private static readonly Status NoRoom = EtcdErrors.TooManyRequests().Status;
 
+    /// <summary>Among the writes, only a transaction can have such a long answer.</summary>
+    private static readonly Status AppliedWithoutRoom = EtcdErrors.AppliedWithoutAnswer(LeanCall.SmallBytes).Status;
+
     private readonly ILogger _logger = logger;
     private int _atOnce;
 
@@ -259,12 +262,11 @@ internal sealed class EtcdBypass(
             count.Handled(status.StatusCode);
             if (status.StatusCode == StatusCode.OK)
             {
-                output.Answer<TAnswer, TWriter>(
-                    stream,
-                    answer!,
-                    size,
-                    onlyReads?.Invoke(request) == true ? NoRoom : null
-                );
+                Status? noRoom =
+                    onlyReads?.Invoke(request) == true ? NoRoom
+                    : size > LeanCall.SmallBytes ? AppliedWithoutRoom
+                    : null;
+                output.Answer<TAnswer, TWriter>(stream, answer!, size, noRoom);
             }
             else
             {

@@ -427,6 +427,35 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
+    public async Task A_transaction_that_writes_says_that_it_was_applied_if_its_answer_has_no_room()
+    {
+        using var store = new GrownRangeTests.GrowingStore(valueBytes: 30_000, keys: 2);
+        await store.ReadAsync(default);
+        var calls = new KvService(new(store, new(new())));
+        var bypass = new EtcdBypass(calls, null!, store, null!, 1, int.MaxValue, NullLogger.Instance);
+        var wire = new Wire();
+        await wire.LearnAsync();
+        var page = Op(
+            new RangeRequest
+            {
+                Key = Bytes("a/"),
+                RangeEnd = Bytes("a0"),
+                Limit = 16,
+            }
+        );
+        var put = new RequestOp { RequestPut = new() { Key = Bytes("b") } };
+        var request = new TxnRequest { Success = { put, page, page } };
+
+        var method = bypass.For("Txn", new(new(1), new(32), 0, 32))(null);
+        Assert.True(method.TryBegin(request.ToByteArray(), wire.Output, 3));
+
+        await wire.Output.EndAsync(Patience);
+        Assert.NotNull(store.View.Get("b"u8));
+        Assert.True(wire.ToClient.Reader.TryRead(out var sent));
+        Assert.Contains("the transaction was applied", Encoding.ASCII.GetString(sent.Buffer), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Short_answers_that_wait_count_with_their_buffers()
     {
         var wire = new Wire { Room = long.MaxValue };

@@ -133,8 +133,8 @@ internal sealed class BypassOutput : PipeWriter
     }
 
     /// <param name="noRoom">
-    /// The status if there is no memory for the answer. It is null for a write, because such a status would say that
-    /// the write was not applied. The stream is reset then.
+    /// The status if there is no memory for the answer. For a write, it must say that the write was applied.
+    /// Without a status, the stream is reset.
     /// </param>
     public void Answer<TAnswer, TWriter>(int stream, TAnswer answer, int size, Status? noRoom = null)
         where TWriter : IAnswerWriter<TWriter, TAnswer>
