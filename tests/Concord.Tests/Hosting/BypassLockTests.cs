@@ -100,6 +100,20 @@ public sealed class BypassLockTests(EtcdServer server) : IClassFixture<EtcdServe
     }
 
     [Fact]
+    public async Task A_grant_with_the_method_GET_is_refused_also_when_it_is_repeated()
+    {
+        // The first field of a block is the method.
+        byte[] get = [0x82, .. Grant[1..]];
+        var request = new LeaseGrantRequest { ID = 54_321, TTL = 600 };
+        using var client = await ConnectAsync(new(server.Url));
+
+        await client.CallAsync(get, request);
+        await client.CallAsync(get, request);
+
+        Assert.Null(server.Services.GetRequiredService<EtcdStore>().View.LeaseTtl(new(request.ID)));
+    }
+
+    [Fact]
     public async Task Deleted_keys_do_not_make_a_queue_long_but_waiting_ones_do()
     {
         using var client = await ConnectAsync(new(server.Url));
