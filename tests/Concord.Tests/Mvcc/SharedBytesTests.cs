@@ -55,6 +55,17 @@ public sealed class SharedBytesTests
         var version = space.Publish().Get(key)!;
         Assert.Equal(keeps, ArrayOf(version) == encoded);
         Assert.Equal([.. key, .. value], [.. version.KeySpan, .. version.ValueSpan]);
+
+        space.Apply(new WriteCommand(new PutOperation(key, default) { IgnoreValue = true }));
+        Assert.Equal(value, space.Publish().Get(key)!.Value.ToArray());
+
+        space.Apply(new WriteCommand(new DeleteOperation(KeyRange.Single(key))));
+        space.Apply(new CompactCommand(space.Revision));
+        space.Trim(10);
+        List<KeyVersion> changes = [];
+        space.Publish().ReadChanges(KeyRange.All, space.Revision, 1, changes);
+        Assert.Equal(key, Assert.Single(changes).Key.ToArray());
+        Assert.True(changes[0].Value.IsEmpty);
     }
 
     [Fact]

@@ -78,7 +78,7 @@ public sealed class SleeperTests
 
         var usage = await used.WaitAsync(Wait.Bound);
         var running = TimeSpan.FromSeconds(usage[0] + usage[2]) + TimeSpan.FromMicroseconds(usage[1] + usage[3]);
-        Assert.InRange(running, TimeSpan.Zero, TimeSpan.FromMilliseconds(50));
+        Assert.InRange(running, TimeSpan.Zero, time / 5);
         Assert.InRange(usage[SleepsField], 0, 100);
     }
 
