@@ -5,8 +5,8 @@ using Concord.Protocol.Etcd;
 namespace Concord.Benchmarks.Load;
 
 /// <summary>
-/// Each client takes and releases a lock of its own. It gets a lease, enters the queue with the transaction of etcd's Go
-/// client, and revokes the lease. It must be the first in the queue each time.
+/// Each client takes and releases a lock of its own. It gets a lease, enters the queue with the transaction of etcd's
+/// Go client, and revokes the lease. It must be the first in the queue each time.
 /// </summary>
 internal sealed class LockWorkload() : Workload("lock", "a lock that is taken and released, with three writes")
 {

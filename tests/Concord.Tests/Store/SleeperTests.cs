@@ -49,37 +49,38 @@ public sealed class SleeperTests
     /// a processor busy. The limit has whole seconds and a rest, which the system gets as two numbers.
     /// </summary>
     [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    [InlineData(false, false)]
-    public async Task A_sleeping_thread_does_not_run(bool usesFutex, bool hasLimit)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_sleeping_thread_does_not_run(bool usesFutex)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux tells what a single thread has used.");
-        var (sleeper, time) = (new Sleeper(usesFutex), TimeSpan.FromMilliseconds(1_500));
-        sleeper.Prepare();
-        sleeper.Sleep(TimeSpan.FromMilliseconds(1));
-        sleeper.Prepare();
+        var (endless, time) = (new Sleeper(usesFutex), TimeSpan.FromMilliseconds(1_500));
+        var untilWoken = MeasureAsync(endless, limit: null);
 
-        var used = OnThread(() =>
+        var withLimit = await MeasureAsync(new(usesFutex), time);
+        endless.Wake();
+
+        foreach (var usage in (long[][])[withLimit, await untilWoken])
         {
-            long[] before = new long[UsageFields],
-                after = new long[UsageFields];
-            _ = getrusage(OfThread, before);
-            sleeper.Sleep(hasLimit ? time : null);
-            _ = getrusage(OfThread, after);
-            return after.Zip(before, static (last, first) => last - first).ToArray();
-        });
-        if (!hasLimit)
-        {
-            await Task.Delay(time, TestContext.Current.CancellationToken);
-            sleeper.Wake();
+            var running = TimeSpan.FromSeconds(usage[0] + usage[2]) + TimeSpan.FromMicroseconds(usage[1] + usage[3]);
+            Assert.InRange(running, TimeSpan.Zero, time / 5);
+            Assert.InRange(usage[SleepsField], 0, 100);
         }
 
-        var usage = await used.WaitAsync(Wait.Bound);
-        var running = TimeSpan.FromSeconds(usage[0] + usage[2]) + TimeSpan.FromMicroseconds(usage[1] + usage[3]);
-        Assert.InRange(running, TimeSpan.Zero, time / 5);
-        Assert.InRange(usage[SleepsField], 0, 100);
+        static Task<long[]> MeasureAsync(Sleeper sleeper, TimeSpan? limit)
+        {
+            sleeper.Prepare();
+            return OnThread(() =>
+                {
+                    long[] before = new long[UsageFields],
+                        after = new long[UsageFields];
+                    _ = getrusage(OfThread, before);
+                    sleeper.Sleep(limit);
+                    _ = getrusage(OfThread, after);
+                    return after.Zip(before, static (last, first) => last - first).ToArray();
+                })
+                .WaitAsync(Wait.Bound);
+        }
     }
 
     /// <summary>The garbage collector may move a sleeper, and the futex is found by its address.</summary>
