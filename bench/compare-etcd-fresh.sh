@@ -101,6 +101,7 @@ done
   echo "- values of 256 bytes unless a row names a size; every write flushed; the servers and the load generator share the processors"
   echo "- fan-out-N: N watches of one key; \"clients\" is the number of their streams"
   echo "- lock: a new lease, the transaction of etcd's Go client, and the end of the lease; each client has its own lock"
+  echo "- each lock has a new key and nothing is compacted, so etcd gets slower from turn to turn"
   echo "- as-user: access control is on, and each call has the headers of a Go service, with a token and a deadline"
   echo "- the memory includes the history of the run, so a server that takes more writes needs more of it"
   echo
