@@ -8,7 +8,7 @@ namespace Concord.Mvcc.Encoding;
 /// </summary>
 internal sealed class CommandBuffer : IBufferWriter<byte>
 {
-    /// <summary>A shorter text is copied twice, which takes less time than a note of it.</summary>
+    /// <summary>Shorter texts go through the buffer. A transaction with 128 of them about fills it.</summary>
     internal const int LongBytes = 512;
 
     /// <summary>A thread keeps a buffer of at most this size for its next command.</summary>
