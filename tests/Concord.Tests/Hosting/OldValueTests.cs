@@ -207,8 +207,8 @@ public sealed class OldValueTests
         {
             var put = new PutRequest { Key = Bytes($"e{i}/1"), Value = ByteString.CopyFrom(new byte[ValueBytes]) };
 
-            // A single put would share its array with the log, which keeps it for some time.
-            var other = new PutRequest { Key = Bytes("other"), Value = ByteString.CopyFrom(new byte[100]) };
+            // Without enough other bytes, the value would share its array with the log, which keeps it for some time.
+            var other = new PutRequest { Key = Bytes("other"), Value = ByteString.CopyFrom(new byte[300]) };
             await kv.TxnAsync(
                 new()
                 {
