@@ -16,7 +16,7 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
     /// </summary>
     private const int PaddingMax = 24;
 
-    /// <summary>A long array may have one such byte in this many, so that the name of a user fits too.</summary>
+    /// <summary>In a long array, 1/32 of the bytes may be padding, so that the name of a user fits too.</summary>
     private const int PaddingShare = 32;
 
     private int _changes;

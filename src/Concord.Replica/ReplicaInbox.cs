@@ -36,7 +36,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     /// </summary>
     private const int CommandsPerTurn = 16;
 
-    /// <summary>A stop waits for calls in progress. The loop looks at the deadline of that wait so often.</summary>
+    /// <summary>While a stop waits for calls in progress, the loop checks its deadline at this interval.</summary>
     private static readonly TimeSpan StoppingWait = TimeSpan.FromMilliseconds(10);
 
     private readonly object _lock = new();

@@ -8,7 +8,7 @@ namespace Concord.Mvcc.Encoding;
 /// </summary>
 internal sealed class CommandBuffer : IBufferWriter<byte>
 {
-    /// <summary>Shorter texts go through the buffer. A transaction with 128 of them about fills it.</summary>
+    /// <summary>Shorter texts are copied into the buffer, which has room for about 128 of them.</summary>
     internal const int LongBytes = 512;
 
     /// <summary>A thread keeps a buffer of at most this size for its next command.</summary>

@@ -241,6 +241,8 @@ public sealed class WatchHub : IDisposable
     public void Dispose()
     {
         Close();
+
+        // The stop is not set under this lock. Without it, the thread could miss both the stop and the wake-up.
         lock (_inbox)
         {
             _sleeper.Wake();
