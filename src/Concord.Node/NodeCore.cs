@@ -1,4 +1,3 @@
-using System.Buffers;
 using Concord.Mvcc;
 using Concord.Node.State;
 using Concord.Raft;
@@ -41,7 +40,6 @@ public sealed class NodeCore
     private readonly List<(RequestToken Token, LogIndex Index)> _waitingReads = [];
     private readonly Dictionary<RequestToken, (LeaseId Lease, bool Renew)> _leaseCalls = [];
     private readonly List<RequestToken> _superseded = [];
-    private readonly ArrayBufferWriter<byte> _encoded = new();
     private readonly Func<IReadOnlySet<LeaseId>> _revokedUnderWay;
     private NodeEffects _next = new();
     private NodeEffects _taken = new();
@@ -727,9 +725,7 @@ public sealed class NodeCore
             return;
         }
 
-        _encoded.ResetWrittenCount();
-        CommandCodec.Encode(expired, _encoded);
-        var proposal = _raft.Propose(_encoded.WrittenSpan.ToArray());
+        var proposal = _raft.Propose(CommandCodec.Encode(expired));
         if (!proposal.Accepted)
         {
             // This replica no longer leads, or too much is waiting. The next tick tries again.
