@@ -6,6 +6,7 @@ using Concord.Mvcc;
 using Concord.Protocol.Etcd;
 using Concord.Server.Http;
 using Concord.Server.Http.Grpc;
+using Concord.Server.Http.Http2;
 using Concord.Store;
 using Google.Protobuf;
 using static Concord.Server.Etcd.ProtoPairs;
@@ -206,7 +207,7 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
         }
 
         // The buffer is returned before the wait, so ten thousand slow clients keep none.
-        body.WriteInOnePiece(_buffer.AsSpan(0, _length));
+        Write(_buffer.AsSpan(0, _length));
         var (unflushed, (changes, previous, _)) = (_length, _long);
         Release();
         if (
@@ -226,6 +227,18 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
     {
         Return(_buffer);
         (_buffer, _length, _room, _header, _events, _long) = ([], 0, FreeBytes, default, default, default);
+    }
+
+    private void Write(ReadOnlySpan<byte> bytes)
+    {
+        if (body is DirectBody direct)
+        {
+            direct.Write(bytes);
+        }
+        else
+        {
+            body.WriteInOnePiece(bytes);
+        }
     }
 
     private bool HasRoom(int bytes)
@@ -272,7 +285,7 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
                         return false;
                     }
 
-                    body.WriteInOnePiece(part.Span);
+                    Write(part.Span);
                 }
             }
         }

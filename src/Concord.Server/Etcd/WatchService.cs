@@ -1,6 +1,7 @@
 using Concord.Protocol.Etcd;
 using Concord.Server.Auth;
 using Concord.Server.Calls;
+using Concord.Server.Http.Http2;
 using Grpc.Core;
 
 namespace Concord.Server.Etcd;
@@ -29,7 +30,7 @@ internal sealed class WatchService(
             using var stream = store.Raw.Watches.OpenStream();
             var share = http.Features.Get<CallReservation>();
             stream.TakeTurn = cancellation => streams.TakeTurnAsync(share?.Address ?? "", cancellation);
-            var session = new WatchSession(store, stream, backlogs, http.Response.BodyWriter, share, () =>
+            var session = new WatchSession(store, stream, backlogs, DirectBody.For(http), share, () =>
                 callers.IdentifyAsync(http)
             );
             await session.RunAsync(requestStream, ending).ConfigureAwait(false);

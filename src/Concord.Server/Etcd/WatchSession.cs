@@ -55,6 +55,12 @@ internal sealed class WatchSession(
     private readonly WatchOutput _output = new(body, share is null ? null : share.TryReserveAnswer);
     private Caller? _caller;
 
+    /// <summary>
+    /// The last watches that all got the same bytes. The next event usually has the same list, and reading each of its
+    /// grants again would take longer than writing the event.
+    /// </summary>
+    private (WatchGrant? First, ReadOnlyMemory<WatchTarget> Others, long Changes) _same;
+
     /// <summary>Runs until the client disconnects or <paramref name="ending"/> is cancelled.</summary>
     public async Task RunAsync(IAsyncStreamReader<WatchRequest> input, CancellationTokenSource ending)
     {
@@ -80,6 +86,10 @@ internal sealed class WatchSession(
             await ending.CancelAsync().ConfigureAwait(false);
             // The first exception was thrown already. The other tasks end because of the cancellation.
             await Task.WhenAll(reading, writing, checking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // The call goes on until a slow client has read the last flush, but it keeps no watches or events.
+            share?.TryHoldWatches(0, 0);
+            share?.TryHoldList(0);
         }
     }
 
@@ -270,6 +280,7 @@ internal sealed class WatchSession(
             if (delivery.Notice is WatchNotice.Canceled canceled)
             {
                 _grants.Remove(canceled.WatchId, (WatchGrant)canceled.State!);
+                _same = default;
             }
         }
 
@@ -375,14 +386,25 @@ internal sealed class WatchSession(
 
         var visible = StoredSecrets.Hide(view.Auth, grant.Caller, events);
         _output.Add(header, visible, grant.PreviousPairs, watchId: delivery.WatchId);
-        var others = delivery.Others.Span;
-        var same = 0;
-        while (same < others.Length && ((WatchGrant)others[same].State!).GetsSameAs(grant, view.Auth))
+        return 1 + _output.Repeat(delivery.Others.Span[..CountSame(grant, delivery.Others, view.Auth)]);
+    }
+
+    /// <summary>How many watches at the start of a list are allowed, and get the same bytes as the first one.</summary>
+    private int CountSame(WatchGrant first, ReadOnlyMemory<WatchTarget> others, AuthState auth)
+    {
+        if (others.IsEmpty || (_same.First == first && _same.Others.Equals(others) && _same.Changes == auth.Changes))
         {
-            same++;
+            return others.Length;
         }
 
-        return 1 + _output.Repeat(others[..same]);
+        var count = 0;
+        while (count < others.Length && ((WatchGrant)others.Span[count].State!).GetsSameAs(first, auth))
+        {
+            count++;
+        }
+
+        _same = count == others.Length ? (first, others, auth.Changes) : default;
+        return count;
     }
 
     /// <returns>False if the client has disconnected.</returns>

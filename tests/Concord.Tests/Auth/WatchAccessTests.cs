@@ -76,6 +76,36 @@ public sealed class WatchAccessTests
         Assert.Equal(Denied, answer.CancelReason);
     }
 
+    /// <summary>The server remembers that the watches of a stream get the same bytes, and checks only the first.</summary>
+    [Fact]
+    public async Task Equal_watches_of_one_stream_all_end_when_their_right_is_taken()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+        await server.GrantAsync(PermissionType.Read, "a");
+        var token = await server.AsAsync("root");
+        var (root, kv) = (server.Auth(token), server.Kv(token));
+        using var watch = new Watcher(await server.AsAsync("alice"));
+        long[] ids = [0, 1, 2, 3];
+        foreach (var id in ids)
+        {
+            Assert.Equal(id, (await watch.CreateAsync("a")).WatchId);
+        }
+
+        for (var i = 0; i < 3; i++)
+        {
+            await kv.PutAsync(new() { Key = Bytes("a"), Value = Bytes("before") });
+            Assert.Equal(ids, (await NextOfEachAsync()).Select(static one => one.WatchId).Order());
+        }
+
+        await root.RoleRevokePermissionAsync(new() { Role = "r", Key = Bytes("a") });
+        await kv.PutAsync(new() { Key = Bytes("a"), Value = Bytes("after") });
+
+        Assert.All(await NextOfEachAsync(), one => Assert.Equal((0, Denied), (one.Events.Count, one.CancelReason)));
+
+        async Task<WatchResponse[]> NextOfEachAsync() =>
+            [await watch.NextAsync(), await watch.NextAsync(), await watch.NextAsync(), await watch.NextAsync()];
+    }
+
     [Fact]
     public async Task Watches_of_nobody_end_when_access_begins_to_be_checked_and_others_of_the_stream_too()
     {

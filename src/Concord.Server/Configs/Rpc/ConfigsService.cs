@@ -7,6 +7,7 @@ using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Releases;
 using Concord.Server.Configs.Views;
 using Concord.Server.Http.Grpc;
+using Concord.Server.Http.Http2;
 using Concord.Store;
 using Grpc.Core;
 
@@ -312,7 +313,7 @@ internal sealed class ConfigsService(
         var leaderLost = leader.Lost;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, leaderLost);
         var http = context.GetHttpContext();
-        var connection = new GrpcWatchConnection(hub, access.Store(http), time, http.Response.BodyWriter);
+        var connection = new GrpcWatchConnection(hub, access.Store(http), time, DirectBody.For(http));
         await hub.Gate.PassAsync();
         hub.Add(connection);
         var reading = ReadAsync(requestStream, connection, ending.Token);

@@ -10,8 +10,14 @@ namespace Concord.Server.Http.Http2;
 /// <param name="refill">Called with the lock held when there is room for more bytes.</param>
 internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill) : IThreadPoolWorkItem
 {
-    /// <summary>Larger writes save nothing. It is also what the transport keeps for a slow client.</summary>
+    /// <summary>So many bytes may wait for a slow client. The transport keeps the same amount.</summary>
     public const int BatchBytes = 64 << 10;
+
+    /// <summary>The events of many streams take a tenth less time in writes of this size.</summary>
+    private const int LongBatchBytes = 2 * BatchBytes;
+
+    /// <summary>The headers of the frames in a long batch.</summary>
+    private const int FrameHeaderBytes = LongBatchBytes / Frame.LengthMax * Frame.HeaderBytes;
 
     private PooledBytes _sending = new(BatchBytes);
     private int _sendingBytes;
@@ -31,11 +37,26 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
     /// <summary>The client reads more slowly than the writers write.</summary>
     public bool IsBehind => _isBlocked || IsFull;
 
+    /// <summary>
+    /// How much data a stream may add now. A batch may be long unless it waits behind another one. Without the lock,
+    /// this is only a hint.
+    /// </summary>
+    public int Room => Math.Max(0, (_isSending ? BatchBytes : LongBatchBytes) - FrameHeaderBytes - Outgoing.Length);
+
     /// <summary>The collected bytes, and those of a write that has not ended. Requires the lock.</summary>
     public long UnsentBytes => IsClosed ? 0 : (long)Outgoing.Length + _sendingBytes;
 
     /// <summary>Nothing is sent any more.</summary>
     public bool IsClosed { get; private set; }
+
+    /// <summary>
+    /// Prepares the buffer for data within <see cref="Room"/>. A large one grows in one step, because each step copies
+    /// all its bytes. Requires the lock.
+    /// </summary>
+    public void Expect(int bytes) =>
+        Outgoing.Grow(
+            Outgoing.Length + bytes > BatchBytes / 2 ? LongBatchBytes : Outgoing.Length + bytes + FrameHeaderBytes
+        );
 
     /// <summary>Sends on another thread, so that bytes added in the meantime go into the same write.</summary>
     public void SendSoon()

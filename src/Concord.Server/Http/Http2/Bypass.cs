@@ -89,6 +89,8 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
 
     public HeldStreams Streams => output.Streams;
 
+    public DirectBodies Bodies => output.Bodies;
+
     /// <summary>
     /// Kestrel has received a call of a kind that could bypass it. True if this class wants to <see cref="Learn"/> from
     /// it. May be called on any thread.
@@ -324,7 +326,12 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
                 output.Cancel(frame.Stream);
                 break;
             case { Type: FrameType.WindowUpdate, Length: sizeof(int) }:
-                output.GrowWindow(frame.Stream, Frame.ReadNumber(payload));
+                // Kestrel answers an increment of zero with an error.
+                if (Frame.ReadNumber(payload) is > 0 and var increment && output.TryGrowWindow(frame.Stream, increment))
+                {
+                    return true;
+                }
+
                 break;
             default:
                 return false;
@@ -414,7 +421,7 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
         _mayAnswerPing = true;
         if (call.Increment > 0)
         {
-            output.GrowWindow(call.Stream, call.Increment);
+            output.TryGrowWindow(call.Stream, call.Increment);
         }
 
         // Kestrel does not see these bytes, so it does not give their part of the connection's window back.

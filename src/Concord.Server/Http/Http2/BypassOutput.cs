@@ -9,18 +9,14 @@ namespace Concord.Server.Http.Http2;
 
 /// <summary>
 /// The bytes to an HTTP/2 client: the frames that Kestrel writes, and between them the answers of the calls that
-/// <see cref="Bypass"/> has taken.
+/// <see cref="Bypass"/> has taken and the data of <see cref="DirectBodies"/>.
 /// </summary>
 /// <remarks>
-/// Both use the client's window for the connection, and Kestrel does not know what the answers have used. So that
-/// amount is subtracted from the next increments of the window before Kestrel sees them. Until then Kestrel may write
-/// more than the client allows, and its frames are held back.
+/// All of them use the client's window for the connection, and Kestrel knows only its own part. So it may write more
+/// than the client allows, and its frames are then held back.
 /// </remarks>
 internal sealed class BypassOutput : PipeWriter
 {
-    /// <summary>The size of each window at the start (RFC 9113, section 6.9.2).</summary>
-    private const int FirstWindow = 65_535;
-
     /// <summary>
     /// Further concurrent calls on one connection go to Kestrel, so that one client cannot take all places.
     /// </summary>
@@ -36,6 +32,7 @@ internal sealed class BypassOutput : PipeWriter
     private readonly Func<long, bool> _hold;
     private readonly Lock _lock = new();
     private readonly BatchSender _sender;
+    private readonly ClientWindows _windows = new();
 
     /// <summary>What Kestrel has written since its last flush. Only Kestrel uses it, so it needs no lock.</summary>
     private readonly PooledBytes _written = new(BatchSender.BatchBytes);
@@ -53,18 +50,6 @@ internal sealed class BypassOutput : PipeWriter
     /// </summary>
     private long _released;
 
-    private long _window = FirstWindow;
-    private int _streamWindow = FirstWindow;
-
-    /// <summary>
-    /// The newest setting of the client. A larger one applies only after Kestrel has acknowledged it.
-    /// </summary>
-    private int _nextStreamWindow = FirstWindow;
-    private int _unacknowledgedSettings;
-
-    /// <summary>The part of the window that answers have used and that Kestrel still considers free.</summary>
-    private long _debt;
-
     private int _open;
     private int _lastOpened;
     private bool _isInBatch;
@@ -81,9 +66,12 @@ internal sealed class BypassOutput : PipeWriter
     {
         (_connection, _hold, Streams) = (connection, hold, streams);
         _sender = new(connection.Transport.Output, _lock, WriteWaiting);
+        Bodies = new(_lock, _sender, _windows, streams);
     }
 
     public HeldStreams Streams { get; }
+
+    public DirectBodies Bodies { get; }
 
     public override bool CanGetUnflushedBytes => true;
 
@@ -144,13 +132,13 @@ internal sealed class BypassOutput : PipeWriter
         {
             if (_credit.Remove(stream, out var credit))
             {
-                if (length <= Allowed(credit) && !_sender.IsFull)
+                if (length <= _windows.Allowed(credit) && !_sender.IsFull)
                 {
                     GrpcFrames.WriteHeaders(Outgoing, stream);
                     new Frame(length, FrameType.Data, FrameOptions.None, stream).WriteTo(Outgoing);
                     GrpcFrames.WriteMessage<TAnswer, TWriter>(Outgoing, answer, size);
                     GrpcFrames.WriteTrailers(Outgoing, stream);
-                    (_window, _debt) = (_window - length, _debt + length);
+                    _windows.Borrow(length);
                 }
                 else if (TryHold(_held + PooledBytes.CapacityFor(length)))
                 {
@@ -188,7 +176,7 @@ internal sealed class BypassOutput : PipeWriter
         Answered();
     }
 
-    /// <summary>The client has reset a stream. Nothing happens if it belongs to Kestrel.</summary>
+    /// <summary>The client has reset a stream. What waits for it here is dropped.</summary>
     public void Cancel(int stream)
     {
         lock (_lock)
@@ -197,6 +185,8 @@ internal sealed class BypassOutput : PipeWriter
             {
                 WriteWaiting();
             }
+
+            Bodies.Close(stream);
         }
     }
 
@@ -205,37 +195,39 @@ internal sealed class BypassOutput : PipeWriter
     {
         lock (_lock)
         {
-            var paid = (int)Math.Min(_debt, increment);
-            (_window, _debt) = (_window + increment, _debt - paid);
+            var forKestrel = _windows.Grow(increment);
             WriteWaiting();
-            return increment - paid;
+            return forKestrel;
         }
     }
 
-    /// <summary>The client has increased the window of a stream. Nothing happens if it belongs to Kestrel.</summary>
-    public void GrowWindow(int stream, int increment)
+    /// <summary>The client has increased the window of a stream. False if Kestrel sends its data.</summary>
+    public bool TryGrowWindow(int stream, int increment)
     {
         lock (_lock)
         {
             if (_credit.TryGetValue(stream, out var credit))
             {
                 _credit[stream] = credit + increment;
-                WriteWaiting();
             }
+            else if (!Bodies.TryGrowWindow(stream, increment))
+            {
+                // Its call may still ask for a direct body.
+                Streams.AddIncrement(stream, increment);
+                return false;
+            }
+
+            WriteWaiting();
+            return true;
         }
     }
 
-    /// <summary>The client has sent settings, which Kestrel will acknowledge.</summary>
-    /// <param name="streamWindow">
-    /// The initial window of each stream, if the settings contain it. It applies to open streams too.
-    /// </param>
+    /// <inheritdoc cref="ClientWindows.Set"/>
     public void ApplySettings(int? streamWindow)
     {
         lock (_lock)
         {
-            _unacknowledgedSettings++;
-            _nextStreamWindow = streamWindow ?? _nextStreamWindow;
-            _streamWindow = Math.Min(_streamWindow, _nextStreamWindow);
+            _windows.Set(streamWindow);
         }
     }
 
@@ -377,9 +369,6 @@ internal sealed class BypassOutput : PipeWriter
         // Answers may still follow. The owner of the connection completes the transport.
     }
 
-    /// <summary>The longest frame that a stream may get now.</summary>
-    private long Allowed(long credit) => Math.Min(Frame.LengthMax, Math.Min(_window, _streamWindow + credit));
-
     private void Answered()
     {
         bool isLast;
@@ -408,8 +397,15 @@ internal sealed class BypassOutput : PipeWriter
         }
     }
 
-    /// <summary>Writes what waits, as far as the windows allow, and counts the rest. Requires the lock.</summary>
+    /// <summary>Writes what waits, as far as the windows allow. Requires the lock.</summary>
     private void WriteWaiting()
+    {
+        WriteHeld();
+        Bodies.WriteWaiting();
+    }
+
+    /// <summary>Writes Kestrel's frames and the answers that wait, and counts the rest.</summary>
+    private void WriteHeld()
     {
         if (_held == 0 && _heldBack.IsEmpty && _waiting.Count == 0)
         {
@@ -467,11 +463,12 @@ internal sealed class BypassOutput : PipeWriter
     private void WriteRest(int stream, PooledBytes rest)
     {
         ref var credit = ref CollectionsMarshal.GetValueRefOrNullRef(_credit, stream);
-        while (!_sender.IsFull && (int)Math.Clamp(Allowed(credit), 0, rest.Length) is > 0 and var length)
+        while (!_sender.IsFull && Math.Min(_windows.Allowed(credit), rest.Length) is > 0 and var length)
         {
             Frame.Write(Outgoing, FrameType.Data, FrameOptions.None, stream, rest.Span[..length]);
             rest.Remove(length);
-            (_window, _debt, credit) = (_window - length, _debt + length, credit - length);
+            _windows.Borrow(length);
+            credit -= length;
         }
 
         if (rest.IsEmpty)
@@ -492,7 +489,7 @@ internal sealed class BypassOutput : PipeWriter
         while (end < bytes.Length)
         {
             var frame = Frame.Read(bytes[end..]);
-            if (frame.Type == FrameType.Data && frame.Length > _window)
+            if (frame.Type == FrameType.Data && frame.Length > _windows.OfConnection)
             {
                 Outgoing.Add(bytes[..end]);
                 frames.Remove(end + Split(frame, bytes[end..]));
@@ -511,7 +508,7 @@ internal sealed class BypassOutput : PipeWriter
     /// </summary>
     private int Split(Frame frame, Span<byte> bytes)
     {
-        var part = (int)_window;
+        var part = (int)_windows.OfConnection;
         if (part > 0)
         {
             Frame.Write(
@@ -523,7 +520,7 @@ internal sealed class BypassOutput : PipeWriter
             );
             Streams.Sent(new(part, FrameType.Data, FrameOptions.None, frame.Stream));
             (frame with { Length = frame.Length - part }).WriteTo(bytes[part..]);
-            _window = 0;
+            _windows.Use(part);
         }
 
         return part;
@@ -532,16 +529,17 @@ internal sealed class BypassOutput : PipeWriter
     private void Note(Frame frame, Span<byte> payload)
     {
         Streams.Sent(frame);
+        Bodies.Note(frame);
         switch (frame.Type)
         {
             case FrameType.Data:
-                _window -= frame.Length;
+                _windows.Use(frame.Length);
                 break;
             case FrameType.Headers:
                 _hasKestrelAnswered = true;
                 break;
-            case FrameType.Settings when frame.Flags.HasFlag(FrameOptions.EndStream) && --_unacknowledgedSettings == 0:
-                _streamWindow = _nextStreamWindow;
+            case FrameType.Settings when frame.Flags.HasFlag(FrameOptions.EndStream) && _windows.Acknowledge():
+                Bodies.GrowWindows();
                 break;
             case FrameType.GoAway:
                 // The client repeats the calls after the stream that is named here. A write would be applied twice.

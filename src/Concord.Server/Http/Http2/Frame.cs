@@ -42,6 +42,11 @@ internal readonly record struct Frame(int Length, FrameType Type, FrameOptions F
     /// <summary>The bytes of header and payload.</summary>
     public int Size => HeaderBytes + Length;
 
+    /// <summary>Its sender sends nothing more on the stream.</summary>
+    public bool EndsStream =>
+        Type == FrameType.Reset
+        || (Type is FrameType.Headers or FrameType.Data && Flags.HasFlag(FrameOptions.EndStream));
+
     public static Frame Read(ReadOnlySpan<byte> bytes) =>
         new(
             BinaryPrimitives.ReadInt32BigEndian(bytes) >>> 8,

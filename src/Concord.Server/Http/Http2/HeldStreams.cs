@@ -87,7 +87,7 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
                 AddUnread(frame.Stream, frame.Length);
             }
 
-            if (!Ends(frame) || !_streams.TryGetValue(frame.Stream, out var held))
+            if (!frame.EndsStream || !_streams.TryGetValue(frame.Stream, out var held))
             {
                 return;
             }
@@ -110,7 +110,7 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
     /// <summary>A frame of Kestrel goes to the client.</summary>
     public void Sent(Frame frame)
     {
-        if (frame.Type != FrameType.Data && !Ends(frame))
+        if (frame.Type != FrameType.Data && !frame.EndsStream)
         {
             return;
         }
@@ -123,7 +123,7 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
                 return;
             }
 
-            if (!Ends(frame))
+            if (!frame.EndsStream)
             {
                 known = known with { SentBytes = known.SentBytes + frame.Length };
             }
@@ -140,6 +140,26 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
                 var answered = new Held(bytes, IsWeighed: true, IsAnswered: true, PooledBytes: known.PooledBytes);
                 Set(frame.Stream, known, answered);
             }
+        }
+    }
+
+    /// <summary>The client has increased the window of a stream.</summary>
+    public void AddIncrement(int stream, int increment)
+    {
+        lock (_lock)
+        {
+            if (_streams.TryGetValue(stream, out var held))
+            {
+                _streams[stream] = held with { Increments = held.Increments + increment };
+            }
+        }
+    }
+
+    public long IncrementsOf(int stream)
+    {
+        lock (_lock)
+        {
+            return _streams.GetValueOrDefault(stream).Increments;
         }
     }
 
@@ -263,10 +283,6 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
         }
     }
 
-    private static bool Ends(Frame frame) =>
-        frame.Type == FrameType.Reset
-        || (frame.Type is FrameType.Headers or FrameType.Data && frame.Flags.HasFlag(FrameOptions.EndStream));
-
     /// <summary>Kestrel drops what arrives after the answer.</summary>
     private void AddUnread(int stream, long bytes)
     {
@@ -339,6 +355,7 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
         long SentBytes = 0,
         long AnswerBytes = 0,
         long UnreadBytes = 0,
-        long PooledBytes = 0
+        long PooledBytes = 0,
+        long Increments = 0
     );
 }

@@ -58,6 +58,15 @@ internal sealed class PooledBytes(int grownBytesMin = 0) : IBufferWriter<byte>
         }
     }
 
+    /// <summary>Makes room for a queue of this length.</summary>
+    public void Grow(int length)
+    {
+        if (_array.Length - _start < length)
+        {
+            Replace(ArrayPool<byte>.Shared.Rent(Math.Max(BytesMin, length)));
+        }
+    }
+
     /// <summary>Moves bytes from the front of another queue. If possible, it takes the memory instead.</summary>
     public void MoveFrom(PooledBytes other, int count)
     {

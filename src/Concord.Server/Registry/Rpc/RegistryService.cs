@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Concord.Protocol.V1;
 using Concord.Server.Calls;
 using Concord.Server.Configs.Rpc;
+using Concord.Server.Http.Http2;
 using Concord.Server.Registry.Checks;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Push;
@@ -235,7 +236,7 @@ internal sealed class RegistryService(
             }
 
             var http = context.GetHttpContext();
-            var body = http.Response.BodyWriter;
+            var body = DirectBody.For(http);
             using var following = await InstancesSubscription.StartAsync(
                 hub,
                 access.Store(http),

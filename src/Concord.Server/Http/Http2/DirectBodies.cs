@@ -1,0 +1,240 @@
+using System.IO.Pipelines;
+using Concord.Store;
+
+namespace Concord.Server.Http.Http2;
+
+/// <summary>
+/// The streams of one connection whose data frames Concord writes itself (<see cref="DirectBody"/>). Kestrel still
+/// writes their headers and their end.
+/// </summary>
+/// <remarks>
+/// Kestrel sends no data on these streams, so it never sees the increments of their windows. Bodies that wait for the
+/// connection take turns, one frame each.
+/// </remarks>
+/// <param name="gate">The lock of the connection's output. It guards this class and the state of its bodies.</param>
+internal sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows windows, HeldStreams streams)
+{
+    private readonly Dictionary<int, State> _bodies = [];
+
+    /// <summary>The bodies that lack only the window of the connection or room in the output.</summary>
+    private readonly LinkedList<State> _turns = [];
+
+    /// <summary>Call it before Kestrel has written anything for the stream.</summary>
+    public State Add(int stream)
+    {
+        lock (gate)
+        {
+            var body = new State(stream) { Credit = streams.IncrementsOf(stream) };
+            _bodies.Add(stream, body);
+            return body;
+        }
+    }
+
+    /// <summary>Drops what was not sent. The client cannot get it any more, or the call has ended.</summary>
+    public void Close(int stream)
+    {
+        lock (gate)
+        {
+            if (_bodies.Remove(stream, out var body))
+            {
+                _bodies.Shrink();
+                body.IsClosed = true;
+                if (body.Turn is { List: not null } turn)
+                {
+                    _turns.Remove(turn);
+                }
+
+                EndFlush(body);
+            }
+        }
+    }
+
+    /// <summary>Adds as many bytes to the output as it takes now, and keeps the rest for the next flush.</summary>
+    public void Write(State body, ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length > sender.Room)
+        {
+            sender.SendNow();
+        }
+
+        if (body.Unsent.IsEmpty)
+        {
+            lock (gate)
+            {
+                bytes = bytes[WriteAtOnce(body, bytes)..];
+            }
+        }
+
+        body.Unsent.Add(bytes);
+    }
+
+    /// <summary>Completes when the output has taken all bytes of a body, or when they are dropped.</summary>
+    public ValueTask<FlushResult> FlushAsync(State body)
+    {
+        ValueTask<FlushResult> result;
+        bool sendsNow;
+        lock (gate)
+        {
+            if (body.Flush is not null)
+            {
+                throw new InvalidOperationException("A body was written while its last flush was waiting.");
+            }
+
+            var isClosed = body.IsClosed || sender.IsClosed;
+            body.Unsent.Remove(isClosed ? body.Unsent.Length : WriteAtOnce(body, body.Unsent.Span));
+            body.Flush = body.Unsent.IsEmpty ? null : new(TaskCreationOptions.RunContinuationsAsynchronously);
+            result = body.Flush is null ? new(new FlushResult(isCanceled: false, isClosed)) : new(body.Flush.Task);
+            AskForTurn(body);
+            WriteWaiting();
+
+            // Otherwise the messages of other streams may follow, and can go into the same write.
+            sendsNow = _bodies.Count == 1 || _turns.Count > 0;
+        }
+
+        if (sendsNow)
+        {
+            sender.SendNow();
+        }
+        else
+        {
+            sender.SendSoon();
+        }
+
+        return result;
+    }
+
+    /// <summary>The flush of a body that is still waiting, or a completed task.</summary>
+    public Task FlushOf(State body)
+    {
+        lock (gate)
+        {
+            return body.Flush?.Task ?? Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Kestrel sends a frame. Requires the lock.</summary>
+    public void Note(Frame frame)
+    {
+        if (frame.EndsStream)
+        {
+            Close(frame.Stream);
+        }
+        else if (frame.Type == FrameType.Headers && _bodies.TryGetValue(frame.Stream, out var body))
+        {
+            body.HasHeaders = true;
+            AskForTurn(body);
+        }
+    }
+
+    /// <summary>False if the stream has no direct body. Requires the lock.</summary>
+    public bool TryGrowWindow(int stream, int increment)
+    {
+        if (!_bodies.TryGetValue(stream, out var body))
+        {
+            return false;
+        }
+
+        body.Credit += increment;
+        AskForTurn(body);
+        return true;
+    }
+
+    /// <summary>A setting has increased the windows of all streams. Requires the lock.</summary>
+    public void GrowWindows()
+    {
+        foreach (var body in _bodies.Values)
+        {
+            AskForTurn(body);
+        }
+    }
+
+    /// <summary>Writes what waits, as far as the windows and the output allow. Requires the lock.</summary>
+    public void WriteWaiting()
+    {
+        while (_turns.First is { Value: var body } && windows.OfConnection > 0 && !sender.IsFull && !sender.IsClosed)
+        {
+            _turns.RemoveFirst();
+            body.Unsent.Remove(WriteFrame(body, body.Unsent.Span));
+            if (body.Unsent.IsEmpty)
+            {
+                EndFlush(body);
+            }
+
+            AskForTurn(body);
+        }
+    }
+
+    private static void EndFlush(State body)
+    {
+        if (body.Flush is { } flush)
+        {
+            body.Unsent.Clear();
+            body.Flush = null;
+            flush.SetResult(new(isCanceled: false, body.IsClosed));
+        }
+    }
+
+    private void AskForTurn(State body)
+    {
+        if (
+            body is { Flush: not null, HasHeaders: true }
+            && body.Turn?.List is null
+            && windows.OfStream(body.Credit) > 0
+        )
+        {
+            _turns.AddLast(body.Turn ??= new(body));
+        }
+    }
+
+    /// <returns>The number of bytes that the output has taken.</returns>
+    private int WriteAtOnce(State body, ReadOnlySpan<byte> bytes)
+    {
+        var allowed = Math.Min(sender.Room, Math.Min(windows.OfConnection, windows.OfStream(body.Credit)));
+        bytes = bytes[..(int)Math.Clamp(allowed, 0, bytes.Length)];
+        if (bytes.IsEmpty || body.IsClosed || !body.HasHeaders || _turns.Count > 0 || sender.IsClosed)
+        {
+            return 0;
+        }
+
+        sender.Expect(bytes.Length);
+        for (var rest = bytes; !rest.IsEmpty; )
+        {
+            rest = rest[WriteFrame(body, rest)..];
+        }
+
+        return bytes.Length;
+    }
+
+    private int WriteFrame(State body, ReadOnlySpan<byte> bytes)
+    {
+        var length = Math.Min(bytes.Length, windows.Allowed(body.Credit));
+        if (length > 0)
+        {
+            Frame.Write(sender.Outgoing, FrameType.Data, FrameOptions.None, body.Stream, bytes[..length]);
+            windows.Borrow(length);
+            body.Credit -= length;
+        }
+
+        return length;
+    }
+
+    internal sealed class State(int stream)
+    {
+        public int Stream => stream;
+
+        /// <summary>It belongs to the connection while there is a <see cref="Flush"/>, and else to the call.</summary>
+        public PooledBytes Unsent { get; } = new();
+
+        public TaskCompletionSource<FlushResult>? Flush { get; set; }
+
+        /// <summary>The increments of the stream's window, minus the bytes sent.</summary>
+        public long Credit { get; set; }
+
+        /// <summary>Data may follow only after Kestrel has sent the headers of the answer.</summary>
+        public bool HasHeaders { get; set; }
+
+        public bool IsClosed { get; set; }
+
+        public LinkedListNode<State>? Turn { get; set; }
+    }
+}
