@@ -106,6 +106,7 @@ internal static class ClientPort
         var streams = new HeldStreams(gate.CountStreams(address), TimeProvider.System);
         var output = new BypassOutput(connection, gate.CountWaiting(address), streams);
         var input = new Bypass(new AuthorityRepair(connection.Transport.Input), output, TimeProvider.System);
+        using var closed = connection.ConnectionClosed.Register(output.Bodies.CloseAll);
         connection.Features.Set(input);
         InlineSockets.ReadOnEventThreadWhenAlone(connection);
         connection.Transport = new Http2Transport(input, output);

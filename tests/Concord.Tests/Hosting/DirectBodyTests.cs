@@ -200,6 +200,28 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         await Wait.UntilAsync(() => Memory.Taken == 0, "the call has ended");
     }
 
+    /// <summary>Kestrel reports no abort to a call whose answer it has ended, even if the trailers still wait.</summary>
+    [Fact]
+    public async Task A_waiting_stream_ends_with_its_connection_after_its_deadline()
+    {
+        await Wait.UntilAsync(() => Memory.Taken == 0, "the calls of other tests have ended");
+        var ownWatches = Watches;
+        using var client = await ConnectAsync(Large);
+        var stream = client.Begin([.. WatchBlock, .. Header("grpc-timeout", "3S")]);
+        Create(client, stream, "late");
+        await client.ReadUntilAsync(() => Answers(stream).Count == 1);
+        await server.PutAsync("late", new string('x', 100_000));
+        await client.ReadUntilAsync(() => client.Window == 0);
+
+        // The trailers of the deadline wait behind this answer.
+        var read = client.Write(Block("Range"), new RangeRequest { Key = Bytes("late/none") });
+        await client.ReadUntilAsync(() => read.Headers.Count > 0);
+        await Wait.UntilAsync(() => Watches == ownWatches, "the deadline has ended the watch");
+        client.Dispose();
+
+        await Wait.UntilAsync(() => Memory.Taken == 0, "the call has ended");
+    }
+
     private static Call Watch(StrictHttp2Client client, string key, int watches = 1)
     {
         var stream = client.Begin(WatchBlock);

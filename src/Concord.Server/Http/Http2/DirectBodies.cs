@@ -18,13 +18,14 @@ internal sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows 
 
     /// <summary>The bodies that lack only the window of the connection or room in the output.</summary>
     private readonly LinkedList<State> _turns = [];
+    private bool _isOver;
 
     /// <summary>Call it before Kestrel has written anything for the stream.</summary>
     public State Add(int stream)
     {
         lock (gate)
         {
-            var body = new State(stream) { Credit = streams.IncrementsOf(stream) };
+            var body = new State(stream) { Credit = streams.IncrementsOf(stream), IsClosed = _isOver };
             _bodies.Add(stream, body);
             return body;
         }
@@ -45,6 +46,22 @@ internal sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows 
                 }
 
                 EndFlush(body);
+            }
+        }
+    }
+
+    /// <summary>
+    /// The connection has ended. Kestrel does not tell a call whose answer it has ended, as at a deadline. If those
+    /// trailers were never sent, nothing else would end the flush, and the call would keep its connection.
+    /// </summary>
+    public void CloseAll()
+    {
+        lock (gate)
+        {
+            _isOver = true;
+            foreach (var stream in _bodies.Keys.ToArray())
+            {
+                Close(stream);
             }
         }
     }
