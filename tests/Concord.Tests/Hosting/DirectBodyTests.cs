@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Pipelines;
 using System.Runtime.InteropServices;
 using Concord.Protocol.Etcd;
 using Concord.Server.Calls;
@@ -220,6 +221,29 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         client.Dispose();
 
         await Wait.UntilAsync(() => Memory.Taken == 0, "the call has ended");
+    }
+
+    /// <summary>No call counts the output of a connection, and a client may open many connections.</summary>
+    [Fact]
+    public async Task A_stream_adds_nothing_to_the_output_while_the_socket_is_behind()
+    {
+        var socket = new Pipe(new(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+        var (gate, windows) = (new System.Threading.Lock(), new ClientWindows());
+        DirectBodies? bodies = null;
+        var sender = new BatchSender(socket.Writer, gate, () => bodies!.WriteWaiting());
+        bodies = new(gate, sender, windows, new(static _ => true, TimeProvider.System));
+        var body = bodies.Add(1);
+        body.HasHeaders = true;
+        bodies.Write(body, new byte[1_000]);
+        await bodies.FlushAsync(body);
+
+        bodies.Write(body, new byte[1_000]);
+        var flush = bodies.FlushAsync(body).AsTask();
+
+        Assert.Equal((false, 0), (flush.IsCompleted, sender.Outgoing.Length));
+        var read = await socket.Reader.ReadAsync(TestContext.Current.CancellationToken);
+        socket.Reader.AdvanceTo(read.Buffer.End);
+        await Wait.UntilAsync(() => flush.IsCompletedSuccessfully, "the output has taken the rest");
     }
 
     private static Call Watch(StrictHttp2Client client, string key, int watches = 1)

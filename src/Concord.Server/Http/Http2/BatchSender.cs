@@ -38,10 +38,11 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
     public bool IsBehind => _isBlocked || IsFull;
 
     /// <summary>
-    /// How much data a stream may add now. A batch may be long unless it waits behind another one. Without the lock,
-    /// this is only a hint.
+    /// How much data a stream may add now. A batch may be long unless it waits behind another one. A client that is
+    /// behind gets nothing, because no call counts these bytes. Without the lock, this is only a hint.
     /// </summary>
-    public int Room => Math.Max(0, (_isSending ? BatchBytes : LongBatchBytes) - FrameHeaderBytes - Outgoing.Length);
+    public int Room =>
+        _isBlocked ? 0 : Math.Max(0, (_isSending ? BatchBytes : LongBatchBytes) - FrameHeaderBytes - Outgoing.Length);
 
     /// <summary>The collected bytes, and those of a write that has not ended. Requires the lock.</summary>
     public long UnsentBytes => IsClosed ? 0 : (long)Outgoing.Length + _sendingBytes;

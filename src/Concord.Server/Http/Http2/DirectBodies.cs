@@ -168,7 +168,7 @@ internal sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows 
     /// <summary>Writes what waits, as far as the windows and the output allow. Requires the lock.</summary>
     public void WriteWaiting()
     {
-        while (_turns.First is { Value: var body } && windows.OfConnection > 0 && !sender.IsFull && !sender.IsClosed)
+        while (_turns.First is { Value: var body } && windows.OfConnection > 0 && !sender.IsBehind && !sender.IsClosed)
         {
             _turns.RemoveFirst();
             body.Unsent.Remove(WriteFrame(body, body.Unsent.Span));
