@@ -3,10 +3,14 @@ using System.IO.Pipelines;
 using System.Runtime.InteropServices;
 using Concord.Protocol.Etcd;
 using Concord.Server.Calls;
+using Concord.Server.Configs.Rpc;
 using Concord.Server.Etcd;
 using Concord.Server.Http.Http2;
 using Concord.Tests.Client;
 using Concord.Tests.Etcd;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using static Concord.Tests.Etcd.EtcdServer;
 using static Concord.Tests.Hosting.StrictHttp2Client;
@@ -156,6 +160,9 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         client.Write(FrameType.Data, FrameOptions.None, stream.Stream, [0, 0, 0, 0, 2, 0xff, 0xff]);
         await client.SendAsync();
         await Wait.UntilAsync(() => Watches == ownWatches, "the watch has ended");
+
+        // Nothing shows that the method has returned. Wrong trailers need this time to get ahead of the increment.
+        await Task.Delay(500, TestContext.Current.CancellationToken);
         await client.PingAsync();
         client.Allow(stream, 10_000);
         await client.ReadUntilAsync(() => stream.IsOver);
@@ -201,7 +208,7 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         await Wait.UntilAsync(() => Memory.Taken == 0, "the call has ended");
     }
 
-    /// <summary>Kestrel reports no abort to a call whose answer it has ended, even if the trailers still wait.</summary>
+    /// <summary>Kestrel reports no abort to a call whose answer it has ended, even if its trailers wait.</summary>
     [Fact]
     public async Task A_waiting_stream_ends_with_its_connection_after_its_deadline()
     {
@@ -244,6 +251,24 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         var read = await socket.Reader.ReadAsync(TestContext.Current.CancellationToken);
         socket.Reader.AdvanceTo(read.Buffer.End);
         await Wait.UntilAsync(() => flush.IsCompletedSuccessfully, "the output has taken the rest");
+    }
+
+    /// <summary>A call counts for one part. A part with the prefix of its message would take twice as much.</summary>
+    [Fact]
+    public async Task A_long_shared_message_waits_with_its_prefix_alone()
+    {
+        var pipe = new Pipe();
+        await using var connection = new DefaultConnectionContext { Transport = new Duplex(pipe.Reader, pipe.Writer) };
+        var output = new BypassOutput(connection, static _ => true, new(static _ => true, TimeProvider.System));
+        var http = new DefaultHttpContext();
+        http.Features.Set(new Bypass(pipe.Reader, output, TimeProvider.System));
+        http.Features.Set<IHttp2StreamIdFeature>(new FirstStream());
+        var body = DirectBody.For(http);
+
+        WatchFrame.Begin(body, subscription: 0, eventBytes: 100_000);
+        var write = SharedMessage.WriteAsync(body, new byte[100_000], null, CancellationToken.None).AsTask();
+
+        Assert.Equal((false, 5), (write.IsCompleted, body.UnflushedBytes));
     }
 
     private static Call Watch(StrictHttp2Client client, string key, int watches = 1)
@@ -317,4 +342,8 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
 
     private Task<StrictHttp2Client> ConnectAsync(int streamWindow) =>
         StrictHttp2Client.ConnectAsync(new(server.Url), streamWindow);
+
+    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+
+    private sealed record FirstStream(int StreamId = 1) : IHttp2StreamIdFeature;
 }

@@ -33,6 +33,11 @@ internal sealed class DirectBody : PipeWriter
         _aborted = http.RequestAborted.UnsafeRegister(static body => ((DirectBody)body!).Close(), this);
     }
 
+    /// <summary>A writer can then flush a prefix alone. With a full part, it would double the buffer.</summary>
+    public override bool CanGetUnflushedBytes => true;
+
+    public override long UnflushedBytes => _state.Unsent.Length;
+
     /// <summary>
     /// The writer for all messages of a call. Nothing else may write to its body. Calls within the process get the
     /// writer of the web server.
