@@ -1,16 +1,11 @@
 using System.Buffers.Binary;
-using System.IO.Pipelines;
 using System.Runtime.InteropServices;
 using Concord.Protocol.Etcd;
 using Concord.Server.Calls;
-using Concord.Server.Configs.Rpc;
 using Concord.Server.Etcd;
 using Concord.Server.Http.Http2;
 using Concord.Tests.Client;
 using Concord.Tests.Etcd;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using static Concord.Tests.Etcd.EtcdServer;
 using static Concord.Tests.Hosting.StrictHttp2Client;
@@ -160,9 +155,6 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         client.Write(FrameType.Data, FrameOptions.None, stream.Stream, [0, 0, 0, 0, 2, 0xff, 0xff]);
         await client.SendAsync();
         await Wait.UntilAsync(() => Watches == ownWatches, "the watch has ended");
-
-        // Nothing shows that the method has returned. Wrong trailers need this time to get ahead of the increment.
-        await Task.Delay(500, TestContext.Current.CancellationToken);
         await client.PingAsync();
         client.Allow(stream, 10_000);
         await client.ReadUntilAsync(() => stream.IsOver);
@@ -228,47 +220,6 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         client.Dispose();
 
         await Wait.UntilAsync(() => Memory.Taken == 0, "the call has ended");
-    }
-
-    /// <summary>No call counts the output of a connection, and a client may open many connections.</summary>
-    [Fact]
-    public async Task A_stream_adds_nothing_to_the_output_while_the_socket_is_behind()
-    {
-        var socket = new Pipe(new(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
-        var (gate, windows) = (new System.Threading.Lock(), new ClientWindows());
-        DirectBodies? bodies = null;
-        var sender = new BatchSender(socket.Writer, gate, () => bodies!.WriteWaiting());
-        bodies = new(gate, sender, windows, new(static _ => true, TimeProvider.System));
-        var body = bodies.Add(1);
-        body.HasHeaders = true;
-        bodies.Write(body, new byte[1_000]);
-        await bodies.FlushAsync(body);
-
-        bodies.Write(body, new byte[1_000]);
-        var flush = bodies.FlushAsync(body).AsTask();
-
-        Assert.Equal((false, 0), (flush.IsCompleted, sender.Outgoing.Length));
-        var read = await socket.Reader.ReadAsync(TestContext.Current.CancellationToken);
-        socket.Reader.AdvanceTo(read.Buffer.End);
-        await Wait.UntilAsync(() => flush.IsCompletedSuccessfully, "the output has taken the rest");
-    }
-
-    /// <summary>A call counts for one part. A part with the prefix of its message would take twice as much.</summary>
-    [Fact]
-    public async Task A_long_shared_message_waits_with_its_prefix_alone()
-    {
-        var pipe = new Pipe();
-        await using var connection = new DefaultConnectionContext { Transport = new Duplex(pipe.Reader, pipe.Writer) };
-        var output = new BypassOutput(connection, static _ => true, new(static _ => true, TimeProvider.System));
-        var http = new DefaultHttpContext();
-        http.Features.Set(new Bypass(pipe.Reader, output, TimeProvider.System));
-        http.Features.Set<IHttp2StreamIdFeature>(new FirstStream());
-        var body = DirectBody.For(http);
-
-        WatchFrame.Begin(body, subscription: 0, eventBytes: 100_000);
-        var write = SharedMessage.WriteAsync(body, new byte[100_000], null, CancellationToken.None).AsTask();
-
-        Assert.Equal((false, 5), (write.IsCompleted, body.UnflushedBytes));
     }
 
     private static Call Watch(StrictHttp2Client client, string key, int watches = 1)
@@ -342,8 +293,4 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
 
     private Task<StrictHttp2Client> ConnectAsync(int streamWindow) =>
         StrictHttp2Client.ConnectAsync(new(server.Url), streamWindow);
-
-    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
-
-    private sealed record FirstStream(int StreamId = 1) : IHttp2StreamIdFeature;
 }

@@ -104,7 +104,7 @@ internal sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows 
             AskForTurn(body);
             WriteWaiting();
 
-            // Otherwise the messages of other streams may follow, and can go into the same write.
+            // Messages of other streams may follow, and can share a write. That does not help a stream that waits.
             sendsNow = _bodies.Count == 1 || _turns.Count > 0;
         }
 

@@ -1,0 +1,137 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using Concord.Server.Calls;
+using Concord.Server.Configs.Rpc;
+using Concord.Server.Http.Http2;
+using Concord.Tests.Client;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace Concord.Tests.Hosting;
+
+/// <summary>When a direct body waits. These tests have no web server, so that they decide the order of events.</summary>
+public sealed class DirectBodyWaitTests
+{
+    private const int FirstWindow = 65_535;
+
+    [Fact]
+    public async Task A_call_ends_only_when_the_client_has_room_for_its_cancelled_flush()
+    {
+        var wire = new Wire(streamWindow: 1_000);
+        var (http, body) = await wire.BeginAsync(1);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            body.WriteAsync(new byte[1_500], new(canceled: true)).AsTask()
+        );
+
+        var end = DirectBody.EndAsync(http);
+        Assert.False(end.IsCompleted);
+        wire.Output.TryGrowWindow(1, 500);
+
+        await end.WaitAsync(Wait.Bound, TestContext.Current.CancellationToken);
+        Assert.Equal([(1, 1_000), (1, 500)], await wire.DataAsync(frames: 2));
+    }
+
+    [Fact]
+    public async Task Bodies_that_wait_for_the_connection_get_one_frame_each_in_turn()
+    {
+        var wire = new Wire();
+        var (first, second) = ((await wire.BeginAsync(1)).Body, (await wire.BeginAsync(3)).Body);
+        await first.WriteAsync(new byte[FirstWindow], TestContext.Current.CancellationToken);
+        await wire.DataAsync(frames: 4);
+        wire.Output.TryGrowWindow(1, FirstWindow);
+        Task[] writes = [Write(first, 40_000), Write(second, 20_000)];
+
+        wire.Output.GrowWindow(60_000);
+
+        Assert.Equal([(1, 16_384), (3, 16_384), (1, 16_384), (3, 3_616), (1, 7_232)], await wire.DataAsync(frames: 5));
+        await Task.WhenAll(writes).WaitAsync(Wait.Bound, TestContext.Current.CancellationToken);
+    }
+
+    /// <summary>No call counts the output of a connection, and a client may open many connections.</summary>
+    [Fact]
+    public async Task A_body_keeps_its_bytes_while_the_socket_is_behind()
+    {
+        var wire = new Wire(socketBytes: 500);
+        var (_, body) = await wire.BeginAsync(1);
+        await Write(body, 1_000);
+
+        var write = Write(body, 2_000);
+
+        Assert.Equal((false, 2_000), (write.IsCompleted, body.UnflushedBytes));
+        Assert.Equal([(1, 1_000), (1, 2_000)], await wire.DataAsync(frames: 2));
+        await write.WaitAsync(Wait.Bound, TestContext.Current.CancellationToken);
+    }
+
+    /// <summary>A call counts for one part. A part with the prefix of its message would take twice as much.</summary>
+    [Fact]
+    public async Task A_long_shared_message_waits_with_its_prefix_alone()
+    {
+        var (_, body) = await new Wire(streamWindow: 0).BeginAsync(1);
+
+        WatchFrame.Begin(body, subscription: 0, eventBytes: 100_000);
+        var write = SharedMessage.WriteAsync(body, new byte[100_000], null, CancellationToken.None).AsTask();
+
+        Assert.Equal((false, 5), (write.IsCompleted, body.UnflushedBytes));
+    }
+
+    private static Task<FlushResult> Write(PipeWriter body, int bytes) => body.WriteAsync(new byte[bytes]).AsTask();
+
+    private sealed record StreamNumber(int StreamId) : IHttp2StreamIdFeature;
+
+    /// <summary>The output of a connection, and the socket behind it.</summary>
+    private sealed class Wire : IDuplexPipe
+    {
+        private readonly Pipe _socket;
+
+        public Wire(int streamWindow = FirstWindow, int socketBytes = 1 << 20)
+        {
+            _socket = new(new(pauseWriterThreshold: socketBytes, resumeWriterThreshold: socketBytes));
+            var connection = new DefaultConnectionContext { Transport = this };
+            Output = new(connection, static _ => true, new(static _ => true, TimeProvider.System));
+            Output.ApplySettings(streamWindow);
+        }
+
+        public BypassOutput Output { get; }
+
+        public PipeReader Input { get; } = new Pipe().Reader;
+
+        PipeWriter IDuplexPipe.Output => _socket.Writer;
+
+        /// <summary>Begins a call, and sends its headers as the web server would.</summary>
+        public async Task<(HttpContext Http, PipeWriter Body)> BeginAsync(int stream)
+        {
+            var http = new DefaultHttpContext();
+            http.Features.Set(new Bypass(Input, Output, TimeProvider.System));
+            http.Features.Set<IHttp2StreamIdFeature>(new StreamNumber(stream));
+            var body = DirectBody.For(http);
+            await Output.WriteAsync((byte[])[0, 0, 1, 1, 4, 0, 0, 0, (byte)stream, 0x88]);
+            await ReadAsync();
+            return (http, body);
+        }
+
+        /// <summary>The streams and the lengths of the next frames.</summary>
+        public async Task<List<(int Stream, int Length)>> DataAsync(int frames)
+        {
+            // The reader of the connection does this after the increments that it has received.
+            Output.EndBatch();
+            List<(int, int)> read = [];
+            while (read.Count < frames)
+            {
+                var frame = await ReadAsync();
+                Assert.Equal(FrameType.Data, frame.Type);
+                read.Add((frame.Stream, frame.Length));
+            }
+
+            return read;
+        }
+
+        private async Task<Frame> ReadAsync()
+        {
+            var bytes = (await _socket.Reader.ReadAsync().AsTask().WaitAsync(Wait.Bound)).Buffer;
+            var frame = Frame.Read(bytes.Slice(0, Frame.HeaderBytes).ToArray());
+            _socket.Reader.AdvanceTo(bytes.GetPosition(frame.Size));
+            return frame;
+        }
+    }
+}
