@@ -76,7 +76,7 @@ public sealed class WatchAccessTests
         Assert.Equal(Denied, answer.CancelReason);
     }
 
-    /// <summary>The server remembers that the watches of a stream get the same bytes, and checks only the first.</summary>
+    /// <summary>The server remembers which watches get the same bytes, and then checks only the first.</summary>
     [Fact]
     public async Task Equal_watches_of_one_stream_all_end_when_their_right_is_taken()
     {

@@ -122,7 +122,7 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         Assert.Equal((1_000, "1"), (blocked.Data.Count, Values(Answers(other)).Single()));
     }
 
-    /// <summary>The client never has enough window, so each of them could keep the others waiting until its end.</summary>
+    /// <summary>The window is always used up, so each of them could keep the others waiting until its end.</summary>
     [Fact]
     public async Task Streams_and_the_answers_of_Kestrel_take_turns_on_a_slow_connection()
     {

@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Concord.Tests.Hosting;
 
-/// <summary>When a direct body waits. These tests have no web server, so that they decide the order of events.</summary>
+/// <summary>When a direct body waits. Without a web server, these tests decide the order of events.</summary>
 public sealed class DirectBodyWaitTests
 {
     private const int FirstWindow = 65_535;
