@@ -55,6 +55,9 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// </summary>
     public CallMemory OfStreams { get; } = new(memory.Most);
 
+    /// <summary>Long batches only save time. They have their own limit, so no call is refused for them.</summary>
+    public CallMemory OfBatches { get; } = new(memory.Most / 4);
+
     /// <summary>Thousands of long or compressed requests in the thread pool would delay all other calls.</summary>
     public FairPlaces OfParsing { get; } = new(Environment.ProcessorCount);
 
@@ -240,6 +243,9 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
 
     /// <summary>The same for the streams of one connection.</summary>
     public Func<long, bool> CountStreams(string address) => Counter(OfStreams, address, _log.StreamsRefused);
+
+    /// <summary>The same for the long batches of one connection. A refusal is no fault, so it is not logged.</summary>
+    public Func<long, bool> CountBatches(string address) => new SharedReservation(OfBatches, address).TryResize;
 
     private static Func<long, bool> Counter(CallMemory room, string address, Action<string, long, long> refused)
     {

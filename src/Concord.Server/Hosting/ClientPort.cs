@@ -104,7 +104,7 @@ internal static class ClientPort
 
         var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         var streams = new HeldStreams(gate.CountStreams(address), TimeProvider.System);
-        var output = new BypassOutput(connection, gate.CountWaiting(address), streams);
+        var output = new BypassOutput(connection, gate.CountWaiting(address), gate.CountBatches(address), streams);
         var input = new Bypass(new AuthorityRepair(connection.Transport.Input), output, TimeProvider.System);
         using var closed = connection.ConnectionClosed.Register(output.Bodies.CloseAll);
         connection.Features.Set(input);

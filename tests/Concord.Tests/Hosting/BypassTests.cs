@@ -608,6 +608,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
             Output = new(
                 new DefaultConnectionContext { Transport = this },
                 bytes => bytes <= Room && (Held = bytes) >= 0,
+                static _ => true,
                 new(static _ => true, Time)
             );
             Bypass = new(_fromClient.Reader, Output, Time);

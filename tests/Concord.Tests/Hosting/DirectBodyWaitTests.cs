@@ -63,6 +63,61 @@ public sealed class DirectBodyWaitTests
         await write.WaitAsync(Wait.Bound, TestContext.Current.CancellationToken);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_long_batch_counts_until_the_client_reads_it_or_the_connection_ends(bool reads)
+    {
+        var wire = new Wire(socketBytes: 500);
+        var (_, body) = await wire.BeginAsync(1);
+
+        await Write(body, 60_000);
+
+        Assert.Equal(192 << 10, wire.BatchBytes);
+        if (reads)
+        {
+            await wire.DataAsync(frames: 4);
+        }
+        else
+        {
+            wire.Output.Abort("The test ends the connection.");
+        }
+
+        await Wait.UntilAsync(() => wire.BatchBytes == 0, "the batch no longer counts");
+    }
+
+    /// <summary>One long value for a thousand clients that do not read could end a server with 256 MB.</summary>
+    [Fact]
+    public async Task Without_room_the_batches_are_short_and_nothing_is_lost()
+    {
+        const int Short = 16_312;
+        var wire = new Wire(socketBytes: 500) { HasRoomForBatches = false };
+        var (_, body) = await wire.BeginAsync(1);
+
+        var write = Write(body, (3 * Short) + 1);
+
+        Assert.Equal((false, (2 * Short) + 1), (write.IsCompleted, body.UnflushedBytes));
+        Assert.Equal([(1, Short), (1, Short), (1, Short), (1, 1)], await wire.DataAsync(frames: 4));
+        await write.WaitAsync(Wait.Bound, TestContext.Current.CancellationToken);
+    }
+
+    [Fact]
+    public async Task A_body_whose_window_a_setting_has_taken_lets_the_next_one_go_first()
+    {
+        var wire = new Wire();
+        var (first, second) = ((await wire.BeginAsync(1)).Body, (await wire.BeginAsync(3)).Body);
+        await Write(first, FirstWindow);
+        await wire.DataAsync(frames: 4);
+        wire.Output.TryGrowWindow(1, 100);
+        Task[] writes = [Write(first, 100), Write(second, 100)];
+
+        wire.Output.ApplySettings(1_000);
+        wire.Output.GrowWindow(1_000);
+
+        Assert.Equal([(3, 100)], await wire.DataAsync(frames: 1));
+        Assert.False(writes[0].IsCompleted);
+    }
+
     /// <summary>A call counts for one part. A part with the prefix of its message would take twice as much.</summary>
     [Fact]
     public async Task A_long_shared_message_waits_with_its_prefix_alone()
@@ -88,11 +143,16 @@ public sealed class DirectBodyWaitTests
         {
             _socket = new(new(pauseWriterThreshold: socketBytes, resumeWriterThreshold: socketBytes));
             var connection = new DefaultConnectionContext { Transport = this };
-            Output = new(connection, static _ => true, new(static _ => true, TimeProvider.System));
+            Output = new(connection, static _ => true, HoldBatches, new(static _ => true, TimeProvider.System));
             Output.ApplySettings(streamWindow);
         }
 
         public BypassOutput Output { get; }
+
+        public bool HasRoomForBatches { get; init; } = true;
+
+        /// <summary>The memory that counts for long batches.</summary>
+        public long BatchBytes { get; private set; }
 
         public PipeReader Input { get; } = new Pipe().Reader;
 
@@ -124,6 +184,12 @@ public sealed class DirectBodyWaitTests
             }
 
             return read;
+        }
+
+        private bool HoldBatches(long bytes)
+        {
+            BatchBytes = HasRoomForBatches ? bytes : 0;
+            return BatchBytes == bytes;
         }
 
         private async Task<Frame> ReadAsync()

@@ -8,13 +8,21 @@ namespace Concord.Server.Http.Http2;
 /// </summary>
 /// <param name="gate">The owner's lock. It guards <see cref="Outgoing"/> and the state of this class.</param>
 /// <param name="refill">Called with the lock held when there is room for more bytes.</param>
-internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill) : IThreadPoolWorkItem
+/// <param name="hold">Gets the memory of long batches. It returns false if there is no room for it.</param>
+internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill, Func<long, bool> hold)
+    : IThreadPoolWorkItem
 {
     /// <summary>So many bytes may wait for a slow client. The transport keeps the same amount.</summary>
     public const int BatchBytes = 64 << 10;
 
     /// <summary>The events of many streams take a tenth less time in writes of this size.</summary>
     private const int LongBatchBytes = 2 * BatchBytes;
+
+    /// <summary>
+    /// So much data of streams needs no room. One change can go to all connections at once, and each whose client has
+    /// stopped reading keeps its last batch.
+    /// </summary>
+    private const int ShortBatchBytes = 16 << 10;
 
     /// <summary>The headers of the frames in a long batch.</summary>
     private const int FrameHeaderBytes = LongBatchBytes / Frame.LengthMax * Frame.HeaderBytes;
@@ -25,6 +33,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
     private bool _isQueued;
     private bool _isBlocked;
     private bool _isWaitCanceled;
+    private bool _mayBeLong;
     private Exception? _failure;
     private TaskCompletionSource<FlushResult>? _room;
     private TaskCompletionSource? _ended;
@@ -37,27 +46,49 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
     /// <summary>The client reads more slowly than the writers write.</summary>
     public bool IsBehind => _isBlocked || IsFull;
 
-    /// <summary>
-    /// How much data a stream may add now. A batch may be long unless it waits behind another one. A client that is
-    /// behind gets nothing, because no call counts these bytes. Without the lock, this is only a hint.
-    /// </summary>
-    public int Room =>
-        _isBlocked ? 0 : Math.Max(0, (_isSending ? BatchBytes : LongBatchBytes) - FrameHeaderBytes - Outgoing.Length);
-
     /// <summary>The collected bytes, and those of a write that has not ended. Requires the lock.</summary>
     public long UnsentBytes => IsClosed ? 0 : (long)Outgoing.Length + _sendingBytes;
 
     /// <summary>Nothing is sent any more.</summary>
     public bool IsClosed { get; private set; }
 
-    /// <summary>
-    /// Prepares the buffer for data within <see cref="Room"/>. A large one grows in one step, because each step copies
-    /// all its bytes. Requires the lock.
-    /// </summary>
-    public void Expect(int bytes) =>
-        Outgoing.Grow(
-            Outgoing.Length + bytes > BatchBytes / 2 ? LongBatchBytes : Outgoing.Length + bytes + FrameHeaderBytes
-        );
+    /// <summary>How much data of streams fits in the batch. One that waits behind another has half the size.</summary>
+    private int Room =>
+        (
+            !_mayBeLong ? ShortBatchBytes
+            : _isSending ? BatchBytes
+            : LongBatchBytes
+        )
+        - FrameHeaderBytes
+        - Outgoing.Length;
+
+    /// <summary>Sends the batch if so much data of a stream does not fit in it. Call it without the lock.</summary>
+    public void SendBefore(int bytes)
+    {
+        lock (gate)
+        {
+            if (Outgoing.IsEmpty || RoomFor(bytes) == bytes)
+            {
+                return;
+            }
+        }
+
+        SendNow();
+    }
+
+    /// <summary>Returns how much of this data a stream must add now. Requires the lock.</summary>
+    public int Reserve(int bytes)
+    {
+        bytes = RoomFor(bytes);
+        if (bytes > 0)
+        {
+            // A large buffer grows in one step, because each step copies all its bytes.
+            var length = Outgoing.Length + bytes + FrameHeaderBytes;
+            Outgoing.Grow(length > BatchBytes / 2 ? LongBatchBytes : length);
+        }
+
+        return bytes;
+    }
 
     /// <summary>Sends on another thread, so that bytes added in the meantime go into the same write.</summary>
     public void SendSoon()
@@ -135,6 +166,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
     public void Close()
     {
         IsClosed = true;
+        EndLong();
         EndWait(isCanceled: false);
     }
 
@@ -203,11 +235,36 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
             }
 
             refill();
+            if (Outgoing.Length <= ShortBatchBytes)
+            {
+                EndLong();
+            }
+
             EndIfDone();
         }
 
         // This thread may have other work, so it does not go on sending for the others.
         SendSoon();
+    }
+
+    private int RoomFor(int bytes)
+    {
+        if (_isBlocked || IsClosed)
+        {
+            return 0;
+        }
+
+        _mayBeLong = _mayBeLong || (bytes > Room && hold(LongBatchBytes + BatchBytes));
+        return Math.Clamp(Room, 0, bytes);
+    }
+
+    private void EndLong()
+    {
+        if (_mayBeLong)
+        {
+            _mayBeLong = false;
+            hold(0);
+        }
     }
 
     private void EndWait(bool isCanceled)

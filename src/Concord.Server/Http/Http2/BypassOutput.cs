@@ -62,10 +62,16 @@ internal sealed class BypassOutput : PipeWriter
     /// A callback that gets how many bytes wait for the client's windows. It returns false if there is no room for
     /// them.
     /// </param>
-    public BypassOutput(ConnectionContext connection, Func<long, bool> hold, HeldStreams streams)
+    /// <param name="holdBatches">The same for long batches. Without room, the batches are short.</param>
+    public BypassOutput(
+        ConnectionContext connection,
+        Func<long, bool> hold,
+        Func<long, bool> holdBatches,
+        HeldStreams streams
+    )
     {
         (_connection, _hold, Streams) = (connection, hold, streams);
-        _sender = new(connection.Transport.Output, _lock, WriteWaiting);
+        _sender = new(connection.Transport.Output, _lock, WriteWaiting, holdBatches);
         Bodies = new(_lock, _sender, _windows, streams);
     }
 

@@ -69,11 +69,7 @@ internal sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows 
     /// <summary>Adds as many bytes to the output as it takes now, and keeps the rest for the next flush.</summary>
     public void Write(State body, ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length > sender.Room)
-        {
-            sender.SendNow();
-        }
-
+        sender.SendBefore(bytes.Length);
         if (body.Unsent.IsEmpty)
         {
             lock (gate)
@@ -168,10 +164,18 @@ internal sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows 
     /// <summary>Writes what waits, as far as the windows and the output allow. Requires the lock.</summary>
     public void WriteWaiting()
     {
-        while (_turns.First is { Value: var body } && windows.OfConnection > 0 && !sender.IsBehind && !sender.IsClosed)
+        while (_turns.First is { Value: var body })
         {
+            var length = Add(body, body.Unsent.Span[..Math.Min(body.Unsent.Length, Frame.LengthMax)]);
+
+            // A setting can have taken the window of the stream. Then the others need not wait for it.
+            if (length == 0 && windows.OfStream(body.Credit) > 0)
+            {
+                return;
+            }
+
             _turns.RemoveFirst();
-            body.Unsent.Remove(WriteFrame(body, body.Unsent.Span));
+            body.Unsent.Remove(length);
             if (body.Unsent.IsEmpty)
             {
                 EndFlush(body);
@@ -204,34 +208,22 @@ internal sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows 
     }
 
     /// <returns>The number of bytes that the output has taken.</returns>
-    private int WriteAtOnce(State body, ReadOnlySpan<byte> bytes)
+    private int WriteAtOnce(State body, ReadOnlySpan<byte> bytes) =>
+        body is { IsClosed: false, HasHeaders: true } && _turns.Count == 0 ? Add(body, bytes) : 0;
+
+    /// <returns>The number of bytes that the windows and the output allow, and that were added.</returns>
+    private int Add(State body, ReadOnlySpan<byte> bytes)
     {
-        var allowed = Math.Min(sender.Room, Math.Min(windows.OfConnection, windows.OfStream(body.Credit)));
-        bytes = bytes[..(int)Math.Clamp(allowed, 0, bytes.Length)];
-        if (bytes.IsEmpty || body.IsClosed || !body.HasHeaders || _turns.Count > 0 || sender.IsClosed)
+        var window = Math.Min(windows.OfConnection, windows.OfStream(body.Credit));
+        var length = window <= 0 || bytes.IsEmpty ? 0 : sender.Reserve((int)Math.Min(window, bytes.Length));
+        for (var at = 0; at < length; at += Frame.LengthMax)
         {
-            return 0;
+            var payload = bytes[at..Math.Min(length, at + Frame.LengthMax)];
+            Frame.Write(sender.Outgoing, FrameType.Data, FrameOptions.None, body.Stream, payload);
         }
 
-        sender.Expect(bytes.Length);
-        for (var rest = bytes; !rest.IsEmpty; )
-        {
-            rest = rest[WriteFrame(body, rest)..];
-        }
-
-        return bytes.Length;
-    }
-
-    private int WriteFrame(State body, ReadOnlySpan<byte> bytes)
-    {
-        var length = Math.Min(bytes.Length, windows.Allowed(body.Credit));
-        if (length > 0)
-        {
-            Frame.Write(sender.Outgoing, FrameType.Data, FrameOptions.None, body.Stream, bytes[..length]);
-            windows.Borrow(length);
-            body.Credit -= length;
-        }
-
+        windows.Borrow(length);
+        body.Credit -= length;
         return length;
     }
 
