@@ -40,6 +40,12 @@ internal sealed class ConcordServer : IAsyncDisposable
     /// </summary>
     private const int UnreadBytesMax = 64 << 10;
 
+    /// <summary>
+    /// A flush waits when so many bytes have no room in the socket. No call counts them either, and their buffers can
+    /// be twice as large. The default is 64 KiB. The socket's own buffer is what keeps the network busy.
+    /// </summary>
+    private const int UnsentBytesMax = 8 << 10;
+
     /// <summary>Timers are not more accurate than a few milliseconds.</summary>
     private static readonly TimeSpan FineTick = TimeSpan.FromMilliseconds(20);
 
@@ -344,7 +350,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             .ConfigureKestrel(kestrel => Configure(kestrel, options, tls, telemetry));
 
         builder.Services.Configure<SocketTransportOptions>(static sockets =>
-            sockets.MaxReadBufferSize = UnreadBytesMax
+            (sockets.MaxReadBufferSize, sockets.MaxWriteBufferSize) = (UnreadBytesMax, UnsentBytesMax)
         );
         builder.Services.Configure<SocketTransportOptions>(InlineSockets.Configure);
         ServerConnectionLimits.Put(builder.Services, options, logging);

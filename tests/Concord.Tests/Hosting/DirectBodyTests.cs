@@ -6,7 +6,9 @@ using Concord.Server.Etcd;
 using Concord.Server.Http.Http2;
 using Concord.Tests.Client;
 using Concord.Tests.Etcd;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using static Concord.Tests.Etcd.EtcdServer;
 using static Concord.Tests.Hosting.StrictHttp2Client;
 
@@ -220,6 +222,15 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         client.Dispose();
 
         await Wait.UntilAsync(() => Memory.Taken == 0, "the call has ended");
+    }
+
+    /// <summary>With the default, a thousand clients that did not read could end a server with 256 MB.</summary>
+    [Fact]
+    public void The_transport_keeps_little_for_a_client_that_does_not_read()
+    {
+        var sockets = server.Services.GetRequiredService<IOptions<SocketTransportOptions>>().Value;
+
+        Assert.Equal(8 << 10, sockets.MaxWriteBufferSize);
     }
 
     private static Call Watch(StrictHttp2Client client, string key, int watches = 1)

@@ -12,7 +12,7 @@ namespace Concord.Server.Http.Http2;
 internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill, Func<long, bool> hold)
     : IThreadPoolWorkItem
 {
-    /// <summary>So many bytes may wait for a slow client. The transport keeps the same amount.</summary>
+    /// <summary>So many bytes of answers may wait for a slow client. Longer writes of them save nothing.</summary>
     public const int BatchBytes = 64 << 10;
 
     /// <summary>The events of many streams take a tenth less time in writes of this size.</summary>
