@@ -61,10 +61,7 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// <summary>Thousands of long or compressed requests in the thread pool would delay all other calls.</summary>
     public FairPlaces OfParsing { get; } = new(Environment.ProcessorCount);
 
-    /// <summary>
-    /// The first middleware. It tells <see cref="HeldStreams"/> what the stream of a call keeps, and it ends a
-    /// <see cref="DirectBody"/>.
-    /// </summary>
+    /// <summary>The first middleware. It tells <see cref="HeldStreams"/> what the stream of a call keeps.</summary>
     public static RequestDelegate WeighStream(RequestDelegate next) =>
         http => http.Features.Get<Bypass>() is { } bypass ? WeighAsync(http, next, bypass.Streams) : next(http);
 
@@ -84,7 +81,6 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
             Drop<IFormFeature>(http);
             Drop<IQueryFeature>(http);
             Drop<IRequestCookiesFeature>(http);
-            await DirectBody.EndAsync(http).ConfigureAwait(false);
         }
 
         var headerBytes = HeaderBytes(http.Response.Headers);

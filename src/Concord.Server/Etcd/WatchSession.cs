@@ -86,10 +86,6 @@ internal sealed class WatchSession(
             await ending.CancelAsync().ConfigureAwait(false);
             // The first exception was thrown already. The other tasks end because of the cancellation.
             await Task.WhenAll(reading, writing, checking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-            // The call goes on until a slow client has read the last flush, but it keeps no watches or events.
-            share?.TryHoldWatches(0, 0);
-            share?.TryHoldList(0);
         }
     }
 

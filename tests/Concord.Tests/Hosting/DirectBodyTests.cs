@@ -146,23 +146,20 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         Assert.All(streams, one => Assert.InRange(one.Data.Count, 200_000, 1_000_000));
     }
 
-    [Fact]
-    public async Task A_call_that_fails_sends_its_last_message_whole_before_its_status()
+    /// <summary>A client that has only a part of a message could not read a status.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_call_that_fails_sends_its_status_unless_a_message_waits(bool waits)
     {
-        await Wait.UntilAsync(() => Memory.Taken == 0, "the calls of other tests have ended");
-        var ownWatches = Watches;
         using var client = await ConnectAsync(streamWindow: 1_000);
-        var stream = await BlockedAsync(client, "last", 5_000);
+        var stream = waits ? await BlockedAsync(client, "last", 5_000) : Watch(client, "last/none");
+        await client.ReadUntilAsync(() => Answers(stream).Count == 1);
 
         client.Write(FrameType.Data, FrameOptions.None, stream.Stream, [0, 0, 0, 0, 2, 0xff, 0xff]);
-        await client.SendAsync();
-        await Wait.UntilAsync(() => Watches == ownWatches, "the watch has ended");
-        await client.PingAsync();
-        client.Allow(stream, 10_000);
         await client.ReadUntilAsync(() => stream.IsOver);
 
-        Assert.Equal([new string('x', 5_000)], Values(Answers(stream)));
-        Assert.Equal("13", stream.Status.Code);
+        Assert.Equal(waits ? null : "13", stream.Status.Code);
     }
 
     [Fact]

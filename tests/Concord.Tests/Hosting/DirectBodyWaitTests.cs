@@ -16,27 +16,10 @@ public sealed class DirectBodyWaitTests
     private const int FirstWindow = 65_535;
 
     [Fact]
-    public async Task A_call_ends_only_when_the_client_has_room_for_its_cancelled_flush()
-    {
-        var wire = new Wire(streamWindow: 1_000);
-        var (http, body) = await wire.BeginAsync(1);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-            body.WriteAsync(new byte[1_500], new(canceled: true)).AsTask()
-        );
-
-        var end = DirectBody.EndAsync(http);
-        Assert.False(end.IsCompleted);
-        wire.Output.TryGrowWindow(1, 500);
-
-        await end.WaitAsync(Wait.Bound, TestContext.Current.CancellationToken);
-        Assert.Equal([(1, 1_000), (1, 500)], await wire.DataAsync(frames: 2));
-    }
-
-    [Fact]
     public async Task Bodies_that_wait_for_the_connection_get_one_frame_each_in_turn()
     {
         var wire = new Wire();
-        var (first, second) = ((await wire.BeginAsync(1)).Body, (await wire.BeginAsync(3)).Body);
+        var (first, second) = (await wire.BeginAsync(1), await wire.BeginAsync(3));
         await first.WriteAsync(new byte[FirstWindow], TestContext.Current.CancellationToken);
         await wire.DataAsync(frames: 4);
         wire.Output.TryGrowWindow(1, FirstWindow);
@@ -53,7 +36,7 @@ public sealed class DirectBodyWaitTests
     public async Task A_body_keeps_its_bytes_while_the_socket_is_behind()
     {
         var wire = new Wire(socketBytes: 500);
-        var (_, body) = await wire.BeginAsync(1);
+        var body = await wire.BeginAsync(1);
         await Write(body, 1_000);
 
         var write = Write(body, 2_000);
@@ -69,7 +52,7 @@ public sealed class DirectBodyWaitTests
     public async Task A_long_batch_counts_until_the_client_reads_it_or_the_connection_ends(bool reads)
     {
         var wire = new Wire(socketBytes: 500);
-        var (_, body) = await wire.BeginAsync(1);
+        var body = await wire.BeginAsync(1);
 
         await Write(body, 60_000);
 
@@ -92,7 +75,7 @@ public sealed class DirectBodyWaitTests
     {
         const int Short = 16_312;
         var wire = new Wire(socketBytes: 500) { HasRoomForBatches = false };
-        var (_, body) = await wire.BeginAsync(1);
+        var body = await wire.BeginAsync(1);
 
         var write = Write(body, (3 * Short) + 1);
 
@@ -105,7 +88,7 @@ public sealed class DirectBodyWaitTests
     public async Task A_body_whose_window_a_setting_has_taken_lets_the_next_one_go_first()
     {
         var wire = new Wire();
-        var (first, second) = ((await wire.BeginAsync(1)).Body, (await wire.BeginAsync(3)).Body);
+        var (first, second) = (await wire.BeginAsync(1), await wire.BeginAsync(3));
         await Write(first, FirstWindow);
         await wire.DataAsync(frames: 4);
         wire.Output.TryGrowWindow(1, 100);
@@ -122,7 +105,7 @@ public sealed class DirectBodyWaitTests
     [Fact]
     public async Task A_long_shared_message_waits_with_its_prefix_alone()
     {
-        var (_, body) = await new Wire(streamWindow: 0).BeginAsync(1);
+        var body = await new Wire(streamWindow: 0).BeginAsync(1);
 
         WatchFrame.Begin(body, subscription: 0, eventBytes: 100_000);
         var write = SharedMessage.WriteAsync(body, new byte[100_000], null, CancellationToken.None).AsTask();
@@ -159,7 +142,7 @@ public sealed class DirectBodyWaitTests
         PipeWriter IDuplexPipe.Output => _socket.Writer;
 
         /// <summary>Begins a call, and sends its headers as the web server would.</summary>
-        public async Task<(HttpContext Http, PipeWriter Body)> BeginAsync(int stream)
+        public async Task<PipeWriter> BeginAsync(int stream)
         {
             var http = new DefaultHttpContext();
             http.Features.Set(new Bypass(Input, Output, TimeProvider.System));
@@ -167,7 +150,7 @@ public sealed class DirectBodyWaitTests
             var body = DirectBody.For(http);
             await Output.WriteAsync((byte[])[0, 0, 1, 1, 4, 0, 0, 0, (byte)stream, 0x88]);
             await ReadAsync();
-            return (http, body);
+            return body;
         }
 
         /// <summary>The streams and the lengths of the next frames.</summary>

@@ -116,15 +116,6 @@ internal sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows 
         return result;
     }
 
-    /// <summary>The flush of a body that is still waiting, or a completed task.</summary>
-    public Task FlushOf(State body)
-    {
-        lock (gate)
-        {
-            return body.Flush?.Task ?? Task.CompletedTask;
-        }
-    }
-
     /// <summary>Kestrel sends a frame. Requires the lock.</summary>
     public void Note(Frame frame)
     {

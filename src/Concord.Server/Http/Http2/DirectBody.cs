@@ -10,9 +10,9 @@ namespace Concord.Server.Http.Http2;
 /// </summary>
 /// <remarks>
 /// The bytes between two flushes wait here for a slow client, and this class does not count them. So the writer must
-/// keep them short or count them itself. After a cancelled flush, it must write nothing more.
+/// keep them short or count them itself. It must await each flush before its call ends.
 /// </remarks>
-internal sealed class DirectBody : PipeWriter
+internal sealed class DirectBody : PipeWriter, IDisposable
 {
     /// <summary>
     /// A flush does not wait for a fast client. So a stream gives its thread back after so many bytes.
@@ -22,14 +22,13 @@ internal sealed class DirectBody : PipeWriter
     private readonly DirectBodies _connection;
     private readonly DirectBodies.State _state;
     private readonly CancellationTokenRegistration _aborted;
-
-    /// <summary>Kestrel's writer, until it has taken the headers.</summary>
-    private PipeWriter? _unstarted;
+    private readonly HttpContext _http;
+    private bool _hasStarted;
     private long _bytesInTurn;
 
     private DirectBody(DirectBodies connection, int stream, HttpContext http)
     {
-        (_connection, _state, _unstarted) = (connection, connection.Add(stream), http.Response.BodyWriter);
+        (_connection, _state, _http) = (connection, connection.Add(stream), http);
         _aborted = http.RequestAborted.UnsafeRegister(static body => ((DirectBody)body!).Close(), this);
     }
 
@@ -54,15 +53,9 @@ internal sealed class DirectBody : PipeWriter
             http.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId,
             http
         );
-        http.Features.Set(body);
+        http.Response.RegisterForDispose(body);
         return body;
     }
-
-    /// <summary>
-    /// A call has ended. If it has a direct body, this waits until the client has room for the last flush. Kestrel's
-    /// trailers would otherwise cut a message short.
-    /// </summary>
-    public static Task EndAsync(HttpContext http) => http.Features.Get<DirectBody>()?.EndAsync() ?? Task.CompletedTask;
 
     /// <summary>Saves a copy if the client has room for the bytes. A flush must still follow.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
@@ -90,13 +83,16 @@ internal sealed class DirectBody : PipeWriter
         _state.Unsent.Advance(bytes);
     }
 
-    /// <summary>A cancellation ends only the wait. The bytes are still sent.</summary>
+    /// <summary>
+    /// A cancellation during the wait resets the stream, as with Kestrel. A part of a message may have been sent, so
+    /// the client could not read a status.
+    /// </summary>
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
         var flush = _connection.FlushAsync(_state);
         return
             flush.IsCompleted
-            && _unstarted is null
+            && _hasStarted
             && _bytesInTurn < BytesPerTurn
             && !cancellationToken.IsCancellationRequested
             ? flush
@@ -108,13 +104,19 @@ internal sealed class DirectBody : PipeWriter
     public override void Complete(Exception? exception = null) =>
         throw new NotSupportedException("The body ends with its call.");
 
+    public void Dispose()
+    {
+        _aborted.Dispose();
+        Close();
+    }
+
     private async ValueTask<FlushResult> WaitAsync(ValueTask<FlushResult> flush, CancellationToken cancellation)
     {
         // gRPC answers with trailers alone if a call fails before its first message. So the headers wait until now.
-        if (_unstarted is { } kestrel)
+        if (!_hasStarted)
         {
-            await kestrel.FlushAsync(CancellationToken.None).ConfigureAwait(false);
-            _unstarted = null;
+            _hasStarted = true;
+            await _http.Response.BodyWriter.FlushAsync(CancellationToken.None).ConfigureAwait(false);
         }
 
         if (_bytesInTurn >= BytesPerTurn)
@@ -123,20 +125,20 @@ internal sealed class DirectBody : PipeWriter
             await Task.Yield();
         }
 
-        cancellation.ThrowIfCancellationRequested();
-        return await flush.AsTask().WaitAsync(cancellation).ConfigureAwait(false);
-    }
-
-    private async Task EndAsync()
-    {
-        // Without headers, the bytes of a flush would wait forever.
-        if (_unstarted is null)
+        FlushResult result;
+        try
         {
-            await _connection.FlushOf(_state).ConfigureAwait(false);
+            result = await flush.AsTask().WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            Close();
+            _http.Abort();
+            throw;
         }
 
-        await _aborted.DisposeAsync().ConfigureAwait(false);
-        Close();
+        cancellation.ThrowIfCancellationRequested();
+        return result;
     }
 
     private void Close() => _connection.Close(_state.Stream);
