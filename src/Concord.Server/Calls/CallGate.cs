@@ -22,8 +22,8 @@ internal sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     private const long RefusalBytes = 16 << 20;
 
     /// <summary>
-    /// HTTP/1 reads no further request while a call is open. Its connection may then have 64 KiB in each direction,
-    /// and the limit of connections provides for only half of that. With the usual size of a call, this is the rest.
+    /// HTTP/1 reads no further request while a call is open. Its connection may then have 64 KiB of requests and
+    /// a part of an answer. The limit of connections provides for only 64 KiB, so the call counts for as much again.
     /// </summary>
     private const long Http1Bytes = (64 << 10) - CallMemory.BytesPerCall;
 

@@ -34,10 +34,7 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
     private const byte PairTag = 2 << 3 | 2;
     private const byte PreviousTag = 3 << 3 | 2;
 
-    /// <summary>
-    /// When this many bytes are collected, they are sent. Kestrel accepts the same amount before the writer has to
-    /// wait.
-    /// </summary>
+    /// <summary>When this many bytes are collected, they are sent. They fit in one write to the socket.</summary>
     private const int GatheredBytesMax = 64 << 10;
 
     /// <summary>A smaller buffer would be copied while it grows. No stream keeps its buffer during a wait.</summary>

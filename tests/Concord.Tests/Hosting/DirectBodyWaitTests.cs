@@ -19,7 +19,7 @@ public sealed class DirectBodyWaitTests
     public async Task Bodies_that_wait_for_the_connection_get_one_frame_each_in_turn()
     {
         var wire = new Wire();
-        var (first, second) = (await wire.BeginAsync(1), await wire.BeginAsync(3));
+        var (first, second) = (wire.Begin(1), wire.Begin(3));
         await first.WriteAsync(new byte[FirstWindow], TestContext.Current.CancellationToken);
         await wire.DataAsync(frames: 4);
         wire.Output.TryGrowWindow(1, FirstWindow);
@@ -36,7 +36,7 @@ public sealed class DirectBodyWaitTests
     public async Task A_body_keeps_its_bytes_while_the_socket_is_behind()
     {
         var wire = new Wire(socketBytes: 500);
-        var body = await wire.BeginAsync(1);
+        var body = wire.Begin(1);
         await Write(body, 1_000);
 
         var write = Write(body, 2_000);
@@ -52,7 +52,7 @@ public sealed class DirectBodyWaitTests
     public async Task A_long_batch_counts_until_the_client_reads_it_or_the_connection_ends(bool reads)
     {
         var wire = new Wire(socketBytes: 500);
-        var body = await wire.BeginAsync(1);
+        var body = wire.Begin(1);
 
         await Write(body, 60_000);
 
@@ -75,7 +75,7 @@ public sealed class DirectBodyWaitTests
     {
         const int Short = 16_312;
         var wire = new Wire(socketBytes: 500) { HasRoomForBatches = false };
-        var body = await wire.BeginAsync(1);
+        var body = wire.Begin(1);
 
         var write = Write(body, (3 * Short) + 1);
 
@@ -88,7 +88,7 @@ public sealed class DirectBodyWaitTests
     public async Task A_body_whose_window_a_setting_has_taken_lets_the_next_one_go_first()
     {
         var wire = new Wire();
-        var (first, second) = (await wire.BeginAsync(1), await wire.BeginAsync(3));
+        var (first, second) = (wire.Begin(1), wire.Begin(3));
         await Write(first, FirstWindow);
         await wire.DataAsync(frames: 4);
         wire.Output.TryGrowWindow(1, 100);
@@ -103,9 +103,9 @@ public sealed class DirectBodyWaitTests
 
     /// <summary>A call counts for one part. A part with the prefix of its message would take twice as much.</summary>
     [Fact]
-    public async Task A_long_shared_message_waits_with_its_prefix_alone()
+    public void A_long_shared_message_waits_with_its_prefix_alone()
     {
-        var body = await new Wire(streamWindow: 0).BeginAsync(1);
+        var body = new Wire(streamWindow: 0).Begin(1);
 
         WatchFrame.Begin(body, subscription: 0, eventBytes: 100_000);
         var write = SharedMessage.WriteAsync(body, new byte[100_000], null, CancellationToken.None).AsTask();
@@ -141,15 +141,14 @@ public sealed class DirectBodyWaitTests
 
         PipeWriter IDuplexPipe.Output => _socket.Writer;
 
-        /// <summary>Begins a call, and sends its headers as the web server would.</summary>
-        public async Task<PipeWriter> BeginAsync(int stream)
+        /// <summary>Begins a call. Its headers are only noted, because another thread would send them.</summary>
+        public PipeWriter Begin(int stream)
         {
             var http = new DefaultHttpContext();
             http.Features.Set(new Bypass(Input, Output, TimeProvider.System));
             http.Features.Set<IHttp2StreamIdFeature>(new StreamNumber(stream));
             var body = DirectBody.For(http);
-            await Output.WriteAsync((byte[])[0, 0, 1, 1, 4, 0, 0, 0, (byte)stream, 0x88]);
-            await ReadAsync();
+            Output.Bodies.Note(new(1, FrameType.Headers, FrameOptions.EndHeaders, stream));
             return body;
         }
 

@@ -12,15 +12,15 @@ namespace Concord.Server.Http.Http2;
 internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill, Func<long, bool> hold)
     : IThreadPoolWorkItem
 {
-    /// <summary>So many bytes of answers may wait for a slow client. Longer writes of them save nothing.</summary>
+    /// <summary>So many bytes of answers may wait for a slow client. A longer batch of answers is no faster.</summary>
     public const int BatchBytes = 64 << 10;
 
     /// <summary>The events of many streams take a tenth less time in writes of this size.</summary>
     private const int LongBatchBytes = 2 * BatchBytes;
 
     /// <summary>
-    /// So much data of streams needs no room. One change can go to all connections at once, and each whose client has
-    /// stopped reading keeps its last batch.
+    /// A batch of streams is counted only above this size. One change can go to all connections at once, and a
+    /// connection keeps its last batch if its client has stopped reading.
     /// </summary>
     private const int ShortBatchBytes = 16 << 10;
 
@@ -76,7 +76,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
         SendNow();
     }
 
-    /// <summary>Returns how much of this data a stream must add now. Requires the lock.</summary>
+    /// <summary>Returns how many of the bytes fit. The caller must then add that many. Requires the lock.</summary>
     public int Reserve(int bytes)
     {
         bytes = RoomFor(bytes);

@@ -22,7 +22,7 @@ internal sealed class BypassOutput : PipeWriter
     /// </summary>
     private const int OpenMax = 512;
 
-    /// <summary>This many bytes may wait without being counted, as in the buffer of the socket.</summary>
+    /// <summary>This many bytes may wait without being counted. The limit of connections provides for them.</summary>
     private const int UncountedBytes = 64 << 10;
 
     /// <summary>The error code with which Kestrel resets a stream whose answer has no room.</summary>
