@@ -176,6 +176,8 @@ public sealed class FileDisk : IDisk
             }
         }
 
+        public long FindEndOfData() => (Posix.IsAvailable ? Posix.FindEndOfData(handle) : null) ?? Length;
+
         public int Read(Span<byte> buffer, long offset)
         {
             try

@@ -10,6 +10,11 @@ public interface IDiskFile : IDisposable
 
     long Length { get; }
 
+    /// <summary>
+    /// All bytes from here on read as zeros. It is the length if the system cannot say more without reading them.
+    /// </summary>
+    long FindEndOfData() => Length;
+
     /// <summary>Reads until the buffer is full or the file ends; returns the bytes read.</summary>
     int Read(Span<byte> buffer, long offset);
 

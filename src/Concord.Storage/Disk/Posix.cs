@@ -6,12 +6,15 @@ namespace Concord.Storage;
 /// <summary>
 /// System calls for which .NET has no API. They are used on Linux only. fdatasync does not write metadata that readers
 /// do not need. posix_fallocate reserves room, so that later writes neither fail nor change the length. A directory
-/// must be opened before it can be flushed.
+/// must be opened before it can be flushed. lseek finds the parts of a file that were never written.
 /// </summary>
 internal static partial class Posix
 {
     private const int Interrupted = 4;
+    private const int NoMoreData = 6;
     private const int ReadOnlyDirectoryCloseOnExec = 0x80000;
+    private const int SeekData = 3;
+    private const int SeekHole = 4;
 
     public static bool IsAvailable { get; } = OperatingSystem.IsLinux();
 
@@ -62,6 +65,27 @@ internal static partial class Posix
 
         return 0;
     }
+
+    /// <summary>The beginning of the hole at the end of the file. Null if the file system cannot tell.</summary>
+    public static long? FindEndOfData(SafeFileHandle file)
+    {
+        nint end = 0;
+        while (lseek(file, end, SeekData) is var data and >= 0)
+        {
+            nint hole = lseek(file, data, SeekHole);
+            if (hole <= end)
+            {
+                return null;
+            }
+
+            end = hole;
+        }
+
+        return Marshal.GetLastPInvokeError() == NoMoreData ? end : null;
+    }
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial nint lseek(SafeFileHandle file, nint offset, int whence);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fdatasync(SafeFileHandle file);

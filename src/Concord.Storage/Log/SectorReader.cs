@@ -3,7 +3,7 @@ namespace Concord.Storage;
 /// <summary>Reads the sectors of a segment in order, many of them with one call to the disk.</summary>
 internal sealed class SectorReader(IDiskFile file)
 {
-    private const int WindowSectors = 2048;
+    private const int WindowSectors = 256;
 
     private readonly byte[] _window = new byte[Math.Min(WindowSectors * Sector.Size, file.Length)];
     private int _first;

@@ -54,13 +54,17 @@ internal sealed class SegmentScan
     public static SegmentScan ReadLast(IDiskFile file, SegmentHeader header, uint salt, LogReplay replay)
     {
         var scan = new SegmentScan(new SectorReader(file), header, salt, replay);
+
+        // Linux counts zeros as data once they are in its cache, and reading makes it read ahead. So this comes first.
+        long dataSectors = (file.FindEndOfData() + Sector.Size - 1) / Sector.Size;
         string? problem = null;
         while (problem is null && scan.End < scan.Limit)
         {
             problem = scan.TryReadBatch();
         }
 
-        scan.ExamineTail(problem);
+        // A file system that has left out the batches cannot be trusted about the rest.
+        scan.ExamineTail(problem, dataSectors < scan.End ? scan.Limit : (int)Math.Min(dataSectors, scan.Limit));
         return scan;
     }
 
@@ -116,10 +120,10 @@ internal sealed class SegmentScan
     /// Checks that everything from <see cref="End"/> on is left over from writes that were never flushed, and that the
     /// file shows where they end.
     /// </summary>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private void ExamineTail(string? problem)
+    /// <param name="emptyFrom">The sectors from here on are known to be empty.</param>
+    private void ExamineTail(string? problem, int emptyFrom)
     {
-        for (int sector = End; sector < Limit; sector++)
+        for (int sector = End; sector < emptyFrom; sector++)
         {
             ReadOnlySpan<byte> bytes = _sectors[sector];
             SectorState state = Sector.Examine(bytes, _salt, sector);

@@ -20,6 +20,9 @@ public sealed class DiskFaults
     /// <summary>Makes flushes succeed without writing anything.</summary>
     public bool IgnoresFlushes { get; set; }
 
+    /// <summary>Makes the file system say that each file has only zeros.</summary>
+    public bool ReportsNoData { get; set; }
+
     /// <summary>
     /// Makes the next write fail with a full disk after so many bytes, although the space was allocated. This happens
     /// on copy-on-write file systems. Null for never.

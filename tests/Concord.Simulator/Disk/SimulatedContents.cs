@@ -15,6 +15,8 @@ internal sealed class SimulatedContents(SimulatedDisk disk)
 
     public int Length => _cache.Length;
 
+    public int EndOfData => _cache.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
+
     public int Read(Span<byte> buffer, long offset)
     {
         int count = (int)Math.Clamp(_cache.Length - offset, 0, buffer.Length);

@@ -20,6 +20,9 @@ internal sealed class SimulatedFile(string path, SimulatedContents contents, boo
         }
     }
 
+    /// <summary>The earliest answer that a file system may give, so that recovery skips the most.</summary>
+    public long FindEndOfData() => contents.Disk.Faults.ReportsNoData ? 0 : contents.EndOfData;
+
     public int Read(Span<byte> buffer, long offset)
     {
         ThrowIfUnusable();

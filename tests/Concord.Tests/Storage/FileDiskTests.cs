@@ -48,6 +48,45 @@ public sealed class FileDiskTests : IDisposable
         Assert.Equal(1 << 20, new FileInfo(Path.Combine(_root, "log", disk.List("log")[0])).Length);
     }
 
+    [Fact]
+    public void The_end_of_the_data_is_behind_all_written_bytes_even_before_a_flush()
+    {
+        using IDiskFile file = new FileDisk(_root).Create("segment");
+        file.Preallocate(8 << 20);
+        file.Write([1], 0);
+        file.Write([1], 3 << 20);
+
+        Assert.InRange(file.FindEndOfData(), (3 << 20) + 1, 8 << 20);
+    }
+
+    [Fact]
+    public void A_hole_at_the_end_of_a_file_is_no_data()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux is asked for holes.");
+        using IDiskFile file = new FileDisk(_root).Create("segment");
+        file.Preallocate(8 << 20);
+        file.Write([1], 0);
+
+        Assert.InRange(file.FindEndOfData(), 1, 4 << 20);
+    }
+
+    /// <summary>Recovery skips the zeros at the end of a segment, but not a sector behind them.</summary>
+    [Fact]
+    public void Damage_far_behind_the_end_of_the_log_is_found()
+    {
+        var disk = new FileDisk(_root);
+        ReplicaStorage.Open(disk, Sample.Identity, Options, out _).Dispose();
+        using (IDiskFile segment = disk.Open($"log/{disk.List("log")[0]}", writable: true))
+        {
+            segment.Write([.. Enumerable.Repeat(byte.MaxValue, 512)], Options.SegmentBytes - 512);
+        }
+
+        var damage = Assert.Throws<StorageDamagedException>(() =>
+            ReplicaStorage.Open(disk, Sample.Identity, Options, out _)
+        );
+        Assert.Contains("sector 2047 was written completely", damage.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>A backup has every value, and may be in a directory that all users can read.</summary>
     [Fact]
     public void Only_the_owner_may_read_a_new_file()

@@ -182,8 +182,10 @@ public sealed class LogDamageTests
         }
     }
 
-    [Fact]
-    public void An_unflushed_hole_is_cut_off_with_everything_after_it_and_reported()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_unflushed_hole_is_cut_off_with_everything_after_it_and_reported(bool reportsNoData)
     {
         SimulatedDisk disk = TwoSegments(out LogEntry[] entries);
         using (ReplicaStorage storage = Sample.Open(disk))
@@ -197,6 +199,7 @@ public sealed class LogDamageTests
         string segment = Sample.Segments(disk)[^1];
         int used = Used(disk, segment);
         disk.Misdirect(segment, 7680, segment, used - 1024, 512);
+        disk.Faults.ReportsNoData = reportsNoData;
         StoredState recovered = Sample.Recover(disk);
         Sample.Equal([.. entries, Sample.Entry(entries.Length + 1)], recovered.Entries);
         string notice = Assert.Single(recovered.Notices);
