@@ -1,7 +1,7 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 
 namespace Concord.Storage;
 
@@ -28,16 +28,17 @@ public static class MemberFile
         using IDiskFile file = disk.Open(Path, writable: false);
         var bytes = new byte[Math.Min(file.Length, BytesMax)];
         int count = file.ReadStored(bytes, 0);
-        MemberDocument? document;
+        MemberDocument document;
         try
         {
-            document = JsonSerializer.Deserialize(bytes.AsSpan(0, count), MemberJson.Default.MemberDocument);
+            using JsonDocument json = JsonDocument.Parse(bytes.AsMemory(0, count));
+            document = MemberDocument.Of(json.RootElement);
         }
-        catch (JsonException error)
+        catch (Exception error) when (error is JsonException or InvalidOperationException or FormatException)
         {
             throw new StorageDamagedException(
                 Path,
-                error.BytePositionInLine ?? 0,
+                (error as JsonException)?.BytePositionInLine ?? 0,
                 $"its JSON is invalid. {error.Message}"
             );
         }
@@ -55,7 +56,6 @@ public static class MemberFile
             identity.Name,
             Checksum(identity)
         );
-        byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(document, MemberJson.Default.MemberDocument);
         if (disk.Exists(TemporaryPath))
         {
             disk.Delete(TemporaryPath);
@@ -63,7 +63,7 @@ public static class MemberFile
 
         using (IDiskFile file = disk.Create(TemporaryPath))
         {
-            file.Write(bytes, 0);
+            file.Write(document.ToJson(), 0);
             file.Flush();
         }
 
@@ -71,9 +71,9 @@ public static class MemberFile
         disk.FlushDirectory("");
     }
 
-    private static MemberIdentity Check(MemberDocument? document)
+    private static MemberIdentity Check(MemberDocument document)
     {
-        if (document is null || document.Name is null)
+        if (document.Name is null)
         {
             throw new StorageDamagedException(
                 Path,
@@ -131,14 +131,44 @@ public static class MemberFile
     private static string Hex(ulong value) => value.ToString("x", CultureInfo.InvariantCulture);
 }
 
+/// <summary>The fields of the file. Loading .NET's serializer for them would take a twentieth of a start.</summary>
 internal sealed record MemberDocument(
     int FormatVersion,
     string? ClusterId,
     string? MemberId,
     string? Name,
     string? Checksum
-);
+)
+{
+    /// <exception cref="InvalidOperationException">A value has the wrong type, or a text is not UTF-8.</exception>
+    /// <exception cref="FormatException">The version is no whole number.</exception>
+    public static MemberDocument Of(JsonElement json)
+    {
+        return new(
+            json.TryGetProperty("formatVersion", out JsonElement version) ? version.GetInt32() : 0,
+            Text("clusterId"),
+            Text("memberId"),
+            Text("name"),
+            Text("checksum")
+        );
 
-[JsonSourceGenerationOptions(WriteIndented = true, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
-[JsonSerializable(typeof(MemberDocument))]
-internal sealed partial class MemberJson : JsonSerializerContext;
+        string? Text(string name) => json.TryGetProperty(name, out JsonElement text) ? text.GetString() : null;
+    }
+
+    public ReadOnlySpan<byte> ToJson()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(bytes, new() { Indented = true }))
+        {
+            json.WriteStartObject();
+            json.WriteNumber("formatVersion", FormatVersion);
+            json.WriteString("clusterId", ClusterId);
+            json.WriteString("memberId", MemberId);
+            json.WriteString("name", Name);
+            json.WriteString("checksum", Checksum);
+            json.WriteEndObject();
+        }
+
+        return bytes.WrittenSpan;
+    }
+}

@@ -22,6 +22,44 @@ public sealed class MemberFileTests
     }
 
     [Fact]
+    public void The_file_has_the_text_of_the_first_release()
+    {
+        MemberFile.Write(_disk, new(0xe35e9e4c91a8eecb, 0xf4140f9a04111468, "größe <1>"));
+
+        Assert.Equal(
+            """
+            {
+              "formatVersion": 1,
+              "clusterId": "e35e9e4c91a8eecb",
+              "memberId": "f4140f9a04111468",
+              "name": "gr\u00F6\u00DFe \u003C1\u003E",
+              "checksum": "bf0c4e01"
+            }
+            """,
+            Encoding.UTF8.GetString(_disk.Contents("member.json")),
+            ignoreLineEndingDifferences: true
+        );
+    }
+
+    [Theory]
+    [InlineData("null")]
+    [InlineData("[]")]
+    [InlineData("{}")]
+    [InlineData("""{"formatVersion": 1.5, "name": "a"}""")]
+    [InlineData("""{"formatVersion": "1", "name": "a"}""")]
+    [InlineData("""{"formatVersion": 1, "name": 1}""")]
+    [InlineData("""{"formatVersion": 1, "name": "\ud800"}""")]
+    public void Other_JSON_is_damage(string json)
+    {
+        using (IDiskFile file = _disk.Create("member.json"))
+        {
+            file.Write(Encoding.UTF8.GetBytes(json), 0);
+        }
+
+        Assert.Equal("member.json", Assert.Throws<StorageDamagedException>(() => MemberFile.TryRead(_disk)).Path);
+    }
+
+    [Fact]
     public void The_identity_outlives_a_loss_of_power_right_after_the_first_start()
     {
         Sample.Recover(_disk);
