@@ -65,10 +65,9 @@ internal sealed class LeaderMonitor(IStore store, ServerOptions options) : Backg
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var interval = options.ElectionTimeout * AbsenceElections / LooksPerAbsence;
-        await store.Time.NextTickAsync(interval, stoppingToken).ConfigureAwait(false);
-        using var timer = new PeriodicTimer(interval, store.Time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
+        while (true)
         {
+            await store.Time.NextTickAsync(interval, stoppingToken).ConfigureAwait(false);
             await LookAsync().ConfigureAwait(false);
         }
     }

@@ -12,7 +12,14 @@ internal static class SharedTicks
     /// <summary>The time until the clock is at the next multiple of the interval.</summary>
     public static TimeSpan UntilTick(this TimeProvider time, TimeSpan interval)
     {
-        var now = time.GetElapsedTime(0) + Early;
+        // The timers of .NET use this coarse clock. With a finer one, they would fire milliseconds after each other.
+        var now =
+            Early
+            + (
+                time == TimeProvider.System
+                    ? TimeSpan.FromMilliseconds(Environment.TickCount64)
+                    : time.GetElapsedTime(0)
+            );
         return interval + Early - TimeSpan.FromTicks(now.Ticks % interval.Ticks);
     }
 

@@ -389,12 +389,12 @@ internal sealed class AgentPresence(
     /// <summary>How long the entries of a dead server stay, at most. Its agents find another server sooner.</summary>
     private const int TtlSeconds = 10;
 
-    private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(TtlSeconds / 3.0);
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(TtlSeconds / 3);
 
     private readonly RegistryLog _log = new(logger);
     private readonly Lock _lock = new();
     private readonly Dictionary<Agent, int> _looking = [];
-    private readonly SemaphoreSlim _news = new(0, 1);
+    private readonly WakeUp _news = new();
 
     /// <summary>The keys that may be on the lease. A write that has failed may have been applied.</summary>
     private readonly HashSet<Agent> _written = [];
@@ -404,12 +404,6 @@ internal sealed class AgentPresence(
     internal readonly record struct Agent(string Node, string User)
     {
         public ReadOnlyMemory<byte> Key => RegistryKeys.Agent(Node, User);
-    }
-
-    public override void Dispose()
-    {
-        _news.Dispose();
-        base.Dispose();
     }
 
     /// <summary>
@@ -425,9 +419,7 @@ internal sealed class AgentPresence(
             try
             {
                 await WriteAsync(stoppingToken);
-                using var tick = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-                await Task.WhenAny(_news.WaitAsync(tick.Token), Task.Delay(RenewalInterval, time, tick.Token));
-                await tick.CancelAsync();
+                await _news.WaitAsync(time, RenewalInterval, stoppingToken);
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {
@@ -537,10 +529,7 @@ internal sealed class AgentPresence(
                 _looking.Remove(agent);
             }
 
-            if (_news.CurrentCount == 0)
-            {
-                _news.Release();
-            }
+            _news.Signal();
         }
     }
 

@@ -33,8 +33,8 @@ internal sealed class CheckRunner(
     /// <summary>How long the instances of a dead member may stay unchecked, roughly.</summary>
     private const int PresenceTtlSeconds = 5;
 
-    /// <summary>The presence is renewed three times within its time to live.</summary>
-    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(PresenceTtlSeconds / 3.0);
+    /// <summary>The presence is renewed this often. Most background work has the same ticks.</summary>
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly RegistryLog _log = new(logger);
     private readonly RegistryWriter _desk = new(store, time);
@@ -81,11 +81,7 @@ internal sealed class CheckRunner(
                 }
             }
 
-            using var tick = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-            var wish = signals.Checks.WaitToReadAsync(tick.Token).AsTask();
-            await Task.WhenAny(wish, Task.Delay(TickInterval, time, tick.Token));
-            await tick.CancelAsync();
-            signals.Checks.TryRead(out _);
+            await signals.Checks.WaitAsync(time, TickInterval, stoppingToken);
         }
 
         foreach (var key in _running.Keys.ToList())

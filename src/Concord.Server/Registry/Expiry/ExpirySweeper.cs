@@ -1,4 +1,3 @@
-using Concord.Server.Calls;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Planning;
 using Concord.Server.Registry.Push;
@@ -83,11 +82,7 @@ internal sealed class ExpirySweeper(
                 _log.SweepFailed(e, "all services");
             }
 
-            using var tick = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-            var wish = signals.Expiry.WaitToReadAsync(tick.Token).AsTask();
-            await Task.WhenAny(wish, time.NextTickAsync(TickInterval, tick.Token));
-            await tick.CancelAsync();
-            signals.Expiry.TryRead(out _);
+            await signals.Expiry.WaitAsync(time, TickInterval, stoppingToken);
         }
     }
 

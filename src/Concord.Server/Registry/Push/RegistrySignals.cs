@@ -1,4 +1,4 @@
-using System.Threading.Channels;
+using Concord.Server.Calls;
 
 namespace Concord.Server.Registry.Push;
 
@@ -11,15 +11,13 @@ internal sealed class RegistrySignals
     private readonly Lock _lock = new();
     private readonly HashSet<(string Service, string Id)> _ended = [];
     private readonly HashSet<(string Service, string Id)> _changed = [];
-    private readonly Channel<bool> _expiry = Wish();
-    private readonly Channel<bool> _checks = Wish();
     private bool _membershipChanged = true;
     private bool _agentsChanged;
 
     /// <summary>Signals that the expiry has something to do.</summary>
-    public ChannelReader<bool> Expiry => _expiry.Reader;
+    public WakeUp Expiry { get; } = new();
 
-    public ChannelReader<bool> Checks => _checks.Reader;
+    public WakeUp Checks { get; } = new();
 
     public void BeatEnded(string service, string id)
     {
@@ -28,7 +26,7 @@ internal sealed class RegistrySignals
             _ended.Add((service, id));
         }
 
-        _expiry.Writer.TryWrite(true);
+        Expiry.Signal();
     }
 
     public void InstanceChanged(string service, string id)
@@ -38,7 +36,7 @@ internal sealed class RegistrySignals
             _changed.Add((service, id));
         }
 
-        _checks.Writer.TryWrite(true);
+        Checks.Signal();
     }
 
     /// <summary>Members that run checks came or went, or the changes are unknown.</summary>
@@ -49,7 +47,7 @@ internal sealed class RegistrySignals
             _membershipChanged = true;
         }
 
-        _checks.Writer.TryWrite(true);
+        Checks.Signal();
     }
 
     /// <summary>Agents came or went, so their checks may belong to the servers now.</summary>
@@ -60,7 +58,7 @@ internal sealed class RegistrySignals
             _agentsChanged = true;
         }
 
-        _checks.Writer.TryWrite(true);
+        Checks.Signal();
     }
 
     public bool TakeAgentsChanged()
@@ -93,7 +91,4 @@ internal sealed class RegistrySignals
             return taken;
         }
     }
-
-    private static Channel<bool> Wish() =>
-        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 }
