@@ -1,4 +1,5 @@
 using Concord.Server.Configs.Push;
+using Concord.Server.Http;
 using Concord.Store;
 
 namespace Concord.Server.Administration;
@@ -24,11 +25,8 @@ internal static class AdministrationSlice
         return services;
     }
 
-    public static WebApplication MapAdministration(this WebApplication app)
-    {
-        app.MapGrpcService<AdministrationService>();
-        return app;
-    }
+    public static void MapAdministration(this LazyRoutes routes) =>
+        routes.AddGrpc<AdministrationService>("concord.v1.Cluster");
 
     private static MemberLag Lag(IStore store) => new(() => store.Status.AppliedIndex);
 

@@ -1,6 +1,7 @@
 using Concord.Server.Configs.Push;
 using Concord.Server.Configs.Rest;
 using Concord.Server.Configs.Rpc;
+using Concord.Server.Http;
 using Concord.Store;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -30,11 +31,14 @@ internal static class ConfigsSlice
         return services.AddConfigsRest();
     }
 
-    public static WebApplication MapConfigs(this WebApplication app)
+    public static void MapConfigs(this WebApplication app, LazyRoutes routes)
     {
-        app.MapGrpcService<ConfigsService>();
-        app.MapConfigsRest();
+        routes.AddGrpc<ConfigsService>("concord.v1.Configs");
+        routes.Add(ConfigsRest.MapConfigsRest);
+        app.UseWhen(
+            static http => http.Request.Path.StartsWithSegments(ConfigsRest.Prefix),
+            static rest => rest.UseRestFailures()
+        );
         app.Services.GetRequiredService<OtherServers>().Answer(app.Services.GetRequiredService<FleetInstances>().Tell);
-        return app;
     }
 }

@@ -1,6 +1,7 @@
 using Concord.Server.Calls;
 using Concord.Server.Etcd.Alarms;
 using Concord.Server.Etcd.Compaction;
+using Concord.Server.Http;
 
 namespace Concord.Server.Etcd;
 
@@ -35,17 +36,18 @@ internal static class EtcdEndpoints
     }
 
     /// <summary>gRPC answers "unimplemented" for services and methods that are not listed here.</summary>
-    public static WebApplication MapEtcdApi(this WebApplication app)
+    public static void MapEtcdApi(this LazyRoutes routes)
     {
-        app.MapGrpcService<KvService>()
-            .Add(endpoint => app.Services.GetRequiredService<KvFastPath>().Replace(endpoint));
-        app.MapGrpcService<WatchService>();
-        app.MapGrpcService<LeaseService>();
-        app.MapGrpcService<ClusterService>();
-        app.MapGrpcService<MaintenanceService>();
-        app.MapGrpcService<AuthService>();
-        app.MapGrpcService<LockService>();
-        app.MapGrpcService<ElectionService>();
-        return app;
+        routes.AddGrpc(MapKv, KvFastPath.Service);
+        routes.AddGrpc<WatchService>("etcdserverpb.Watch");
+        routes.AddGrpc<LeaseService>(KvFastPath.Leases);
+        routes.AddGrpc<ClusterService>("etcdserverpb.Cluster");
+        routes.AddGrpc<MaintenanceService>("etcdserverpb.Maintenance");
+        routes.AddGrpc<AuthService>("etcdserverpb.Auth");
+        routes.AddGrpc<LockService>("v3lockpb.Lock");
+        routes.AddGrpc<ElectionService>("v3electionpb.Election");
     }
+
+    private static void MapKv(IEndpointRouteBuilder routes) =>
+        routes.MapGrpcService<KvService>().Add(routes.ServiceProvider.GetRequiredService<KvFastPath>().Replace);
 }

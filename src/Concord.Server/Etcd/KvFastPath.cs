@@ -37,7 +37,7 @@ internal sealed class KvFastPath
     /// <summary>The generated descriptor has this name too, but reading it would delay the start.</summary>
     internal const string Service = "etcdserverpb.KV";
 
-    private const string Leases = "etcdserverpb.Lease";
+    internal const string Leases = "etcdserverpb.Lease";
 
     /// <summary>
     /// The maximum number of calls that <see cref="Answer"/> handles at the same time. Each can take 16 KiB for its
@@ -125,8 +125,9 @@ internal sealed class KvFastPath
 
         void Add(string service, string name, ILeanCall? call)
         {
-            var count = counts.Of(service, name);
-            calls.Add($"/{service}/{name}", new(call, count, _bypass.For(name, count)));
+            var path = $"/{service}/{name}";
+            var count = counts.Of(path);
+            calls.Add(path, new(call, count, _bypass.For(name, count)));
         }
     }
 
@@ -136,6 +137,7 @@ internal sealed class KvFastPath
             var request = http.Request;
             if (
                 !_calls.TryGetValue(request.Path.Value ?? "", out var hot)
+                || !HttpMethods.IsPost(request.Method)
                 || _newMember.IsBehind
                 || request.Headers.Origin.Count > 0
             )
@@ -146,7 +148,6 @@ internal sealed class KvFastPath
             // Only the web server compares a length with the body.
             if (
                 LeanCall.IsPlain(request, anyDeadline: true)
-                && HttpMethods.IsPost(request.Method)
                 && request.ContentLength is null
                 && http.Features.Get<Bypass>() is { } bypass
                 && http.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId is var stream

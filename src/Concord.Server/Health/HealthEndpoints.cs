@@ -30,14 +30,17 @@ internal sealed class HealthEndpoints(
 
     private delegate Task<string?> Check(CancellationToken cancellation);
 
+    /// <summary>The first segments of all paths that <see cref="Map"/> adds.</summary>
+    public static string[] Segments => ["health", Livez, Readyz, "version"];
+
     /// <summary>Everything but the version is served on the port for metrics too.</summary>
-    public static void Map(WebApplication app)
+    public static void Map(IEndpointRouteBuilder routes)
     {
-        var endpoints = app.Services.GetRequiredService<HealthEndpoints>();
-        app.Map("/health", Get(endpoints.AnswerHealthAsync)).WithMetadata(OperatorPort.Served);
-        endpoints.MapChecks(app, Livez, [("serializable_read", endpoints.ReadLocallyAsync)]);
+        var endpoints = routes.ServiceProvider.GetRequiredService<HealthEndpoints>();
+        routes.Map("/health", Get(endpoints.AnswerHealthAsync)).WithMetadata(OperatorPort.Served);
+        endpoints.MapChecks(routes, Livez, [("serializable_read", endpoints.ReadLocallyAsync)]);
         endpoints.MapChecks(
-            app,
+            routes,
             Readyz,
             [
                 ("data_corruption", endpoints.IsNotCorruptAsync),
@@ -46,7 +49,7 @@ internal sealed class HealthEndpoints(
                 ("serializable_read", endpoints.ReadLocallyAsync),
             ]
         );
-        app.Map("/version", Get(AnswerVersionAsync));
+        routes.Map("/version", Get(AnswerVersionAsync));
     }
 
     /// <summary>Answers only GET. A HEAD request would cost a check and report nothing.</summary>
@@ -78,9 +81,10 @@ internal sealed class HealthEndpoints(
         return context.Response.WriteAsync(text, Encoding.UTF8, context.RequestAborted);
     }
 
-    private void MapChecks(WebApplication app, string type, (string Name, Check Check)[] checks)
+    private void MapChecks(IEndpointRouteBuilder routes, string type, (string Name, Check Check)[] checks)
     {
-        app.Map(
+        routes
+            .Map(
                 $"/{type}",
                 Get(context =>
                 {
@@ -91,7 +95,8 @@ internal sealed class HealthEndpoints(
             .WithMetadata(OperatorPort.Served);
         foreach (var check in checks)
         {
-            app.Map($"/{type}/{check.Name}", Get(context => AnswerChecksAsync(context, type, [check])))
+            routes
+                .Map($"/{type}/{check.Name}", Get(context => AnswerChecksAsync(context, type, [check])))
                 .WithMetadata(OperatorPort.Served);
         }
     }

@@ -1,10 +1,11 @@
-using System.Runtime.CompilerServices;
+using Concord.Limits;
+using Concord.Server.Telemetry;
 
 namespace Concord.Server.Hosting;
 
 /// <summary>
-/// Loads the types of logging, gRPC and metrics on a second processor. Most of a start is the loading of types, and
-/// that processor has no other work until the options are read.
+/// Uses parts of the server once on a second processor. Most of a start is the loading of types, and that processor has
+/// no other work until the options are read.
 /// </summary>
 internal static class Preloading
 {
@@ -16,30 +17,20 @@ internal static class Preloading
         }
     }
 
+    /// <summary>The order is that in which the start needs them.</summary>
     private static void Load()
     {
-        LoggerFactory.Create(static _ => { }).Dispose();
-        Type[] types =
-        [
-            typeof(Protocol.V1.Cluster),
-            typeof(Protocol.V1.Configs),
-            typeof(Protocol.V1.Gossip),
-            typeof(Protocol.V1.Regions),
-            typeof(Protocol.V1.Registry),
-            typeof(Protocol.Etcd.KV),
-            typeof(Protocol.Etcd.Watch),
-            typeof(Protocol.Etcd.Lease),
-            typeof(Protocol.Etcd.Cluster),
-            typeof(Protocol.Etcd.Maintenance),
-            typeof(Protocol.Etcd.Auth),
-            typeof(Protocol.Etcd.Election),
-            typeof(Protocol.Etcd.Lock),
-            // It compiles regular expressions. The first flush of the log would wait for that.
-            typeof(Prometheus.Collector),
-        ];
-        foreach (var type in types)
+        LoggerFactory.Create(static logging => logging.AddSimpleConsole()).Dispose();
+        CostlyCertificates.Refuse();
+
+        // The first histogram compiles regular expressions. The first flush of the log would wait for that.
+        using (var telemetry = new ServerTelemetry("Concord.Preloading"))
         {
-            RuntimeHelpers.RunClassConstructor(type.TypeHandle);
+            telemetry.Meter.CreateHistogram<double>("first").Record(0);
         }
+
+        _ = WebApplication
+            .CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory })
+            .WebHost.UseKestrelCore();
     }
 }

@@ -40,7 +40,7 @@ internal static class Slices
             grpc.MaxSendMessageSize = null;
         });
         services.AddGrpcReflection();
-        services.AddSingleton<MappedMethods>();
+        services.AddSingleton<LazyRoutes>();
         services.AddSingleton(new CallMemory(MemoryShare.CallBytes(ProcessLimits.MemoryBytes)));
         services.AddSingleton<CallGate>();
         services.AddSingleton(GuardHeap);
@@ -85,6 +85,9 @@ internal static class Slices
         var refusals = new WebRefusals(app.Services.GetRequiredService<ServerTelemetry>().Meter);
         app.Use(new WebGate(app.Services.GetRequiredService<ServerOptions>(), calls, refusals).Guard);
         app.Use(GatewayEndpoints.TakeOldPaths);
+        var routes = app.Services.GetRequiredService<LazyRoutes>();
+        ((IEndpointRouteBuilder)app).DataSources.Add(routes);
+        app.Use(routes.Match);
         app.UseRouting();
 
         // This comes before the access control, because the port for metrics has no users.
@@ -92,16 +95,20 @@ internal static class Slices
         app.Use(ConsoleSlice.Lead);
         app.Use(calls.Guard);
         app.UseAuthGate();
-        app.MapGrpcReflectionService();
-        app.MapGrpcHealthChecksService();
-        app.MapAdministration();
-        app.MapRegions();
-        app.MapEtcdApi();
-        app.MapGateway();
-        app.MapGossip();
-        app.MapRegistry();
-        app.MapConsole();
-        app.MapConfigs();
+        routes.AddGrpc(
+            static grpc => grpc.MapGrpcReflectionService(),
+            "grpc.reflection.v1.ServerReflection",
+            "grpc.reflection.v1alpha.ServerReflection"
+        );
+        routes.AddGrpc(static grpc => grpc.MapGrpcHealthChecksService(), "grpc.health.v1.Health");
+        routes.MapAdministration();
+        routes.MapRegions();
+        routes.MapEtcdApi();
+        app.MapGateway(routes);
+        routes.MapGossip();
+        routes.MapRegistry();
+        routes.MapConsole();
+        app.MapConfigs(routes);
     }
 
     private static HeapGuard GuardHeap(IServiceProvider services)

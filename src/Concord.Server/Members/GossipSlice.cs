@@ -1,3 +1,4 @@
+using Concord.Server.Http;
 using Concord.Server.Registry.Expiry;
 using Concord.Store;
 
@@ -28,9 +29,5 @@ internal static class GossipSlice
         return services;
     }
 
-    public static WebApplication MapGossip(this WebApplication app)
-    {
-        app.MapGrpcService<GossipService>();
-        return app;
-    }
+    public static void MapGossip(this LazyRoutes routes) => routes.AddGrpc<GossipService>("concord.v1.Gossip");
 }

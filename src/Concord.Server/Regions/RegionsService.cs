@@ -5,6 +5,7 @@ using Concord.Server.Auth;
 using Concord.Server.Configs.Model;
 using Concord.Server.Configs.Rpc;
 using Concord.Server.Errors;
+using Concord.Server.Http;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -322,9 +323,5 @@ internal static class RegionsSlice
         return services;
     }
 
-    public static WebApplication MapRegions(this WebApplication app)
-    {
-        app.MapGrpcService<RegionsService>();
-        return app;
-    }
+    public static void MapRegions(this LazyRoutes routes) => routes.AddGrpc<RegionsService>("concord.v1.Regions");
 }

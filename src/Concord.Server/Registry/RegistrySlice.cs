@@ -1,6 +1,7 @@
 using Concord.Checks;
 using Concord.Limits;
 using Concord.Server.Calls;
+using Concord.Server.Http;
 using Concord.Server.Registry.Checks;
 using Concord.Server.Registry.Expiry;
 using Concord.Server.Registry.Planning;
@@ -62,10 +63,9 @@ internal static class RegistrySlice
         return services;
     }
 
-    public static WebApplication MapRegistry(this WebApplication app)
+    public static void MapRegistry(this LazyRoutes routes)
     {
-        app.MapGrpcService<RegistryService>();
-        app.MapRegistryRest();
-        return app;
+        routes.AddGrpc<RegistryService>("concord.v1.Registry");
+        routes.Add(RegistryRest.MapRegistryRest);
     }
 }

@@ -15,15 +15,11 @@ namespace Concord.Server.Telemetry;
 /// </summary>
 internal static class OtlpExport
 {
+    /// <summary>Ask this first. The other methods load OpenTelemetry, which takes time and memory.</summary>
     public static bool IsWanted(ServerOptions options) => options.OtlpEndpoint is not null;
 
     public static void Add(IServiceCollection services, ServerOptions options)
     {
-        if (!IsWanted(options))
-        {
-            return;
-        }
-
         services.AddSingleton<DistributedContextPropagator>(
             new ShortTexts.WithoutBaggage(DistributedContextPropagator.Current)
         );
@@ -46,11 +42,6 @@ internal static class OtlpExport
 
     public static void Add(ILoggingBuilder logging, ServerOptions options)
     {
-        if (!IsWanted(options))
-        {
-            return;
-        }
-
         logging.AddOpenTelemetry(messages =>
         {
             var resource = ResourceBuilder.CreateDefault();

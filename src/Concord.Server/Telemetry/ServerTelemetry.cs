@@ -12,9 +12,9 @@ internal sealed class ServerTelemetry : IDisposable
 {
     public const string MeterName = "Concord.Server";
 
-    public ServerTelemetry()
+    public ServerTelemetry(string meterName = MeterName)
     {
-        Meter = new(new MeterOptions(MeterName) { Scope = this, Version = ServerVersion.Product });
+        Meter = new(new MeterOptions(meterName) { Scope = this, Version = ServerVersion.Product });
         Text = new(Meter);
         Replica = new(Meter);
         Traffic = new(Meter);

@@ -28,14 +28,15 @@ internal static class TelemetrySlice
         services.AddSingleton(_ => new HealthCounts(telemetry.Meter));
         services.AddSingleton<ReplicaHealthCheck>();
         services.AddSingleton<HealthEndpoints>();
-        OtlpExport.Add(services, options);
+        if (OtlpExport.IsWanted(options))
+        {
+            OtlpExport.Add(services, options);
+        }
+
         return services;
     }
 
-    /// <summary>
-    /// Call this after all other endpoints are mapped and the replica exists. Only gRPC methods that are mapped by then
-    /// are counted.
-    /// </summary>
+    /// <summary>Call this when the replica exists.</summary>
     public static void MapTelemetry(this WebApplication app)
     {
         var services = app.Services;
@@ -64,16 +65,23 @@ internal static class TelemetrySlice
             services.GetRequiredService<CallMemory>()
         );
 
-        HealthEndpoints.Map(app);
-        app.Map("/metrics", HealthEndpoints.Get(context => AnswerMetricsAsync(context, telemetry.Text)))
-            .WithMetadata(OperatorPort.Served);
+        // The counts of probes are reported before the first probe.
+        _ = services.GetRequiredService<HealthCounts>();
+        var routes = services.GetRequiredService<LazyRoutes>();
+        routes.Add(HealthEndpoints.Map, HealthEndpoints.Segments);
+        routes.Add(
+            metrics =>
+                metrics
+                    .Map("/metrics", HealthEndpoints.Get(context => AnswerMetricsAsync(context, telemetry.Text)))
+                    .WithMetadata(OperatorPort.Served),
+            "metrics"
+        );
 
         var isExtensive = options.Metrics == ServerOptions.ExtensiveMetrics;
-        var calls = new GrpcCallCounts(
-            telemetry.Meter,
-            services.GetRequiredService<MappedMethods>(),
-            withTimes: isExtensive
-        );
+
+        // The last export runs when the services are disposed, and then nothing can be mapped.
+        var methods = OtlpExport.IsWanted(options) ? [.. routes.GrpcMethods] : routes.GrpcMethods;
+        var calls = new GrpcCallCounts(telemetry.Meter, methods, withTimes: isExtensive);
         app.Use(calls.Count);
         if (!isExtensive && !OtlpExport.IsWanted(options))
         {

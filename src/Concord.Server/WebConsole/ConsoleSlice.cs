@@ -1,3 +1,4 @@
+using Concord.Server.Http;
 using Concord.WebConsole;
 
 namespace Concord.Server.WebConsole;
@@ -10,10 +11,12 @@ internal static class ConsoleSlice
     public static IServiceCollection AddConsole(this IServiceCollection services) =>
         services.AddSingleton<ConsoleChanges>().AddSingleton<ConsoleServer>();
 
-    public static void MapConsole(this WebApplication app) =>
-        app.MapConsole(
-            app.Services.GetRequiredService<ConsoleServer>,
-            app.Services.GetRequiredService<ILoggerFactory>()
+    public static void MapConsole(this LazyRoutes routes) =>
+        routes.Add(static pages =>
+            pages.MapConsole(
+                pages.ServiceProvider.GetRequiredService<ConsoleServer>,
+                pages.ServiceProvider.GetRequiredService<ILoggerFactory>()
+            )
         );
 
     /// <summary>

@@ -231,6 +231,17 @@ public abstract class LeanCallTests(EtcdServer server) : IDisposable
         Assert.Equal(isPlain, LeanCall.IsPlain(request));
     }
 
+    [Fact]
+    public async Task A_put_that_is_no_POST_is_refused_alike()
+    {
+        var put = Framed(new PutRequest { Key = Bytes("lean-get") }.ToByteArray());
+
+        var lean = await ExchangeAsync("Put", put, deadline: null, HttpMethod.Get);
+
+        Assert.Equal(HttpStatusCode.NotFound, lean.Code);
+        AssertAlike(await ExchangeAsync("Put", put, Deadline, HttpMethod.Get), lean);
+    }
+
     /// <summary>They answer before the middleware, and also replace the handlers of the framework after it.</summary>
     [Fact]
     public void The_hot_methods_have_bare_handlers()
@@ -308,9 +319,9 @@ public abstract class LeanCallTests(EtcdServer server) : IDisposable
     private async Task<(Answer Lean, Answer Framework)> BothAsync(string method, byte[] body) =>
         (await ExchangeAsync(method, body, deadline: null), await ExchangeAsync(method, body, Deadline));
 
-    private async Task<Answer> ExchangeAsync(string method, byte[] body, string? deadline)
+    private async Task<Answer> ExchangeAsync(string method, byte[] body, string? deadline, HttpMethod? verb = null)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"{server.Url}etcdserverpb.KV/{method}")
+        using var request = new HttpRequestMessage(verb ?? HttpMethod.Post, $"{server.Url}etcdserverpb.KV/{method}")
         {
             Content = new ByteArrayContent(body),
             Version = HttpVersion.Version20,

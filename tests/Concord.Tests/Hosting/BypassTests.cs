@@ -409,7 +409,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
             int.MaxValue,
             NullLogger.Instance
         );
-        var count = new GrpcCallCount(new(1), new(32), 0, 32);
+        var count = new GrpcCallCount();
         var wire = new Wire();
         await wire.LearnAsync();
         var range = new RangeRequest { Key = Bytes("a/"), RangeEnd = Bytes("a0") };
@@ -446,7 +446,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         var put = new RequestOp { RequestPut = new() { Key = Bytes("b") } };
         var request = new TxnRequest { Success = { put, page, page } };
 
-        var method = bypass.For("Txn", new(new(1), new(32), 0, 32))(null);
+        var method = bypass.For("Txn", new())(null);
         Assert.True(method.TryBegin(request.ToByteArray(), wire.Output, 3));
 
         await wire.Output.EndAsync(Patience);

@@ -28,12 +28,12 @@ internal static class ConfigsRest
         return services;
     }
 
-    public static void MapConfigsRest(this WebApplication app)
+    public static void MapConfigsRest(IEndpointRouteBuilder routes)
     {
-        app.UseWhen(static http => http.Request.Path.StartsWithSegments(Prefix), static rest => rest.UseRestFailures());
-        var v1 = app.MapGroup(Prefix)
+        var v1 = routes
+            .MapGroup(Prefix)
             .AddEndpointFilter(RestErrors.Filter)
-            .AddEndpointFilter(app.Services.GetRequiredService<RestMemory>().FilterAsync)
+            .AddEndpointFilter(routes.ServiceProvider.GetRequiredService<RestMemory>().FilterAsync)
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status404NotFound);
         v1.MapGet("/apps", ListAsync)
@@ -45,19 +45,19 @@ internal static class ConfigsRest
         ConfigurationEndpoints.Map(scope);
         ReleaseEndpoints.MapDiff(scope);
         ReleaseEndpoints.Map(v1.MapGroup("/releases"));
-        MapDescription(app);
-        MapPage(app);
+        MapDescription(routes);
+        MapPage(routes);
     }
 
     /// <summary>
     /// Anybody may ask for the description, so the route of the framework is not used. That route makes the document
     /// again for each request, and it keeps each unknown name of a document until the process ends.
     /// </summary>
-    internal static void MapDescription(WebApplication app)
+    internal static void MapDescription(IEndpointRouteBuilder routes)
     {
         // The other callers would each block a thread if the first one did the work itself.
-        var description = new Lazy<Task<byte[]>>(() => Task.Run(() => DescribeAsync(app.Services)));
-        app.MapGet($"/openapi/{DocumentName}.json", AnswerAsync).ExcludeFromDescription();
+        var description = new Lazy<Task<byte[]>>(() => Task.Run(() => DescribeAsync(routes.ServiceProvider)));
+        routes.MapGet($"/openapi/{DocumentName}.json", AnswerAsync).ExcludeFromDescription();
 
         async Task AnswerAsync(HttpContext http) =>
             await TypedResults.Bytes(await description.Value, "application/json;charset=utf-8").ExecuteAsync(http);
@@ -76,8 +76,8 @@ internal static class ConfigsRest
     /// <summary>
     /// Everything on the page comes from this server. It works without the internet, and sends nothing there.
     /// </summary>
-    private static void MapPage(WebApplication app) =>
-        app.MapScalarApiReference("/docs", static page =>
+    private static void MapPage(IEndpointRouteBuilder routes) =>
+        routes.MapScalarApiReference("/docs", static page =>
             page.WithTitle("Concord API")
                 .DisableDefaultFonts()
                 .DisableTelemetry()

@@ -1,4 +1,5 @@
 using Concord.Server.Calls;
+using Concord.Server.Http;
 using Grpc.Core;
 
 namespace Concord.Server.Etcd.Json;
@@ -31,22 +32,26 @@ internal static class GatewayEndpoints
             return next(http);
         };
 
-    public static WebApplication MapGateway(this WebApplication app)
+    public static void MapGateway(this WebApplication app, LazyRoutes routes)
     {
         app.UseWebSockets();
+        routes.Add(MapMethods);
+    }
+
+    private static void MapMethods(IEndpointRouteBuilder routes)
+    {
         foreach (var route in EtcdJsonRoutes.All)
         {
             var method = new Lazy<GatewayMethod>(() =>
-                GatewayMethod.For(route, app.Services.GetRequiredService<GatewayChannel>())
+                GatewayMethod.For(route, routes.ServiceProvider.GetRequiredService<GatewayChannel>())
             );
-            app.MapPost(route.Path, (RequestDelegate)(http => method.Value.AnswerPostAsync(http)));
-            app.MapGet(route.Path, (RequestDelegate)(http => AnswerGetAsync(method, http)));
+            routes.MapPost(route.Path, (RequestDelegate)(http => method.Value.AnswerPostAsync(http)));
+            routes.MapGet(route.Path, (RequestDelegate)(http => AnswerGetAsync(method, http)));
         }
 
-        app.Map("/v3/{**rest}", static (HttpContext http) =>
+        routes.Map("/v3/{**rest}", static (HttpContext http) =>
             new HttpExchange(http).FailAsync(new Status(StatusCode.NotFound, "Not Found"))
         );
-        return app;
     }
 
     /// <summary>

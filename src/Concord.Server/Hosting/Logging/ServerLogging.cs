@@ -12,7 +12,10 @@ internal static class ServerLogging
         LoggerFactory.Create(logging =>
         {
             logging.SetMinimumLevel(options.LogLevel);
-            OtlpExport.Add(logging, options);
+            if (OtlpExport.IsWanted(options))
+            {
+                OtlpExport.Add(logging, options);
+            }
 
             // Messages of the web server are needed only for problems and for debugging.
             logging.AddFilter(

@@ -13,17 +13,11 @@ namespace Concord.Server.Http.Grpc;
 internal delegate void RequestCounter(HttpContext http, int bytes);
 
 /// <summary>
-/// The gRPC methods that were mapped so far. The endpoints know them too, but a list of those builds every route.
-/// </summary>
-internal sealed class MappedMethods : List<IMethod>;
-
-/// <summary>
 /// Binds the methods of a generated service, in the same way as the framework. There is one difference: for a request
 /// that cannot be read, it answers "internal", as etcd does. The framework would report a fault of this program and log
 /// a stack trace.
 /// </summary>
-internal sealed class BoundMethods<TService>(RequestCounter count, MappedMethods mapped)
-    : IServiceMethodProvider<TService>
+internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMethodProvider<TService>
     where TService : class
 {
     public void OnServiceMethodDiscovery(ServiceMethodProviderContext<TService> context)
@@ -40,7 +34,7 @@ internal sealed class BoundMethods<TService>(RequestCounter count, MappedMethods
                 && method.GetParameters() is [{ ParameterType: var first }, _]
                 && first == typeof(ServiceBinderBase)
             );
-        method.Invoke(null, [new Binder(context, count, mapped), null]);
+        method.Invoke(null, [new Binder(context, count), null]);
     }
 
     private static IEnumerable<Type> GeneratedBases()
@@ -109,11 +103,8 @@ internal sealed class BoundMethods<TService>(RequestCounter count, MappedMethods
         public override ReadOnlySequence<byte> PayloadAsReadOnlySequence() => ReadOnlySequence<byte>.Empty;
     }
 
-    private sealed class Binder(
-        ServiceMethodProviderContext<TService> context,
-        RequestCounter count,
-        MappedMethods mapped
-    ) : ServiceBinderBase
+    private sealed class Binder(ServiceMethodProviderContext<TService> context, RequestCounter count)
+        : ServiceBinderBase
     {
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method,
@@ -259,9 +250,7 @@ internal sealed class BoundMethods<TService>(RequestCounter count, MappedMethods
                     );
                 }
             });
-            method = new(method.Type, method.ServiceName, method.Name, marshaller, method.ResponseMarshaller);
-            mapped.Add(method);
-            return method;
+            return new(method.Type, method.ServiceName, method.Name, marshaller, method.ResponseMarshaller);
         }
     }
 }

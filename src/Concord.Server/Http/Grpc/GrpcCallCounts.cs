@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
@@ -42,26 +43,17 @@ internal sealed class GrpcCallCounts
 
     private const string StatusTrailer = "grpc-status";
 
-    private readonly (string Service, string Method, string Type)[] _methods;
-    private readonly Dictionary<IMethod, int> _indexes = [];
-    private readonly StripedCounters _started;
-    private readonly StripedCounters _handled;
+    private readonly IEnumerable<IMethod> _methods;
+    private readonly ConcurrentDictionary<string, GrpcCallCount> _byPath = [];
     private readonly Histogram<double>? _handling;
     private readonly Func<object, Task> _ended;
 
+    /// <param name="methods">All methods. They are read only for a report of the counts.</param>
     /// <param name="withTimes">Measure the duration of each call too (<c>--metrics extensive</c>). This allocates a few
     /// labels for each call.</param>
-    public GrpcCallCounts(Meter meter, MappedMethods methods, bool withTimes)
+    public GrpcCallCounts(Meter meter, IEnumerable<IMethod> methods, bool withTimes)
     {
-        _methods = new (string, string, string)[methods.Count];
-        foreach (var method in methods)
-        {
-            _methods[_indexes.Count] = (method.ServiceName, method.Name, TypeOf(method.Type));
-            _indexes.Add(method, _indexes.Count);
-        }
-
-        _started = new(_methods.Length);
-        _handled = new(_methods.Length * Codes.Length);
+        _methods = methods;
         _ended = Ended;
         meter.CreateObservableCounter("grpc_server_started_total", Started, description: "gRPC calls that began.");
         meter.CreateObservableCounter(
@@ -89,29 +81,33 @@ internal sealed class GrpcCallCounts
         if (_handling is { } handling)
         {
             return context =>
-                IndexOf(context) is var index and >= 0 ? TimeAsync(next, context, index, handling) : next(context);
+                MethodOf(context) is { } method ? TimeAsync(next, context, method, handling) : next(context);
         }
 
         return context =>
         {
-            if (IndexOf(context) is var index and >= 0)
+            if (MethodOf(context) is { } method)
             {
-                _started.Add(index);
-                context.Response.OnCompleted(_ended, context);
+                Begin(context, method);
             }
 
             return next(context);
         };
     }
 
-    /// <summary>The counts of a method whose handler runs before this middleware.</summary>
-    public GrpcCallCount Of(string service, string method) =>
-        new(
-            _started,
-            _handled,
-            Array.FindIndex(_methods, one => one.Service == service && one.Method == method),
-            Codes.Length
-        );
+    /// <summary>The counts of a method. A handler that runs before this middleware increases them itself.</summary>
+    public GrpcCallCount Of(string path) => _byPath.GetOrAdd(path, static _ => new());
+
+    private static IMethod? MethodOf(HttpContext context) =>
+        context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method;
+
+    private static TagList LabelsOf(IMethod method) =>
+        new()
+        {
+            { "grpc_type", TypeOf(method.Type) },
+            { "grpc_service", method.ServiceName },
+            { "grpc_method", method.Name },
+        };
 
     private static string TypeOf(MethodType type) =>
         type switch
@@ -122,7 +118,7 @@ internal sealed class GrpcCallCounts
             _ => "bidi_stream",
         };
 
-    private static int CodeOf(HttpContext context)
+    private static StatusCode CodeOf(HttpContext context)
     {
         // An answer without a message has the status in its headers.
         StringValues status = default;
@@ -142,17 +138,16 @@ internal sealed class GrpcCallCounts
             && code != (int)StatusCode.Unknown
         )
         {
-            return code;
+            return (StatusCode)code;
         }
 
         // The client has disconnected and gets no answer. The exception of the handler would look like a fault.
-        return context.RequestAborted.IsCancellationRequested ? (int)StatusCode.Cancelled : (int)StatusCode.Unknown;
+        return context.RequestAborted.IsCancellationRequested ? StatusCode.Cancelled : StatusCode.Unknown;
     }
 
-    private async Task TimeAsync(RequestDelegate next, HttpContext context, int index, Histogram<double> handling)
+    private async Task TimeAsync(RequestDelegate next, HttpContext context, IMethod method, Histogram<double> handling)
     {
-        _started.Add(index);
-        context.Response.OnCompleted(_ended, context);
+        Begin(context, method);
         var began = Stopwatch.GetTimestamp();
         try
         {
@@ -160,63 +155,54 @@ internal sealed class GrpcCallCounts
         }
         finally
         {
-            var (service, method, type) = _methods[index];
-            handling.Record(
-                Stopwatch.GetElapsedTime(began).TotalSeconds,
-                new("grpc_type", type),
-                new("grpc_service", service),
-                new("grpc_method", method)
-            );
+            handling.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, LabelsOf(method));
         }
     }
 
-    private int IndexOf(HttpContext context) =>
-        context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is { } metadata
-        && _indexes.TryGetValue(metadata.Method, out var index)
-            ? index
-            : -1;
+    private void Begin(HttpContext context, IMethod method)
+    {
+        Of(method.FullName).Started();
+        context.Response.OnCompleted(_ended, context);
+    }
 
     private Task Ended(object state)
     {
         var context = (HttpContext)state;
-        _handled.Add((IndexOf(context) * Codes.Length) + CodeOf(context));
+        Of(MethodOf(context)!.FullName).Handled(CodeOf(context));
         return Task.CompletedTask;
     }
 
-    private IEnumerable<Measurement<long>> Started()
-    {
-        for (var i = 0; i < _methods.Length; i++)
-        {
-            var (service, method, type) = _methods[i];
-            yield return new(
-                _started[i],
-                new("grpc_type", type),
-                new("grpc_service", service),
-                new("grpc_method", method)
-            );
-        }
-    }
+    private IEnumerable<Measurement<long>> Started() =>
+        _methods.Select(method => new Measurement<long>(Of(method.FullName).CountStarted(), LabelsOf(method)));
 
     private IEnumerable<Measurement<long>> Handled()
     {
-        for (var i = 0; i < _methods.Length * Codes.Length; i++)
+        foreach (var method in _methods)
         {
-            var (service, method, type) = _methods[i / Codes.Length];
-            yield return new(
-                _handled[i],
-                new("grpc_type", type),
-                new("grpc_service", service),
-                new("grpc_method", method),
-                new("grpc_code", Codes[i % Codes.Length])
-            );
+            var count = Of(method.FullName);
+            for (var code = 0; code < Codes.Length; code++)
+            {
+                var labels = LabelsOf(method);
+                labels.Add("grpc_code", Codes[code]);
+                yield return new(count.CountHandled((StatusCode)code), labels);
+            }
         }
     }
 }
 
-/// <summary>The counts of one method, for a handler that counts its calls itself.</summary>
-internal sealed class GrpcCallCount(StripedCounters started, StripedCounters handled, int index, int codes)
+/// <summary>The counts of one method.</summary>
+internal sealed class GrpcCallCount
 {
-    public void Started() => started.Add(index);
+    /// <summary>The counts of the codes come before it.</summary>
+    private const int StartedIndex = (int)StatusCode.Unauthenticated + 1;
 
-    public void Handled(StatusCode code) => handled.Add((index * codes) + (int)code);
+    private readonly StripedCounters _counts = new(StartedIndex + 1);
+
+    public void Started() => _counts.Add(StartedIndex);
+
+    public void Handled(StatusCode code) => _counts.Add((int)code);
+
+    public long CountStarted() => _counts[StartedIndex];
+
+    public long CountHandled(StatusCode code) => _counts[(int)code];
 }

@@ -14,9 +14,10 @@ internal static class RegistryRest
 {
     private const string Tag = "Services";
 
-    public static void MapRegistryRest(this WebApplication app)
+    public static void MapRegistryRest(IEndpointRouteBuilder routes)
     {
-        var v1 = app.MapGroup("/v1")
+        var v1 = routes
+            .MapGroup("/v1")
             .AddEndpointFilter(RestErrors.Filter)
             .AddEndpointFilter(RegistryRestErrors.Filter)
             .WithTags(Tag)
