@@ -37,7 +37,9 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
     /// </summary>
     private const double StepShare = 0.03;
 
-    /// <summary>Clients cannot fill the heap faster. So a process with much room is seldom woken.</summary>
+    /// <summary>
+    /// A process with much room is seldom woken. Work that fills the heap faster calls <see cref="CatchUpAsync"/>.
+    /// </summary>
     private const double BytesPerSecondMax = 500e6;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
@@ -46,8 +48,12 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
     private readonly long _full = (long)(FullShare * heap.Most);
     private readonly long _step = (long)(StepShare * heap.Most);
     private readonly TimeProvider _time = time ?? TimeProvider.System;
-    private readonly ManualResetEventSlim _stop = new(false, spinCount: 0);
+    private readonly ManualResetEventSlim _wake = new(false, spinCount: 0);
+    private volatile bool _isStopped;
     private Thread? _thread;
+
+    /// <summary>Ends with the next check that begins.</summary>
+    private TaskCompletionSource _nextCheck = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>What was alive at the last full collection, or the smallest size since.</summary>
     private long _alive;
@@ -104,6 +110,19 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
         return TimeSpan.FromTicks(Math.Clamp(pause.Ticks, PauseMin.Ticks, PauseMax.Ticks));
     }
 
+    /// <summary>Ends at once while the heap has room. Otherwise it wakes the guard, and ends after its check.</summary>
+    public Task CatchUpAsync()
+    {
+        if (heap.UsedBytes <= Mark)
+        {
+            return Task.CompletedTask;
+        }
+
+        var check = Volatile.Read(ref _nextCheck).Task;
+        _wake.Set();
+        return check;
+    }
+
     /// <summary>Above this size, the heap is collected to learn how much of it is alive.</summary>
     private long Mark => Math.Max(_full, _alive) + _step;
 
@@ -117,15 +136,21 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
 
     public Task StopAsync(CancellationToken cancellationToken)
     {
-        _stop.Set();
+        Stop();
         return Task.CompletedTask;
     }
 
     public void Dispose()
     {
-        _stop.Set();
+        Stop();
         _thread?.Join();
-        _stop.Dispose();
+        _wake.Dispose();
+    }
+
+    private void Stop()
+    {
+        _isStopped = true;
+        _wake.Set();
     }
 
     private long CollectAll()
@@ -140,7 +165,16 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
 
     private void Run()
     {
-        while (!_stop.Wait(Check())) { }
+        do
+        {
+            var waiting = Interlocked.Exchange(ref _nextCheck, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            var pause = Check();
+            waiting.SetResult();
+            _wake.Wait(pause);
+            _wake.Reset();
+        } while (!_isStopped);
+
+        _nextCheck.SetResult();
     }
 
     private sealed class ProcessHeap : IHeap

@@ -19,6 +19,12 @@ internal sealed class GatewayLimits
     /// <summary>Above this share of the memory, there is no time to wait for connections that are closing.</summary>
     private const double UrgentShare = 0.85;
 
+    /// <summary>
+    /// How long answers wait after a shortage. Closed connections free their buffers in the thread pool. They would
+    /// wait there behind thousands of streams that take more.
+    /// </summary>
+    internal static readonly TimeSpan ShortagePause = TimeSpan.FromMilliseconds(100);
+
     /// <summary>How often a handshake without a place looks again. Others end after one or two round trips.</summary>
     private static readonly TimeSpan HandshakePause = TimeSpan.FromMilliseconds(100);
 
@@ -68,7 +74,11 @@ internal sealed class GatewayLimits
     public static void Add(IServiceCollection services, Capacity capacity)
     {
         services.AddSingleton(capacity).AddSingleton<GatewayLimits>();
-        services.AddHostedService(static all => HeapGuard.OfProcess(all.GetRequiredService<GatewayLimits>().MakeRoom));
+        services.AddHostedService(static all =>
+        {
+            var limits = all.GetRequiredService<GatewayLimits>();
+            return limits._instances.Guard = HeapGuard.OfProcess(limits.MakeRoom);
+        });
         LimitedSockets.Put(services, static (all, endpoint) => all.GetRequiredService<GatewayLimits>().Of(endpoint));
 
         // AddHostedService would ignore a second service of the same class.
@@ -209,6 +219,7 @@ internal sealed class GatewayLimits
     public void MakeRoom(long alive, long most)
     {
         using var scope = _closing.EnterScope();
+        _instances.PauseReads(Task.Delay(ShortagePause, _time));
         var isFreeing = _mostClosedAt is { } since && _time.GetElapsedTime(since) < ResidentMemory.ClosingTime;
         if (isFreeing && alive < UrgentShare * most)
         {

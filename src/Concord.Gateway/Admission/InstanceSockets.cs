@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Gateway.Hosting;
+using Concord.Limits;
 using Concord.Limits.Streams;
 
 namespace Concord.Gateway.Admission;
@@ -15,10 +16,17 @@ namespace Concord.Gateway.Admission;
 /// </summary>
 internal sealed class InstanceSockets(int most)
 {
+    /// <summary>Measuring the heap takes a lock. So many reads take only a few megabytes.</summary>
+    internal const int ReadsPerMeasurement = 16;
+
+    [ThreadStatic]
+    private static uint _readsOfThread;
+
     private readonly AsyncLocal<Work?> _request = new();
     private readonly ConcurrentDictionary<Use, bool> _open = new();
     private readonly ConnectFailures _failures = new();
     private readonly PoolTurns _turns = new();
+    private volatile Task _pause = Task.CompletedTask;
     private int _count;
 
     /// <summary>One processor stays free.</summary>
@@ -29,6 +37,12 @@ internal sealed class InstanceSockets(int most)
     public NameLookups Lookups { get; init; } = new(Dns.GetHostAddresses);
 
     public InstanceNetworks Networks { get; init; } = new([]);
+
+    /// <summary>One event can wake thousands of streams, and they take their buffers faster than it checks.</summary>
+    public HeapGuard? Guard { get; set; }
+
+    /// <summary>No read from an instance returns before this task has ended. Then the reads go on in turns.</summary>
+    public void PauseReads(Task until) => _pause = until;
 
     /// <summary>What the calling method sends from now on belongs to this request.</summary>
     public void UseFor(Work request) => _request.Value = request;
@@ -156,6 +170,23 @@ internal sealed class InstanceSockets(int most)
         }
     }
 
+    /// <summary>All reads wait for the guard when one of them has found it behind.</summary>
+    private Task PauseOfRead()
+    {
+        var pause = _pause;
+        if (
+            pause.IsCompleted
+            && ++_readsOfThread % ReadsPerMeasurement == 0
+            && Guard?.CatchUpAsync() is { IsCompleted: false } check
+        )
+        {
+            // The guard may have begun a longer pause meanwhile.
+            _ = Interlocked.CompareExchange(ref _pause, check, pause);
+        }
+
+        return _pause;
+    }
+
     private bool IsUnused(Use use) =>
         use.Last is { HasEnded: true } || (use.TlsName is { } name && Names.RequestsOf(name) == 0);
 
@@ -229,6 +260,13 @@ internal sealed class InstanceSockets(int most)
             if ((_bytesOfTurn += read) > InputInTurns.BytesPerTurn)
             {
                 _bytesOfTurn = 0;
+                await owner._turns.WaitAsync(service).ConfigureAwait(false);
+            }
+
+            // The proxy waits with an empty read, so a stream that stops here has no buffer yet.
+            while (owner.PauseOfRead() is { IsCompleted: false } pause)
+            {
+                await pause.ConfigureAwait(false);
                 await owner._turns.WaitAsync(service).ConfigureAwait(false);
             }
 

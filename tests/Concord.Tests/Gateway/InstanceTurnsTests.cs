@@ -1,6 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Concord.Gateway.Admission;
+using Concord.Limits;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Gateway;
 
@@ -13,22 +16,7 @@ public sealed class InstanceTurnsTests
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var connected = new TaskCompletionSource<Stream>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var http = new HttpClient(
-            new SocketsHttpHandler
-            {
-                UseProxy = false,
-                ConnectCallback = async (context, stop) =>
-                {
-                    connected.SetResult(await new InstanceSockets(10).ConnectAsync(context, stop));
-                    throw new IOException("The test reads the connection itself.");
-                },
-            }
-        );
-        await Assert.ThrowsAsync<HttpRequestException>(() =>
-            http.GetAsync(new Uri($"http://{listener.LocalEndpoint}"), Cancellation)
-        );
-        await using var stream = Assert.IsType<NetworkStream>(await connected.Task, exactMatch: false);
+        await using var stream = await ConnectAsync(new(10), listener);
         using var instance = await listener.AcceptSocketAsync(Cancellation);
 
         const int Reads = 100;
@@ -43,6 +31,88 @@ public sealed class InstanceTurnsTests
         }
 
         Assert.InRange(turns.Count, 2, Reads / 10);
+    }
+
+    /// <summary>One event for a thousand streams whose users did not read could end a gateway with 256 MB.</summary>
+    [Fact]
+    public async Task Reads_wait_for_the_guard_of_a_full_heap_and_then_for_the_closed_connections()
+    {
+        var (time, heap, sockets) = (new FakeTimeProvider(), new Heap(), new InstanceSockets(10));
+        var limits = new GatewayLimits(Capacity.Of(1 << 30, null), sockets, time, NullLogger<GatewayLimits>.Instance);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        await using var stream = await ConnectAsync(sockets, listener);
+        using var instance = await listener.AcceptSocketAsync(Cancellation);
+        await instance.SendAsync(new byte[1], Cancellation);
+        Assert.True(stream.Socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead));
+        using var guard = sockets.Guard = new(heap, alive => limits.MakeRoom(alive, heap.Most));
+        Assert.Null(FirstWaitingRead());
+
+        heap.UsedBytes = heap.Most;
+        var read = FirstWaitingRead();
+        Assert.NotNull(read);
+
+        await guard.StartAsync(Cancellation);
+        await guard.CatchUpAsync().WaitAsync(Cancellation);
+        await Task.Delay(100, Cancellation);
+        Assert.Equal((1, false), (guard.Shortages, read.IsCompleted));
+
+        time.Advance(GatewayLimits.ShortagePause);
+        await read.WaitAsync(Cancellation);
+
+        Task? FirstWaitingRead() =>
+            Enumerable
+                .Range(0, InstanceSockets.ReadsPerMeasurement)
+                .Select(_ => stream.ReadAsync(Memory<byte>.Empty, Cancellation).AsTask())
+                .FirstOrDefault(static one => !one.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_sleeping_guard_is_woken_and_a_stopped_one_keeps_nobody_waiting()
+    {
+        var heap = new Heap { Most = 1L << 40 };
+        using var guard = new HeapGuard(heap, static _ => { });
+        await guard.StartAsync(Cancellation);
+        await Task.Delay(100, Cancellation);
+
+        // With so much room, the guard sleeps for ten seconds.
+        heap.UsedBytes = heap.Most;
+        await guard.CatchUpAsync().WaitAsync(TimeSpan.FromSeconds(5), Cancellation);
+
+        await guard.StopAsync(Cancellation);
+        heap.UsedBytes *= 2;
+        await guard.CatchUpAsync().WaitAsync(TimeSpan.FromSeconds(5), Cancellation);
+    }
+
+    private static async Task<NetworkStream> ConnectAsync(InstanceSockets sockets, TcpListener listener)
+    {
+        var connected = new TaskCompletionSource<Stream>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var http = new HttpClient(
+            new SocketsHttpHandler
+            {
+                UseProxy = false,
+                ConnectCallback = async (context, stop) =>
+                {
+                    connected.SetResult(await sockets.ConnectAsync(context, stop));
+                    throw new IOException("The test reads the connection itself.");
+                },
+            }
+        );
+        await Assert.ThrowsAsync<HttpRequestException>(() =>
+            http.GetAsync(new Uri($"http://{listener.LocalEndpoint}"), Cancellation)
+        );
+        return Assert.IsType<NetworkStream>(await connected.Task, exactMatch: false);
+    }
+
+    private sealed class Heap : IHeap
+    {
+        public long Most { get; init; } = 1000;
+
+        public long UsedBytes { get; set; }
+
+        public void DropPooled() { }
+
+        public long Collect(bool isFull) => UsedBytes;
     }
 
     /// <summary>Counts how often a read continues as new work.</summary>
