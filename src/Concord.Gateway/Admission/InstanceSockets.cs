@@ -41,7 +41,7 @@ internal sealed class InstanceSockets(int most)
     /// <summary>One event can wake thousands of streams, and they take their buffers faster than it checks.</summary>
     public HeapGuard? Guard { get; set; }
 
-    /// <summary>No read from an instance returns before this task has ended. Then the reads go on in turns.</summary>
+    /// <summary>No read for a request returns before this task has ended. Then the reads go on in turns.</summary>
     public void PauseReads(Task until) => _pause = until;
 
     /// <summary>What the calling method sends from now on belongs to this request.</summary>
@@ -263,8 +263,9 @@ internal sealed class InstanceSockets(int most)
                 await owner._turns.WaitAsync(service).ConfigureAwait(false);
             }
 
-            // The proxy waits with an empty read, so a stream that stops here has no buffer yet.
-            while (owner.PauseOfRead() is { IsCompleted: false } pause)
+            // The proxy waits with an empty read, so a stream that stops here has no buffer yet. An unused connection
+            // does not wait, because the client would send the next request on it although it has ended.
+            while (use.Last is not { HasEnded: true } && owner.PauseOfRead() is { IsCompleted: false } pause)
             {
                 await pause.ConfigureAwait(false);
                 await owner._turns.WaitAsync(service).ConfigureAwait(false);

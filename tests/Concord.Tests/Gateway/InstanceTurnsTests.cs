@@ -67,6 +67,49 @@ public sealed class InstanceTurnsTests
                 .FirstOrDefault(static one => !one.IsCompleted);
     }
 
+    /// <summary>The request would fail, and one with a body is not sent again.</summary>
+    [Fact]
+    public async Task A_connection_that_the_instance_has_closed_is_not_used_during_a_pause()
+    {
+        var (sockets, pause) = (new InstanceSockets(10), new TaskCompletionSource());
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var handler = new SocketsHttpHandler { UseProxy = false };
+        sockets.Serve(handler);
+        using var http = new HttpClient(handler);
+
+        var first = PostAsync();
+        await AnswerAndCloseAsync();
+        await first;
+        await Task.Delay(100, Cancellation);
+
+        sockets.PauseReads(pause.Task);
+        var (second, answering) = (PostAsync(), AnswerAndCloseAsync());
+        await Task.Delay(100, Cancellation);
+        Assert.False(second.IsCompleted);
+        pause.SetResult();
+        await second;
+        await answering;
+
+        async Task PostAsync()
+        {
+            var request = new Work(new IPEndPoint(IPAddress.Loopback, 1), static () => { });
+            sockets.UseFor(request);
+            using var body = new StringContent("$");
+            using var answer = await http.PostAsync(new Uri($"http://{listener.LocalEndpoint}"), body, Cancellation);
+            request.End();
+        }
+
+        async Task AnswerAndCloseAsync()
+        {
+            using var instance = await listener.AcceptSocketAsync(Cancellation);
+            var next = new byte[1];
+            while (await instance.ReceiveAsync(next, Cancellation) > 0 && next[0] != '$') { }
+
+            await instance.SendAsync("HTTP/1.1 204 No Content\r\n\r\n"u8.ToArray(), Cancellation);
+        }
+    }
+
     [Fact]
     public async Task A_sleeping_guard_is_woken_and_a_stopped_one_keeps_nobody_waiting()
     {
