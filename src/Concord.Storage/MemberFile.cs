@@ -34,12 +34,20 @@ public static class MemberFile
             using JsonDocument json = JsonDocument.Parse(bytes.AsMemory(0, count));
             document = MemberDocument.Of(json.RootElement);
         }
-        catch (Exception error) when (error is JsonException or InvalidOperationException or FormatException)
+        catch (JsonException error)
         {
             throw new StorageDamagedException(
                 Path,
-                (error as JsonException)?.BytePositionInLine ?? 0,
+                error.BytePositionInLine ?? 0,
                 $"its JSON is invalid. {error.Message}"
+            );
+        }
+        catch (Exception error) when (error is InvalidOperationException or FormatException)
+        {
+            throw new StorageDamagedException(
+                Path,
+                0,
+                "formatVersion must be a whole number. clusterId, memberId, name and checksum must be texts in UTF-8."
             );
         }
 

@@ -56,7 +56,9 @@ public sealed class MemberFileTests
             file.Write(Encoding.UTF8.GetBytes(json), 0);
         }
 
-        Assert.Equal("member.json", Assert.Throws<StorageDamagedException>(() => MemberFile.TryRead(_disk)).Path);
+        var error = Assert.Throws<StorageDamagedException>(() => MemberFile.TryRead(_disk));
+        Assert.Equal("member.json", error.Path);
+        Assert.Contains("formatVersion", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
