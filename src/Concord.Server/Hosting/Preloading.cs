@@ -1,4 +1,3 @@
-using Concord.Limits;
 using Concord.Server.Telemetry;
 
 namespace Concord.Server.Hosting;
@@ -17,11 +16,10 @@ internal static class Preloading
         }
     }
 
-    /// <summary>The order is that in which the start needs them.</summary>
+    /// <summary>Nothing here may need OpenSSL, because --help must work without it.</summary>
     private static void Load()
     {
         LoggerFactory.Create(static logging => logging.AddSimpleConsole()).Dispose();
-        CostlyCertificates.Refuse();
 
         // The first histogram compiles regular expressions. The first flush of the log would wait for that.
         using (var telemetry = new ServerTelemetry("Concord.Preloading"))
