@@ -110,6 +110,13 @@ internal sealed partial class AgentLog(ILogger logger) : IConnectionLimitLog
     )]
     private partial void TooManyConnections(string address, int most);
 
+    [LoggerMessage(
+        2120,
+        LogLevel.Warning,
+        "Ended calls of {Count} processes that do not read their answers, because other calls need the memory"
+    )]
+    public partial void EndedStalled(int count);
+
     void IConnectionLimitLog.Refused(string address, int most) => TooManyConnections(address, most);
 
     void IConnectionLimitLog.Displaced(string address, int most) => TooManyConnections(address, most);

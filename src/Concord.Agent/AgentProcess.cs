@@ -93,7 +93,10 @@ internal sealed class AgentProcess : IAsyncDisposable
                 options.StreamBytesMax,
                 provider.GetRequiredService<TimeProvider>()
             ));
-            var calls = new CallRoom(options.CallBytesMax);
+            var calls = new CallRoom(options.CallBytesMax)
+            {
+                ReportStalled = new AgentLog(logging.CreateLogger("Concord.Agent")).EndedStalled,
+            };
             services.AddHostedService(provider =>
             {
                 var log = provider.GetRequiredService<AgentLog>();
@@ -157,6 +160,8 @@ internal sealed class AgentProcess : IAsyncDisposable
                                 return next(connection);
                             }
                         );
+                        listen.Use(calls.CountConnection);
+                        listen.Use(Outlet.Wrap);
                         listen.Use(kestrel.ApplicationServices.GetRequiredService<FollowedConnections>().Wrap);
                     });
                 });

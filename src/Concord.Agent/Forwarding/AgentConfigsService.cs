@@ -186,6 +186,11 @@ internal sealed class AgentConfigsService(
     {
         var token = upstream.Servers.Tokens?.Version ?? 0;
         var member = upstream.Servers.Ring.CurrentIndex;
+        if (!room.TryHoldWindow())
+        {
+            throw CallRoom.NoRoom();
+        }
+
         room.PassesMessages = true;
         using var window = upstream.Requests.Open(room.Subscriptions);
         using var unread = upstream.Unread.Open(room.Reset);

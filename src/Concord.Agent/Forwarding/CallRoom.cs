@@ -7,6 +7,7 @@ using Concord.Protocol.V1;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Concord.Agent.Forwarding;
@@ -21,6 +22,9 @@ internal sealed class CallRoom(long bytesMax)
     /// <summary>The stream from the process, and the stream to the servers.</summary>
     internal const int CallBytes = 32 << 10;
 
+    /// <summary>A connection that has had a call. Kestrel keeps the ended stream for the next one.</summary>
+    internal const int ConnectionBytes = 32 << 10;
+
     /// <summary>The part of <see cref="CallBytes"/> that is for a short request and a small view.</summary>
     internal const int IncludedBytes = 8 << 10;
 
@@ -32,6 +36,12 @@ internal sealed class CallRoom(long bytesMax)
     /// agent in their order, so those of other processes wait behind them.
     /// </summary>
     internal const int ReadsMax = 16;
+
+    /// <summary>A process that has left an answer unread for this time gives way to others that have no room.</summary>
+    internal static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(3);
+
+    /// <summary>A search visits all calls, and thousands may be refused at once.</summary>
+    private static readonly TimeSpan SearchInterval = TimeSpan.FromMilliseconds(250);
 
     private static readonly ErrorDetail Refusal = new()
     {
@@ -45,12 +55,19 @@ internal sealed class CallRoom(long bytesMax)
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Share> _ofConnection = [];
     private long _used;
+    private long _connectionBytes;
+    private long? _searchedAt;
 
     /// <summary>Reads wait when the answers of a connection take this much, so other calls keep room.</summary>
     private long AnswerBytesMax => bytesMax / 4;
 
     /// <summary>The places for long steps. One processor stays free for short calls.</summary>
     internal FairPlaces Turns { get; init; } = new(Math.Max(1, Environment.ProcessorCount - 1));
+
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Gets the number of processes whose calls were ended because they do not read.</summary>
+    internal Action<int>? ReportStalled { get; init; }
 
     /// <summary>The call that has started the running code. It may have ended.</summary>
     public static Call? Current => Running.Value;
@@ -75,6 +92,32 @@ internal sealed class CallRoom(long bytesMax)
             }
         );
 
+    /// <summary>
+    /// Takes the memory of a connection from the room. A full room and all connections together would keep the heap so
+    /// full that the agent hardly works. The number of connections has its own limit, so none is refused here.
+    /// </summary>
+    public ConnectionDelegate CountConnection(ConnectionDelegate next) =>
+        async connection =>
+        {
+            Count(ConnectionBytes);
+            try
+            {
+                await next(connection);
+            }
+            finally
+            {
+                Count(-ConnectionBytes);
+            }
+
+            void Count(long bytes)
+            {
+                lock (_lock)
+                {
+                    _connectionBytes += bytes;
+                }
+            }
+        };
+
     public async Task ServeAsync(HttpContext http, RequestDelegate next)
     {
         var call = new Call(this, http);
@@ -97,7 +140,7 @@ internal sealed class CallRoom(long bytesMax)
                     is { CanGetUnflushedBytes: true, UnflushedBytes: > StreamRoom.UsualTextBytes }
             )
             {
-                await WaitForReaderAsync(http.Response);
+                await call.WaitForProcessAsync(WaitForReaderAsync(http.Response), call.AnswerBytes);
             }
         }
         finally
@@ -150,13 +193,76 @@ internal sealed class CallRoom(long bytesMax)
     /// <summary>Requires the lock.</summary>
     private bool TryAdd(string connection, long bytes)
     {
-        var share = _ofConnection.GetValueOrDefault(connection) ?? new();
-        var own = share.Bytes + bytes;
-        if (bytes > 0 && own > bytesMax - _used - bytes)
+        var own = _ofConnection.GetValueOrDefault(connection)?.Bytes ?? 0;
+        var most = bytesMax - _connectionBytes;
+        if (bytes <= 0 || own + bytes <= most - _used - bytes)
         {
-            return false;
+            Add(connection, bytes);
+            return true;
         }
 
+        // A connection that only exceeds its own share is no reason to end the calls of others.
+        if (_used - own > most / 2 && (_searchedAt is not { } last || Time.GetElapsedTime(last) >= SearchInterval))
+        {
+            _searchedAt = Time.GetTimestamp();
+            ThreadPool.UnsafeQueueUserWorkItem(EndStalled, connection, preferLocal: false);
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// Frozen processes would keep their room for ever. It is free only when their calls have ended, so the refused
+    /// process gets it with its next attempt.
+    /// </summary>
+    private void EndStalled(string refused)
+    {
+        List<Outlet> outlets = [];
+        List<Call> calls = [];
+        lock (_lock)
+        {
+            foreach (var (_, share) in _ofConnection.Where(one => one.Key != refused))
+            {
+                if (share.Outlet?.Waited >= StalledAfter)
+                {
+                    outlets.Add(share.Outlet);
+                }
+                else
+                {
+                    calls.AddRange(share.Calls.Where(static call => call.IsStalled));
+                }
+            }
+        }
+
+        outlets.ForEach(static outlet => outlet.Close());
+        calls.ForEach(static call => call.Reset());
+        if (outlets.Count + calls.DistinctBy(static call => call.Connection).Count() is > 0 and var processes)
+        {
+            ReportStalled?.Invoke(processes);
+        }
+    }
+
+    /// <summary>Counts answers that outlive their call, even without room. Requires the lock.</summary>
+    private void AddUntil(Task sent, string connection, long bytes)
+    {
+        Add(connection, bytes);
+        _ = sent.ContinueWith(
+            _ =>
+            {
+                lock (_lock)
+                {
+                    Add(connection, -bytes);
+                }
+            },
+            TaskScheduler.Default
+        );
+    }
+
+    /// <summary>Requires the lock.</summary>
+    private void Add(string connection, long bytes)
+    {
+        var share = _ofConnection.GetValueOrDefault(connection) ?? new();
+        var own = share.Bytes + bytes;
         _used += bytes;
         if (own == 0)
         {
@@ -166,14 +272,14 @@ internal sealed class CallRoom(long bytesMax)
         {
             (_ofConnection[connection], share.Bytes) = (share, own);
         }
-
-        return true;
     }
 
     /// <summary>The calls of one connection. Guarded by the lock.</summary>
     private sealed class Share
     {
         public long Bytes { get; set; }
+
+        public Outlet? Outlet { get; set; }
 
         public LinkedList<Call> Calls { get; } = [];
 
@@ -206,6 +312,8 @@ internal sealed class CallRoom(long bytesMax)
     /// <summary>The memory of one call. Its requests count with the most bytes that a read has brought.</summary>
     internal sealed class Call(CallRoom room, HttpContext http) : PipeReader, IRequestBodyPipeFeature
     {
+        private const long NotWaiting = long.MinValue;
+
         private readonly PipeReader _body = http.Request.BodyReader;
         private readonly string _connection = http.Connection.Id;
         private readonly MessageDescriptor? _requestType = ServerCalls.RequestOf(http);
@@ -217,7 +325,14 @@ internal sealed class CallRoom(long bytesMax)
         private long _requestBytes;
         private long _viewBytes;
         private long _answerBytes;
+        private long _windowBytes;
         private long _held;
+
+        /// <summary>The memory of the last answer. Kestrel may still have it.</summary>
+        private long _unsentBytes;
+
+        /// <summary>When the present wait for the process began.</summary>
+        private long _waitingSince = NotWaiting;
         private bool _hasEnded;
         private LinkedListNode<Call>? _listed;
 
@@ -227,6 +342,15 @@ internal sealed class CallRoom(long bytesMax)
         public bool PassesMessages { get; set; }
 
         public bool HasAnswer => _answerBytes > 0;
+
+        public long AnswerBytes => _answerBytes;
+
+        /// <summary>The part of its window at the servers that always counts.</summary>
+        public long WindowBytes => _windowBytes;
+
+        public bool IsStalled =>
+            Volatile.Read(ref _waitingSince) is not NotWaiting and var since
+            && room.Time.GetElapsedTime(since) >= StalledAfter;
 
         public string Connection => _connection;
 
@@ -283,6 +407,12 @@ internal sealed class CallRoom(long bytesMax)
             _requestType is null
             || TryHoldRequest((RequestCopies * message.Length) + ParsedSize.OfFields(message, _requestType));
 
+        /// <summary>
+        /// Precedes a stream on which the servers send unasked. One release fills the windows of all such streams
+        /// before any of their calls runs, so a later count could refuse nothing.
+        /// </summary>
+        public bool TryHoldWindow() => TrySet(ref _windowBytes, LongAnswers.ShortBytes);
+
         /// <summary>Replaces the count for messages of the servers that wait in the agent.</summary>
         public bool TryHoldUnread(long bytes) => TrySet(ref _unreadBytes, bytes);
 
@@ -323,6 +453,22 @@ internal sealed class CallRoom(long bytesMax)
             return hasRoom.Task.WaitAsync(cancellation);
         }
 
+        /// <summary>Awaits a write to the process.</summary>
+        /// <param name="bytes">The memory that Kestrel needs for the write.</param>
+        public async Task WaitForProcessAsync(Task write, long bytes)
+        {
+            _unsentBytes = bytes;
+            Volatile.Write(ref _waitingSince, room.Time.GetTimestamp());
+            try
+            {
+                await write;
+            }
+            finally
+            {
+                Volatile.Write(ref _waitingSince, NotWaiting);
+            }
+        }
+
         /// <summary>A forwarded stream goes on when its requests fail, so only a reset tells the process.</summary>
         public RpcException Reset()
         {
@@ -341,7 +487,9 @@ internal sealed class CallRoom(long bytesMax)
         {
             lock (room._lock)
             {
-                _listed = room._ofConnection[_connection].Calls.AddLast(this);
+                var share = room._ofConnection[_connection];
+                share.Outlet ??= http.Features.Get<Outlet>();
+                _listed = share.Calls.AddLast(this);
             }
         }
 
@@ -352,7 +500,12 @@ internal sealed class CallRoom(long bytesMax)
             {
                 _hasEnded = true;
                 var share = room._ofConnection[_connection];
-                room.TryAdd(_connection, -_held);
+                if (_unsentBytes > 0 && share.Outlet?.Sent is { IsCompleted: false } sent)
+                {
+                    room.AddUntil(sent, _connection, _unsentBytes);
+                }
+
+                room.Add(_connection, -_held);
                 _listed?.List?.Remove(_listed);
                 share.Answering.Remove(this);
                 share.Waiting.RemoveAll(one => one.Call == this);
@@ -409,14 +562,16 @@ internal sealed class CallRoom(long bytesMax)
         {
             lock (room._lock)
             {
-                var parts = _requestBytes + _viewBytes + _answerBytes + _unreadBytes - part + bytes;
-                var sum = CallBytes + Math.Max(0, parts - IncludedBytes);
+                (var before, part) = (part, bytes);
+                var parts = _requestBytes + _viewBytes + _answerBytes + Math.Max(0, _unreadBytes - _windowBytes);
+                var sum = CallBytes + _windowBytes + Math.Max(0, parts - IncludedBytes);
                 if (!_hasEnded && !room.TryAdd(_connection, sum - _held))
                 {
+                    part = before;
                     return false;
                 }
 
-                (part, _held) = (bytes, sum);
+                _held = sum;
                 return true;
             }
         }

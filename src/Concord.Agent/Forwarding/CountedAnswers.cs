@@ -14,6 +14,9 @@ internal sealed class CountedAnswers : Interceptor
     /// <summary>The parsed message, and its bytes in a buffer that may be twice as large as they are.</summary>
     internal const long Copies = 4;
 
+    /// <summary>Kestrel keeps the bytes of a message for its stream, and again for the socket.</summary>
+    private const long UnsentCopies = 2;
+
     /// <summary>The names of the methods that change nothing begin with these.</summary>
     private static readonly string[] Reads = ["/Get", "/List", "/Explain", "/Diff", "/Search"];
 
@@ -121,7 +124,7 @@ internal sealed class CountedAnswers : Interceptor
                 // While the process does not read, a short answer stays too, and the servers go on sending.
                 var size = ((IMessage)message).CalculateSize();
                 _passedBytes += size;
-                var unreadBytes = hasWindow ? LongAnswers.WindowAfter(_passedBytes) : 0;
+                var unreadBytes = hasWindow ? LongAnswers.WindowAfter(_passedBytes) - room.WindowBytes : 0;
                 var writing = inner.WriteAsync(message, cancellationToken);
                 DropView(message);
                 if (!writing.IsCompleted && !room.TryHoldAnswer((Copies * size) + unreadBytes))
@@ -129,7 +132,7 @@ internal sealed class CountedAnswers : Interceptor
                     room.Reset();
                 }
 
-                await writing;
+                await room.WaitForProcessAsync(writing, UnsentCopies * size);
             }
             finally
             {

@@ -160,7 +160,8 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
 
     /// <summary>
     /// One change can reach thousands of streams. Without turns, they would all parse it before the first one without
-    /// room has ended.
+    /// room has ended. A message waits before it is read. Afterwards it would need a buffer of its own, and the servers
+    /// would fill the window again.
     /// </summary>
     private async Task TakeTurnToParseAsync(CancellationToken cancellation)
     {
@@ -220,7 +221,10 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         private long _left;
         private long _earlierBytes;
         private Place? _place;
-        private bool _needsTurn;
+
+        /// <summary>The length of the present message if it is parsed in a turn, otherwise 0.</summary>
+        private long _turnBytes;
+        private bool _hasLostTurn;
 
         /// <summary>
         /// Set for a very long message, whose objects can take fifteen times its size. Null for a forwarded stream,
@@ -255,7 +259,15 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
             }
 
             var most = _left > 0 ? _left : _prefix.Length - _prefixRead;
-            var read = await inner.ReadAsync(buffer[..(int)Math.Min(buffer.Length, most)], cancellationToken);
+            var reading = inner.ReadAsync(buffer[..(int)Math.Min(buffer.Length, most)], cancellationToken);
+            if (_left > 0 && _turnBytes > 0 && !reading.IsCompleted)
+            {
+                // The rest is still on its way, so the message waits in its buffer, beside the window.
+                _hasLostTurn = true;
+                CountUnread(_turnBytes + ShortBytes);
+            }
+
+            var read = await reading;
             if (_left > 0)
             {
                 if (_objects?.Add(buffer.Span[..read]) > all._messageBytesMax / MessageBytesPerObject)
@@ -268,7 +280,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
                     _place?.Dispose();
                 }
 
-                if (_left == 0 && _needsTurn)
+                if (_left == 0 && _hasLostTurn)
                 {
                     await all.TakeTurnToParseAsync(cancellationToken);
                 }
@@ -285,10 +297,12 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
                     _left > ShortBytes
                         ? await all.EnterAsync(_left, WindowAfter(_earlierBytes), cancellationToken)
                         : null;
-                _needsTurn = _left is > TinyBytes and <= ShortBytes && method is { IsServerStreaming: true };
-                if (_needsTurn)
+                var needsTurn = _left is > TinyBytes and <= ShortBytes && method is { IsServerStreaming: true };
+                (_turnBytes, _hasLostTurn) = (needsTurn ? _left : 0, false);
+                if (needsTurn)
                 {
                     CountUnread(_left);
+                    await all.TakeTurnToParseAsync(cancellationToken);
                 }
 
                 _earlierBytes += _left;

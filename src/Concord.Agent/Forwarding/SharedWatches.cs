@@ -469,9 +469,15 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         public Channel<bool> News { get; } =
             Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-        /// <summary>The view counts once, for the oldest follower that has room for it.</summary>
-        public void CountView() =>
-            _ = Readers.Exists(reader => reader.TryHold?.Invoke(Table.Bytes + UnreadBytes) ?? true);
+        /// <summary>
+        /// The view counts once, for the oldest follower that has room for it. So does the window, because the servers
+        /// may fill it at any time.
+        /// </summary>
+        public void CountView()
+        {
+            var bytes = Table.Bytes + Math.Max(UnreadBytes, LongAnswers.ShortBytes);
+            _ = Readers.Exists(reader => reader.TryHold?.Invoke(bytes) ?? true);
+        }
 
         public void Note()
         {

@@ -1,10 +1,12 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
+using System.IO.Pipelines;
 using Concord.Agent;
 using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
 using Concord.Limits.Streams;
 using Concord.Protocol.V1;
+using Concord.Tests.Client;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Compression;
@@ -345,6 +347,105 @@ public sealed class AgentLimitsTests
         Assert.Equal(waits, answers.Parsing.HasWaitingBesides("other"));
         answers.Parsing.Leave();
         await reading;
+    }
+
+    /// <summary>A read would take a buffer, and let the servers fill the window again.</summary>
+    [Fact]
+    public async Task A_message_stays_in_its_window_while_it_waits_for_a_turn()
+    {
+        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        await Task.WhenAll(
+            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.EnterAsync("other", Stop))
+        );
+        var window = new MemoryStream([0, 0, 0, 16, 0, .. new byte[4096]]);
+
+        var reading = answers
+            .Wrap(window, ServerCalls.MethodOf("/concord.v1.Configs/Watch"))
+            .CopyToAsync(Stream.Null, Stop);
+
+        Assert.Equal(5, window.Position);
+        answers.Parsing.Leave();
+        await reading;
+    }
+
+    [Fact]
+    public async Task A_message_that_arrives_in_parts_takes_another_turn()
+    {
+        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        var network = new Pipe();
+        var body = answers.Wrap(network.Reader.AsStream(), ServerCalls.MethodOf("/concord.v1.Configs/Watch"));
+        await network.Writer.WriteAsync(new byte[] { 0, 0, 0, 16, 0 }, Stop);
+        await body.ReadExactlyAsync(new byte[5], Stop);
+        await Task.WhenAll(
+            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.EnterAsync("other", Stop))
+        );
+
+        var reading = body.ReadExactlyAsync(new byte[4096], Stop).AsTask();
+        await network.Writer.WriteAsync(new byte[4096], Stop);
+
+        await Wait.UntilAsync(() => answers.Parsing.HasWaitingBesides("other"), "the message waits for a turn");
+        answers.Parsing.Leave();
+        await reading;
+    }
+
+    [Fact]
+    public async Task Only_calls_that_do_not_read_give_way_to_a_process_without_room()
+    {
+        var (time, reported) = (new FakeTimeProvider(), new TaskCompletionSource<int>());
+        var room = new CallRoom(1 << 20) { Time = time, ReportStalled = count => reported.SetResult(count) };
+        List<string> reset = [];
+        _ = Hold("frozen", 400 << 10).WaitForProcessAsync(new TaskCompletionSource().Task, 0);
+        await Hold("reading", 200 << 10).WaitForProcessAsync(Task.CompletedTask, 0);
+        time.Advance(CallRoom.StalledAfter);
+        _ = Hold("slow", 0).WaitForProcessAsync(new TaskCompletionSource().Task, 0);
+
+        Assert.False(Hold("new", 0).TryHoldViews(300 << 10));
+
+        Assert.Equal(1, await reported.Task.WaitAsync(Wait.Bound, Stop));
+        Assert.Equal(["frozen"], reset);
+
+        CallRoom.Call Hold(string connection, int bytes)
+        {
+            var http = new DefaultHttpContext { Connection = { Id = connection } };
+            http.Features.Set<IHttpRequestLifetimeFeature>(new Lifetime(() => reset.Add(connection)));
+            var call = new CallRoom.Call(room, http);
+            Assert.True(call.TryHoldViews(bytes));
+            call.Begin();
+            return call;
+        }
+    }
+
+    [Fact]
+    public async Task An_answer_counts_after_its_call_until_its_blocked_connection_is_closed()
+    {
+        var (time, socket) = (new FakeTimeProvider(), new Pipe());
+        var room = new CallRoom(1 << 20) { Time = time };
+        var outlet = new Outlet(socket.Writer, () => socket.Reader.Complete(), time);
+        var http = new DefaultHttpContext { Connection = { Id = "frozen" } };
+        http.Features.Set(outlet);
+        var sending = outlet.WriteAsync(new byte[600 << 10], Stop).AsTask();
+        await room.ServeAsync(http, _ => CallRoom.Current!.WaitForProcessAsync(Task.CompletedTask, 600 << 10));
+
+        var other = Begin(room);
+        Assert.False(other.TryHoldViews(300 << 10));
+
+        time.Advance(CallRoom.StalledAfter);
+        await Wait.UntilAsync(() => other.TryHoldViews(300 << 10), "the other process has room");
+        await sending;
+    }
+
+    [Fact]
+    public async Task An_open_connection_leaves_less_room_for_calls()
+    {
+        var (room, closing) = (new CallRoom(2 * CallRoom.CallBytes), new TaskCompletionSource());
+        var call = new CallRoom.Call(room, new DefaultHttpContext { Connection = { Id = "one" } });
+
+        var connection = room.CountConnection(_ => closing.Task)(null!);
+        Assert.False(call.TryHoldRequest(0));
+
+        closing.SetResult();
+        await connection;
+        Assert.True(call.TryHoldRequest(0));
     }
 
     [Fact]

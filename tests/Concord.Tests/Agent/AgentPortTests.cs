@@ -159,6 +159,44 @@ public sealed class AgentPortTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_configuration_stream_counts_its_window_from_the_start()
+    {
+        const int Fitting = CallBytesMax / 2 / (CallRoom.CallBytes + LongAnswers.ShortBytes);
+        using var channel = GrpcChannel.ForAddress($"http://{_agent.Address}");
+        var configs = new ConfigsClient(channel);
+        var view = await PublishAsync(configs, keys: 1);
+        var open = 0;
+
+        var error = await Assert.ThrowsAsync<RpcException>(async () =>
+        {
+            for (; open <= Fitting; open++)
+            {
+                var call = configs.Watch(cancellationToken: Stop);
+
+                // A refusal may end the write. The read reports it then.
+                await call
+                    .RequestStream.WriteAsync(new() { Subscribe = new() { View = view } }, Stop)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await NextAsync(call.ResponseStream);
+            }
+        });
+
+        Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+        Assert.InRange(open, Fitting - 2, Fitting);
+    }
+
+    [Fact]
+    public void A_shared_watch_counts_its_window_from_the_start()
+    {
+        var watches = _agent.Services.GetRequiredService<SharedWatches>();
+        var counted = 0L;
+
+        using var reader = watches.Open(new() { Service = "orders" }, tryHold: bytes => (counted = bytes) >= 0);
+
+        Assert.InRange(counted, LongAnswers.ShortBytes, 2 * LongAnswers.ShortBytes);
+    }
+
+    [Fact]
     public void Watches_without_followers_count_their_filters()
     {
         var watches = _agent.Services.GetRequiredService<SharedWatches>();

@@ -89,7 +89,7 @@ public sealed class ServerCallsTests
     {
         var folder = Directory.CreateTempSubdirectory("concord-agent-");
         await using var server = await AuthServer.StartAsync();
-        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 4 * CallRoom.CallBytes))
+        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 9 * CallRoom.CallBytes))
         {
             using var greedy = GrpcChannel.ForAddress($"http://{agent.Address}");
             using var other = GrpcChannel.ForAddress($"http://{agent.Address}");
@@ -133,11 +133,11 @@ public sealed class ServerCallsTests
     {
         var folder = Directory.CreateTempSubdirectory("concord-agent-");
         await using var server = await AuthServer.StartAsync();
-        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 5 * CallRoom.CallBytes))
+        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 16 * CallRoom.CallBytes))
         {
             // A call that has ended may still count for a moment, so these use the agent's own client.
             var servers = agent.Services.GetRequiredService<ConcordClient>().Invoker;
-            for (var i = 0; i < 100; i++)
+            for (var i = 0; i < 300; i++)
             {
                 var instance = new Concord.Protocol.V1.InstanceRegistration
                 {

@@ -218,7 +218,9 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     [Fact]
     public async Task A_watch_without_memory_ends_the_calls_of_its_followers()
     {
-        using var reader = _watches.Open(new(), tryHold: n => n == 0 ? true : throw new InsufficientMemoryException());
+        using var reader = _watches.Open(new(), tryHold: n =>
+            n == LongAnswers.ShortBytes ? true : throw new InsufficientMemoryException()
+        );
 
         await SendAsync(new() { Full = new() { Instances = { new ServiceInstance() } } });
 
