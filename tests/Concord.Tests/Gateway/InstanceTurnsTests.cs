@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Concord.Gateway.Admission;
 using Concord.Limits;
+using Concord.Tests.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -45,7 +46,7 @@ public sealed class InstanceTurnsTests
         using var instance = await listener.AcceptSocketAsync(Cancellation);
         await instance.SendAsync(new byte[1], Cancellation);
         Assert.True(stream.Socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead));
-        using var guard = sockets.Guard = new(heap, alive => limits.MakeRoom(alive, heap.Most));
+        using var guard = sockets.Guard = new(heap, static _ => { });
         Assert.Null(FirstWaitingRead());
 
         heap.UsedBytes = heap.Most;
@@ -53,9 +54,12 @@ public sealed class InstanceTurnsTests
         Assert.NotNull(read);
 
         await guard.StartAsync(Cancellation);
-        await guard.CatchUpAsync().WaitAsync(Cancellation);
-        await Task.Delay(100, Cancellation);
-        Assert.Equal((1, false), (guard.Shortages, read.IsCompleted));
+        await read.WaitAsync(Cancellation);
+        Assert.Null(FirstWaitingRead());
+
+        limits.MakeRoom(heap.Most, heap.Most);
+        read = FirstWaitingRead();
+        Assert.NotNull(read);
 
         time.Advance(GatewayLimits.ShortagePause);
         await read.WaitAsync(Cancellation);
@@ -67,47 +71,27 @@ public sealed class InstanceTurnsTests
                 .FirstOrDefault(static one => !one.IsCompleted);
     }
 
-    /// <summary>The request would fail, and one with a body is not sent again.</summary>
+    /// <summary>The client would send the next request on it, and one with a body is not sent again.</summary>
     [Fact]
-    public async Task A_connection_that_the_instance_has_closed_is_not_used_during_a_pause()
+    public async Task The_end_of_an_unused_connection_is_seen_during_a_pause()
     {
-        var (sockets, pause) = (new InstanceSockets(10), new TaskCompletionSource());
+        var (sockets, request) = (
+            new InstanceSockets(10),
+            new Work(new IPEndPoint(IPAddress.Loopback, 1), static () => { })
+        );
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        using var handler = new SocketsHttpHandler { UseProxy = false };
-        sockets.Serve(handler);
-        using var http = new HttpClient(handler);
+        await using var stream = await ConnectAsync(sockets, listener);
+        using var instance = await listener.AcceptSocketAsync(Cancellation);
+        sockets.UseFor(request);
+        await stream.WriteAsync(new byte[1], Cancellation);
+        request.End();
+        instance.Shutdown(SocketShutdown.Send);
+        Assert.True(stream.Socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead));
 
-        var first = PostAsync();
-        await AnswerAndCloseAsync();
-        await first;
-        await Task.Delay(100, Cancellation);
+        sockets.PauseReads(new TaskCompletionSource().Task);
 
-        sockets.PauseReads(pause.Task);
-        var (second, answering) = (PostAsync(), AnswerAndCloseAsync());
-        await Task.Delay(100, Cancellation);
-        Assert.False(second.IsCompleted);
-        pause.SetResult();
-        await second;
-        await answering;
-
-        async Task PostAsync()
-        {
-            var request = new Work(new IPEndPoint(IPAddress.Loopback, 1), static () => { });
-            sockets.UseFor(request);
-            using var body = new StringContent("$");
-            using var answer = await http.PostAsync(new Uri($"http://{listener.LocalEndpoint}"), body, Cancellation);
-            request.End();
-        }
-
-        async Task AnswerAndCloseAsync()
-        {
-            using var instance = await listener.AcceptSocketAsync(Cancellation);
-            var next = new byte[1];
-            while (await instance.ReceiveAsync(next, Cancellation) > 0 && next[0] != '$') { }
-
-            await instance.SendAsync("HTTP/1.1 204 No Content\r\n\r\n"u8.ToArray(), Cancellation);
-        }
+        Assert.True(stream.ReadAsync(new byte[1], Cancellation).AsTask().IsCompletedSuccessfully);
     }
 
     [Fact]
@@ -116,7 +100,7 @@ public sealed class InstanceTurnsTests
         var heap = new Heap { Most = 1L << 40 };
         using var guard = new HeapGuard(heap, static _ => { });
         await guard.StartAsync(Cancellation);
-        await Task.Delay(100, Cancellation);
+        await Wait.UntilAsync(() => heap.WasMeasured, "the first check");
 
         // With so much room, the guard sleeps for ten seconds.
         heap.UsedBytes = heap.Most;
@@ -151,7 +135,18 @@ public sealed class InstanceTurnsTests
     {
         public long Most { get; init; } = 1000;
 
-        public long UsedBytes { get; set; }
+        public bool WasMeasured { get; private set; }
+
+        public long UsedBytes
+        {
+            get
+            {
+                var used = field;
+                WasMeasured = true;
+                return used;
+            }
+            set;
+        }
 
         public void DropPooled() { }
 
