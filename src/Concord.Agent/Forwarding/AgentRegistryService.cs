@@ -130,7 +130,8 @@ internal sealed class AgentRegistryService(
             request.KnownRevision,
             request.KnownView,
             TryHold,
-            room.TryHoldUnread
+            room.TryHoldUnread,
+            room.MoveViews
         );
         try
         {

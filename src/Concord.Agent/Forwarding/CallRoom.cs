@@ -40,8 +40,11 @@ internal sealed class CallRoom(long bytesMax)
     /// <summary>A process that has left an answer unread for this time gives way to others that have no room.</summary>
     internal static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(3);
 
-    /// <summary>A search visits all calls, and thousands may be refused at once.</summary>
-    private static readonly TimeSpan SearchInterval = TimeSpan.FromMilliseconds(250);
+    /// <summary>
+    /// The last part of that time follows a refusal. After a pause of the agent itself, all its writes seem to have
+    /// waited long, and a process that reads needs a moment to show it.
+    /// </summary>
+    internal static readonly TimeSpan LastChance = TimeSpan.FromSeconds(1);
 
     private static readonly ErrorDetail Refusal = new()
     {
@@ -56,7 +59,9 @@ internal sealed class CallRoom(long bytesMax)
     private readonly Dictionary<string, Share> _ofConnection = [];
     private long _used;
     private long _connectionBytes;
-    private long? _searchedAt;
+
+    /// <summary>A search visits all calls, and thousands may be refused at once. So only one runs.</summary>
+    private Task _search = Task.CompletedTask;
 
     /// <summary>Reads wait when the answers of a connection take this much, so other calls keep room.</summary>
     private long AnswerBytesMax => bytesMax / 4;
@@ -191,21 +196,20 @@ internal sealed class CallRoom(long bytesMax)
     }
 
     /// <summary>Requires the lock.</summary>
-    private bool TryAdd(string connection, long bytes)
+    private bool TryAdd(string connection, long bytes, bool needsRoom)
     {
         var own = _ofConnection.GetValueOrDefault(connection)?.Bytes ?? 0;
         var most = bytesMax - _connectionBytes;
-        if (bytes <= 0 || own + bytes <= most - _used - bytes)
+        if (!needsRoom || bytes <= 0 || own + bytes <= most - _used - bytes)
         {
             Add(connection, bytes);
             return true;
         }
 
         // A connection that only exceeds its own share is no reason to end the calls of others.
-        if (_used - own > most / 2 && (_searchedAt is not { } last || Time.GetElapsedTime(last) >= SearchInterval))
+        if (_used - own > most / 2 && _search.IsCompleted)
         {
-            _searchedAt = Time.GetTimestamp();
-            ThreadPool.UnsafeQueueUserWorkItem(EndStalled, connection, preferLocal: false);
+            _search = EndStalledAsync(connection);
         }
 
         return false;
@@ -213,27 +217,28 @@ internal sealed class CallRoom(long bytesMax)
 
     /// <summary>
     /// Frozen processes would keep their room for ever. It is free only when their calls have ended, so the refused
-    /// process gets it with its next attempt.
+    /// process gets it with a later attempt. Requires the lock.
     /// </summary>
-    private void EndStalled(string refused)
+    private async Task EndStalledAsync(string refused)
     {
         List<Outlet> outlets = [];
         List<Call> calls = [];
-        lock (_lock)
+        foreach (var (_, share) in _ofConnection.Where(one => one.Key != refused))
         {
-            foreach (var (_, share) in _ofConnection.Where(one => one.Key != refused))
+            if (share.Outlet?.Waited >= StalledAfter - LastChance)
             {
-                if (share.Outlet?.Waited >= StalledAfter)
-                {
-                    outlets.Add(share.Outlet);
-                }
-                else
-                {
-                    calls.AddRange(share.Calls.Where(static call => call.IsStalled));
-                }
+                outlets.Add(share.Outlet);
+            }
+            else
+            {
+                calls.AddRange(share.Calls.Where(static call => call.Waited >= StalledAfter - LastChance));
             }
         }
 
+        // The rest must not run under the lock, because an ending call takes its own lock first.
+        await Task.Delay(LastChance, Time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        outlets.RemoveAll(static outlet => outlet.Waited < StalledAfter);
+        calls.RemoveAll(static call => call.Waited < StalledAfter);
         outlets.ForEach(static outlet => outlet.Close());
         calls.ForEach(static call => call.Reset());
         if (outlets.Count + calls.DistinctBy(static call => call.Connection).Count() is > 0 and var processes)
@@ -348,9 +353,11 @@ internal sealed class CallRoom(long bytesMax)
         /// <summary>The part of its window at the servers that always counts.</summary>
         public long WindowBytes => _windowBytes;
 
-        public bool IsStalled =>
+        /// <summary>How long the present write has waited for the process.</summary>
+        public TimeSpan Waited =>
             Volatile.Read(ref _waitingSince) is not NotWaiting and var since
-            && room.Time.GetElapsedTime(since) >= StalledAfter;
+                ? room.Time.GetElapsedTime(since)
+                : TimeSpan.Zero;
 
         public string Connection => _connection;
 
@@ -418,6 +425,9 @@ internal sealed class CallRoom(long bytesMax)
 
         /// <summary>Replaces the count for the views that the agent keeps for this call.</summary>
         public bool TryHoldViews(long bytes) => TrySet(ref _viewBytes, bytes);
+
+        /// <summary>The same for views that only move between calls. They need no further room.</summary>
+        public void MoveViews(long bytes) => TrySet(ref _viewBytes, bytes, needsRoom: false);
 
         /// <summary>Replaces the count for the answer that is being written.</summary>
         public bool TryHoldAnswer(long bytes) => TrySet(ref _answerBytes, bytes);
@@ -558,14 +568,14 @@ internal sealed class CallRoom(long bytesMax)
                 : ReadOnlySequence<byte>.Empty;
         }
 
-        private bool TrySet(ref long part, long bytes)
+        private bool TrySet(ref long part, long bytes, bool needsRoom = true)
         {
             lock (room._lock)
             {
                 (var before, part) = (part, bytes);
                 var parts = _requestBytes + _viewBytes + _answerBytes + Math.Max(0, _unreadBytes - _windowBytes);
                 var sum = CallBytes + _windowBytes + Math.Max(0, parts - IncludedBytes);
-                if (!_hasEnded && !room.TryAdd(_connection, sum - _held))
+                if (!_hasEnded && !room.TryAdd(_connection, sum - _held, needsRoom))
                 {
                     part = before;
                     return false;

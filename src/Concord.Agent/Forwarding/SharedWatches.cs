@@ -92,12 +92,14 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     /// <param name="knownView">The fingerprint of that view.</param>
     /// <param name="tryHold">Counts the view for the call. If there is no room, it must end the call.</param>
     /// <param name="tryHoldWaiting">Counts the changes that wait for the process.</param>
+    /// <param name="move">Counts the view for the call without a check, when it moves between followers.</param>
     public Reader Open(
         InstanceFilter filter,
         long knownRevision = 0,
         ulong knownView = 0,
         Func<long, bool>? tryHold = null,
-        Func<long, bool>? tryHoldWaiting = null
+        Func<long, bool>? tryHoldWaiting = null,
+        Action<long>? move = null
     )
     {
         var key = KeyOf(filter);
@@ -119,6 +121,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             {
                 TryHold = tryHold,
                 TryHoldWaiting = tryHoldWaiting,
+                Move = move,
             };
             shared.Readers.Add(reader);
             shared.CountView();
@@ -156,8 +159,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         lock (_lock)
         {
             var shared = reader.Shared;
-            shared.Readers.Remove(reader);
-            shared.CountView();
+            shared.Remove(reader);
             if (
                 shared is not { Readers.Count: 0, Idle: null, Stop.IsCancellationRequested: false }
                 || _stopping.IsCancellationRequested
@@ -434,6 +436,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
     /// <summary>One watch at the servers. Its fields are guarded by the shared lock.</summary>
     public sealed class Shared(InstanceFilter filter)
     {
+        /// <summary>The follower for which the view counts. Older ones had no room, and are ending.</summary>
+        private Reader? _holder;
+
         public InstanceFilter Filter { get; } = filter;
 
         public string Key { get; init; } = "";
@@ -470,13 +475,27 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
         /// <summary>
-        /// The view counts once, for the oldest follower that has room for it. So does the window, because the servers
-        /// may fill it at any time.
+        /// The view, and the window, because the servers may fill it at any time. The window uses up what a call
+        /// includes for a small view. Without the minimum, a full room would end all followers at each new instance.
         /// </summary>
-        public void CountView()
+        private long Bytes =>
+            LongAnswers.ShortBytes
+            + Math.Max(CallRoom.IncludedBytes, Table.Bytes + Math.Max(0, UnreadBytes - LongAnswers.ShortBytes));
+
+        /// <summary>The view counts once, for the oldest follower that has room for it.</summary>
+        public void CountView() => _holder = Readers.Find(reader => reader.TryHold?.Invoke(Bytes) ?? true);
+
+        /// <summary>The view moves to the next follower. With a check, a full room would end them all.</summary>
+        public void Remove(Reader reader)
         {
-            var bytes = Table.Bytes + Math.Max(UnreadBytes, LongAnswers.ShortBytes);
-            _ = Readers.Exists(reader => reader.TryHold?.Invoke(bytes) ?? true);
+            if (reader == _holder)
+            {
+                _holder = Readers.ElementAtOrDefault(Readers.IndexOf(reader) + 1);
+                reader.Move?.Invoke(0);
+                _holder?.Move?.Invoke(Bytes);
+            }
+
+            Readers.Remove(reader);
         }
 
         public void Note()
@@ -505,6 +524,8 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         public Func<long, bool>? TryHold { get; init; }
 
         public Func<long, bool>? TryHoldWaiting { get; init; }
+
+        public Action<long>? Move { get; init; }
 
         /// <summary>The next message is the whole view, which includes the waiting changes.</summary>
         public bool Whole { get; set; }

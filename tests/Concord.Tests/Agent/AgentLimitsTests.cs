@@ -396,10 +396,15 @@ public sealed class AgentLimitsTests
         List<string> reset = [];
         _ = Hold("frozen", 400 << 10).WaitForProcessAsync(new TaskCompletionSource().Task, 0);
         await Hold("reading", 200 << 10).WaitForProcessAsync(Task.CompletedTask, 0);
+        var late = new TaskCompletionSource();
+        var writing = Hold("waits for the agent", 0).WaitForProcessAsync(late.Task, 0);
         time.Advance(CallRoom.StalledAfter);
         _ = Hold("slow", 0).WaitForProcessAsync(new TaskCompletionSource().Task, 0);
 
         Assert.False(Hold("new", 0).TryHoldViews(300 << 10));
+        late.SetResult();
+        await writing;
+        time.Advance(CallRoom.LastChance);
 
         Assert.Equal(1, await reported.Task.WaitAsync(Wait.Bound, Stop));
         Assert.Equal(["frozen"], reset);
@@ -427,9 +432,10 @@ public sealed class AgentLimitsTests
         await room.ServeAsync(http, _ => CallRoom.Current!.WaitForProcessAsync(Task.CompletedTask, 600 << 10));
 
         var other = Begin(room);
+        time.Advance(CallRoom.StalledAfter - CallRoom.LastChance);
         Assert.False(other.TryHoldViews(300 << 10));
 
-        time.Advance(CallRoom.StalledAfter);
+        time.Advance(CallRoom.LastChance);
         await Wait.UntilAsync(() => other.TryHoldViews(300 << 10), "the other process has room");
         await sending;
     }

@@ -89,7 +89,7 @@ public sealed class ServerCallsTests
     {
         var folder = Directory.CreateTempSubdirectory("concord-agent-");
         await using var server = await AuthServer.StartAsync();
-        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 9 * CallRoom.CallBytes))
+        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 300 << 10))
         {
             using var greedy = GrpcChannel.ForAddress($"http://{agent.Address}");
             using var other = GrpcChannel.ForAddress($"http://{agent.Address}");

@@ -10,6 +10,7 @@ using Concord.Protocol.V1;
 using Concord.Tests.Client;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -20,6 +21,8 @@ namespace Concord.Tests.Agent;
 /// <summary>The limits of watches and reads. The tests write the stream of the server themselves.</summary>
 public sealed class SharedWatchesTests : IAsyncDisposable
 {
+    private const int EmptyWatchBytes = LongAnswers.ShortBytes + CallRoom.IncludedBytes;
+
     private readonly AgentFolder _folder = new();
     private readonly CancellationTokenSource _patience = new(Wait.Bound);
     private readonly Pipe _stream = new(new(pauseWriterThreshold: 0));
@@ -82,11 +85,49 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         await _answers.Wrap(new MemoryStream([0, 1, 0, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
         var counted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _watches.Open(new()).Dispose();
-        using var reader = _watches.Open(new(), tryHold: bytes => bytes == 0 || counted.TrySetResult());
+        using var reader = _watches.Open(new(), tryHold: bytes => bytes == EmptyWatchBytes || counted.TrySetResult());
 
+        // The first window always counts. This message lets it grow.
+        await SendAsync(new() { Full = new() { Instances = { new ServiceInstance { Id = new('i', 2_000) } } } });
+        await reader.NextAsync(Stop);
+        Assert.False(counted.Task.IsCompleted);
         await AnnounceAsync(LongAnswers.ShortBytes + 1);
 
         await counted.Task.WaitAsync(Stop);
+    }
+
+    [Fact]
+    public async Task Followers_of_a_small_view_need_no_room_when_it_grows_or_moves()
+    {
+        var room = new CallRoom(1 << 20);
+        var (oldest, next) = (Begin("oldest"), Begin("next"));
+        var refusals = 0;
+        var leaving = Follow(oldest);
+        using var staying = Follow(next);
+        var closed = new TaskCompletionSource();
+        var connect = room.CountConnection(_ => closed.Task);
+        var connections = Task.WhenAll(Enumerable.Range(0, 32).Select(_ => connect(new DefaultConnectionContext())));
+
+        await SendAsync(new() { Full = new() { Instances = { new ServiceInstance { Id = "new" } } } });
+        await staying.NextAsync(Stop);
+        Assert.Equal(0, refusals);
+        leaving.Dispose();
+        await SendAsync(new() { Delta = new() { Set = { new ServiceInstance { Id = "newer" } } } });
+        await staying.NextAsync(Stop);
+        Assert.Equal(0, refusals);
+
+        closed.SetResult();
+        await connections;
+
+        CallRoom.Call Begin(string connection)
+        {
+            var call = new CallRoom.Call(room, new DefaultHttpContext { Connection = { Id = connection } });
+            Assert.True(call.TryHoldRequest(0));
+            return call;
+        }
+
+        SharedWatches.Reader Follow(CallRoom.Call call) =>
+            _watches.Open(new(), tryHold: bytes => call.TryHoldViews(bytes) || ++refusals < 0, move: call.MoveViews);
     }
 
     [Fact]
@@ -219,10 +260,10 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     public async Task A_watch_without_memory_ends_the_calls_of_its_followers()
     {
         using var reader = _watches.Open(new(), tryHold: n =>
-            n == LongAnswers.ShortBytes ? true : throw new InsufficientMemoryException()
+            n == EmptyWatchBytes ? true : throw new InsufficientMemoryException()
         );
 
-        await SendAsync(new() { Full = new() { Instances = { new ServiceInstance() } } });
+        await SendAsync(new() { Full = new() { Instances = { new ServiceInstance { Id = new('i', 9_000) } } } });
 
         var refusal = await Assert.ThrowsAsync<RpcException>(() => reader.NextAsync(Stop));
         Assert.Equal((CallRoom.NoRoom().Status, 0), (refusal.Status, _watches.Count));
