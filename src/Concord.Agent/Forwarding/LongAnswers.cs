@@ -267,7 +267,17 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
                 CountUnread(_turnBytes + ShortBytes);
             }
 
-            var read = await reading;
+            int read;
+            try
+            {
+                read = await reading;
+            }
+            catch (IOException error) when (cancellationToken.IsCancellationRequested)
+            {
+                // The agent has ended the call itself. The client would blame the server, and move on to another one.
+                throw new OperationCanceledException("The call has ended.", error, cancellationToken);
+            }
+
             if (_left > 0)
             {
                 if (_objects?.Add(buffer.Span[..read]) > all._messageBytesMax / MessageBytesPerObject)

@@ -389,6 +389,16 @@ public sealed class AgentLimitsTests
     }
 
     [Fact]
+    public async Task A_read_of_a_cancelled_call_does_not_blame_the_server()
+    {
+        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        var body = answers.Wrap(new AbortedStream());
+
+        await Assert.ThrowsAsync<IOException>(() => body.ReadAsync(new byte[5], Stop).AsTask());
+        await Assert.ThrowsAsync<OperationCanceledException>(() => body.ReadAsync(new byte[5], new(true)).AsTask());
+    }
+
+    [Fact]
     public async Task Only_calls_that_do_not_read_give_way_to_a_process_without_room()
     {
         var (time, reported) = (new FakeTimeProvider(), new TaskCompletionSource<int>());
@@ -543,6 +553,13 @@ public sealed class AgentLimitsTests
         var call = new CallRoom.Call(room, new DefaultHttpContext { Connection = { Id = "one" } });
         Assert.True(call.TryHoldRequest(0));
         return call;
+    }
+
+    /// <summary>An HTTP/2 stream of .NET fails like this, whatever its token says.</summary>
+    private sealed class AbortedStream : MemoryStream
+    {
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            ValueTask.FromException<int>(new IOException("The request was aborted."));
     }
 
     private sealed class Lifetime(Action abort) : IHttpRequestLifetimeFeature
