@@ -40,7 +40,12 @@ internal static class CallErrors
         // If the time of a call is up, or its caller gives up, gRPC disposes the object that it reads from. On a busy
         // machine, the reader notices this first and reports the disposed object instead of the reason.
         var wasTornDown = error.Status.DebugException?.GetBaseException() is ObjectDisposedException;
-        if ((wasTornDown || error.StatusCode == StatusCode.Cancelled) && caller.IsCancellationRequested)
+
+        // A read of the stream that the caller has reset can also fail as if the connection were broken.
+        if (
+            caller.IsCancellationRequested
+            && (wasTornDown || error.StatusCode == StatusCode.Cancelled || error.Status.DebugException is IOException)
+        )
         {
             return new OperationCanceledException("The caller cancelled the call.", error, caller);
         }

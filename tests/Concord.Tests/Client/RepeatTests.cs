@@ -172,6 +172,22 @@ public sealed class RepeatTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public void A_read_that_fails_after_its_caller_has_cancelled_does_not_blame_the_server()
+    {
+        var aborted = new RpcException(
+            new Status(
+                StatusCode.Unavailable,
+                "Error reading next message.",
+                new IOException("The request was aborted.")
+            )
+        );
+        var endpoint = new Uri("http://10.0.0.1:2379");
+
+        Assert.IsType<OperationCanceledException>(CallErrors.From(aborted, endpoint, new(canceled: true)));
+        Assert.IsType<ConcordUnavailableException>(CallErrors.From(aborted, endpoint, CancellationToken.None));
+    }
+
     /// <summary>
     /// gRPC reports this on a busy machine if the deadline of a call passes while its answer is read.
     /// </summary>
