@@ -218,7 +218,7 @@ internal sealed class BoundMethods<TService>(RequestCounter count) : IServiceMet
             );
         }
 
-        private Method<TRequest, TResponse> Guard<TRequest, TResponse>(Method<TRequest, TResponse> method)
+        private static Method<TRequest, TResponse> Guard<TRequest, TResponse>(Method<TRequest, TResponse> method)
             where TRequest : class
             where TResponse : class
         {
