@@ -99,13 +99,14 @@ public sealed class WatchServiceTests(EtcdServer server) : IClassFixture<EtcdSer
 
         await server.PutAsync(key, new string('x', bytes));
 
-        for (var id = 0; id < 9; id++)
+        for (var waiting = Enumerable.Range(0, 9).ToHashSet(); waiting.Count > 0; )
         {
             var answer = await stream.NextAsync();
             var change = Assert.Single(answer.Events);
+            Assert.True(waiting.Remove((int)answer.WatchId));
             Assert.Equal(
-                (id, bytes, id % 2 == 1 ? "before" : null),
-                (answer.WatchId, change.Kv.Value.Length, change.PrevKv?.Value.ToStringUtf8())
+                (bytes, answer.WatchId % 2 == 1 ? "before" : null),
+                (change.Kv.Value.Length, change.PrevKv?.Value.ToStringUtf8())
             );
         }
     }
@@ -118,9 +119,13 @@ public sealed class WatchServiceTests(EtcdServer server) : IClassFixture<EtcdSer
     {
         const int Watches = 300;
         var key = $"equal/{bytes}";
-        var first = (await server.PutAsync(key, "before")).Header.Revision + 1;
+        var first = (await server.PutAsync(key, "old")).Header.Revision + 2;
         using var stream = new WatchClientStream(server);
-        for (var id = 0; id < Watches; id++)
+        var early = On(key);
+        early.StartRevision = first;
+        await stream.CreateAsync(early);
+        await server.PutAsync(key, "before");
+        for (var id = 1; id < Watches; id++)
         {
             var watch = On(key);
             (watch.PrevKv, watch.Fragment) = (id == 100, id == 200);
@@ -130,13 +135,16 @@ public sealed class WatchServiceTests(EtcdServer server) : IClassFixture<EtcdSer
         await server.PutAsync(key, new string('x', bytes));
         await server.PutAsync(key, new string('y', bytes));
 
+        // Different watches have no order. The early one joins the others when its revision is due.
+        var rounds = new int[Watches];
         for (var i = 0; i < 2 * Watches; i++)
         {
             var answer = await stream.NextAsync();
-            var (change, (round, id)) = (Assert.Single(answer.Events), Math.DivRem(i, Watches));
+            var (change, round) = (Assert.Single(answer.Events), rounds[answer.WatchId]++);
+            Assert.InRange(round, 0, 1);
             Assert.Equal(
-                (id, first + round, new string("xy"[round], bytes), id == 100),
-                (answer.WatchId, answer.Header.Revision, change.Kv.Value.ToStringUtf8(), change.PrevKv is not null)
+                (first + round, new string("xy"[round], bytes), answer.WatchId == 100),
+                (answer.Header.Revision, change.Kv.Value.ToStringUtf8(), change.PrevKv is not null)
             );
         }
     }
