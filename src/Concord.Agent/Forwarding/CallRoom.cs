@@ -22,7 +22,7 @@ internal sealed class CallRoom(long bytesMax)
     /// <summary>The stream from the process, and the stream to the servers.</summary>
     internal const int CallBytes = 32 << 10;
 
-    /// <summary>A connection that has had a call. Kestrel keeps the ended stream for the next one.</summary>
+    /// <summary>The memory of a connection. Kestrel keeps an ended stream for the next call.</summary>
     internal const int ConnectionBytes = 32 << 10;
 
     /// <summary>The part of <see cref="CallBytes"/> that is for a short request and a small view.</summary>
@@ -41,8 +41,8 @@ internal sealed class CallRoom(long bytesMax)
     internal static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// The last part of that time follows a refusal. After a pause of the agent itself, all its writes seem to have
-    /// waited long, and a process that reads needs a moment to show it.
+    /// The agent waits this long after a refusal before it ends calls. If the agent itself was paused, all its writes
+    /// look old, and a process that reads needs a moment to finish them.
     /// </summary>
     internal static readonly TimeSpan LastChance = TimeSpan.FromSeconds(1);
 
@@ -415,8 +415,8 @@ internal sealed class CallRoom(long bytesMax)
             || TryHoldRequest((RequestCopies * message.Length) + ParsedSize.OfFields(message, _requestType));
 
         /// <summary>
-        /// Precedes a stream on which the servers send unasked. One release fills the windows of all such streams
-        /// before any of their calls runs, so a later count could refuse nothing.
+        /// Call this before opening a stream on which the servers can send at any time. One release fills the windows
+        /// of all such streams before their calls run, so a later count would come too late.
         /// </summary>
         public bool TryHoldWindow() => TrySet(ref _windowBytes, LongAnswers.ShortBytes);
 

@@ -3,6 +3,7 @@ namespace Concord.Storage;
 /// <summary>Reads the sectors of a segment in order, many of them with one call to the disk.</summary>
 internal sealed class SectorReader(IDiskFile file)
 {
+    /// <summary>These are 128 KiB. An idle server keeps this memory until its first garbage collection.</summary>
     private const int WindowSectors = 256;
 
     private readonly byte[] _window = new byte[Math.Min(WindowSectors * Sector.Size, file.Length)];

@@ -63,7 +63,7 @@ internal sealed class SegmentScan
             problem = scan.TryReadBatch();
         }
 
-        // A file system that has left out the batches cannot be trusted about the rest.
+        // If the file system has reported a hole where batches were read, its answer is wrong and is not used.
         scan.ExamineTail(problem, dataSectors < scan.End ? scan.Limit : (int)Math.Min(dataSectors, scan.Limit));
         return scan;
     }

@@ -108,7 +108,7 @@ public sealed class InstanceTurnsTests
 
         await guard.StopAsync(Cancellation);
         heap.UsedBytes *= 2;
-        await guard.CatchUpAsync().WaitAsync(TimeSpan.FromSeconds(5), Cancellation);
+        await guard.CatchUpAsync().WaitAsync(Wait.Bound, Cancellation);
     }
 
     private static async Task<NetworkStream> ConnectAsync(InstanceSockets sockets, TcpListener listener)

@@ -193,7 +193,7 @@ internal sealed class GrpcCallCounts
 /// <summary>The counts of one method.</summary>
 internal sealed class GrpcCallCount
 {
-    /// <summary>The counts of the codes come before it.</summary>
+    /// <summary>The index of the started calls. Each lower index is a status code.</summary>
     private const int StartedIndex = (int)StatusCode.Unauthenticated + 1;
 
     private readonly StripedCounters _counts = new(StartedIndex + 1);

@@ -389,6 +389,7 @@ internal sealed class AgentPresence(
     /// <summary>How long the entries of a dead server stay, at most. Its agents find another server sooner.</summary>
     private const int TtlSeconds = 10;
 
+    /// <summary>This is rounded to whole seconds, so that it falls on the ticks of other background work.</summary>
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(TtlSeconds / 3);
 
     private readonly RegistryLog _log = new(logger);
