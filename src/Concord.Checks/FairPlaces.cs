@@ -7,15 +7,24 @@ namespace Concord.Checks;
 public sealed class FairPlaces(int count)
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, LinkedList<TaskCompletionSource>> _waiting = new(StringComparer.Ordinal);
-    private readonly Queue<string> _turns = new();
+    private readonly Line _usual = new();
+    private readonly Line _urgent = new();
     private int _free = count;
+    private bool _wasUrgent;
 
     /// <summary>Nobody waits while this is true. Another thread may take the place at any time.</summary>
     public bool HasFreePlace => Volatile.Read(ref _free) > 0;
 
     /// <summary>Waits for a place. The caller must return it with <see cref="Leave"/>.</summary>
-    public Task EnterAsync(string group, CancellationToken cancellation)
+    public Task EnterAsync(string group, CancellationToken cancellation) =>
+        EnterAsync(group, isUrgent: false, cancellation);
+
+    /// <inheritdoc cref="EnterAsync(string, CancellationToken)"/>
+    /// <param name="isUrgent">
+    /// Urgent callers have their own line, so they do not wait for a turn of each other group. They get only every
+    /// second place while others wait, so they cannot keep these out.
+    /// </param>
+    public Task EnterAsync(string group, bool isUrgent, CancellationToken cancellation)
     {
         lock (_lock)
         {
@@ -25,15 +34,7 @@ public sealed class FairPlaces(int count)
                 return Task.CompletedTask;
             }
 
-            if (!_waiting.TryGetValue(group, out var own))
-            {
-                own = new();
-                _waiting.Add(group, own);
-                _turns.Enqueue(group);
-            }
-
-            var place = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return WaitAsync(own.AddLast(place), cancellation);
+            return WaitAsync((isUrgent ? _urgent : _usual).Add(group), cancellation);
         }
     }
 
@@ -45,9 +46,13 @@ public sealed class FairPlaces(int count)
     /// If there are as many places as threads, a thread would always find a free one. The calls would then wait in the
     /// pool, where nobody takes turns. A thread would also run the next waiting call before any work of others.
     /// </remarks>
-    public async Task EnterToWorkAsync(string group, CancellationToken cancellation)
+    public Task EnterToWorkAsync(string group, CancellationToken cancellation) =>
+        EnterToWorkAsync(group, isUrgent: false, cancellation);
+
+    /// <inheritdoc cref="EnterToWorkAsync(string, CancellationToken)"/>
+    public async Task EnterToWorkAsync(string group, bool isUrgent, CancellationToken cancellation)
     {
-        await EnterAsync(group, cancellation).ConfigureAwait(false);
+        await EnterAsync(group, isUrgent, cancellation).ConfigureAwait(false);
         await Task.Yield();
     }
 
@@ -56,13 +61,67 @@ public sealed class FairPlaces(int count)
     {
         lock (_lock)
         {
-            return _waiting.Any(one => one.Key != group && one.Value.Count > 0);
+            return _usual.HasBesides(group) || _urgent.HasBesides(group);
         }
     }
 
     public void Leave()
     {
         lock (_lock)
+        {
+            var (first, second) = _wasUrgent ? (_usual, _urgent) : (_urgent, _usual);
+            if (first.TryAdmit())
+            {
+                _wasUrgent = !_wasUrgent;
+            }
+            else if (!second.TryAdmit())
+            {
+                _free++;
+            }
+        }
+    }
+
+    private async Task WaitAsync(LinkedListNode<TaskCompletionSource> place, CancellationToken cancellation)
+    {
+        await using var cancelling = cancellation.UnsafeRegister((_, token) => Cancel(place, token), null);
+        await place.Value.Task;
+    }
+
+    /// <summary>The caller leaves the queue at once. Otherwise any number could stay behind slow ones.</summary>
+    private void Cancel(LinkedListNode<TaskCompletionSource> place, CancellationToken token)
+    {
+        lock (_lock)
+        {
+            if (place.List is { } own)
+            {
+                own.Remove(place);
+                place.Value.SetCanceled(token);
+            }
+        }
+    }
+
+    /// <summary>Waiting callers whose groups take turns. Guarded by the lock.</summary>
+    private sealed class Line
+    {
+        private readonly Dictionary<string, LinkedList<TaskCompletionSource>> _waiting = new(StringComparer.Ordinal);
+        private readonly Queue<string> _turns = new();
+
+        public bool HasBesides(string group) => _waiting.Any(one => one.Key != group && one.Value.Count > 0);
+
+        public LinkedListNode<TaskCompletionSource> Add(string group)
+        {
+            if (!_waiting.TryGetValue(group, out var own))
+            {
+                own = new();
+                _waiting.Add(group, own);
+                _turns.Enqueue(group);
+            }
+
+            return own.AddLast(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        }
+
+        /// <summary>Gives a place to the next caller. False if nobody waits.</summary>
+        public bool TryAdmit()
         {
             while (_turns.TryDequeue(out var group))
             {
@@ -86,30 +145,11 @@ public sealed class FairPlaces(int count)
                 if (next is not null)
                 {
                     next.Value.SetResult();
-                    return;
+                    return true;
                 }
             }
 
-            _free++;
-        }
-    }
-
-    private async Task WaitAsync(LinkedListNode<TaskCompletionSource> place, CancellationToken cancellation)
-    {
-        await using var cancelling = cancellation.UnsafeRegister((_, token) => Cancel(place, token), null);
-        await place.Value.Task;
-    }
-
-    /// <summary>The caller leaves the queue at once. Otherwise any number could stay behind slow ones.</summary>
-    private void Cancel(LinkedListNode<TaskCompletionSource> place, CancellationToken token)
-    {
-        lock (_lock)
-        {
-            if (place.List is { } own)
-            {
-                own.Remove(place);
-                place.Value.SetCanceled(token);
-            }
+            return false;
         }
     }
 }

@@ -387,7 +387,8 @@ internal sealed class CallRoom(long bytesMax)
 
         /// <summary>Precedes a long step. Thousands of them in the thread pool would delay all other calls.</summary>
         /// <remarks>The turn ends when the caller waits again, so a slow process cannot keep it.</remarks>
-        public Task TakeTurnAsync(CancellationToken cancellation)
+        /// <param name="isUrgent">See <see cref="LongAnswers.IsUrgent"/>.</param>
+        public Task TakeTurnAsync(bool isUrgent, CancellationToken cancellation)
         {
             var turn = new TaskCompletionSource();
             _ = RunAsync();
@@ -395,7 +396,7 @@ internal sealed class CallRoom(long bytesMax)
 
             async Task RunAsync()
             {
-                var entering = room.Turns.EnterToWorkAsync(_connection, cancellation);
+                var entering = room.Turns.EnterToWorkAsync(_connection, isUrgent, cancellation);
                 await entering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
                 // A waiting caller continues within this call.
@@ -529,7 +530,7 @@ internal sealed class CallRoom(long bytesMax)
             if (!NextMessage(result.Buffer, isCompressed: true).IsEmpty)
             {
                 // A short compressed message can take long. The read is complete, so it cannot be cancelled.
-                await TakeTurnAsync(CancellationToken.None);
+                await TakeTurnAsync(isUrgent: false, CancellationToken.None);
                 if (Volatile.Read(ref _hasEnded))
                 {
                     // The bytes may belong to another call by now.

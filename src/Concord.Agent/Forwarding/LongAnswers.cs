@@ -85,6 +85,13 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     /// <summary>The largest window that a stream can have. It may double whenever an eighth of it was read.</summary>
     public static long WindowAfter(long readBytes) => Math.Min(WindowBytesMax, ShortBytes + (8 * readBytes));
 
+    /// <summary>
+    /// One change can reach a thousand streams, and a turn for each takes seconds. A process that has no answer yet
+    /// cannot start, so its first message does not wait for them. A very long one does, because it would otherwise
+    /// delay each of the short ones.
+    /// </summary>
+    public static bool IsUrgent(bool isFirst, long bytes) => isFirst && bytes <= MessageBytesPerPlace;
+
     public HttpMessageHandler Wrap(HttpMessageHandler inner) => new Handler(this, inner);
 
     /// <param name="inner">The messages of one call, each with the prefix of gRPC.</param>
@@ -93,7 +100,9 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     /// <summary>A very long saved answer is parsed in the same places, because its objects take as much.</summary>
     /// <returns>Gives the places back. Null if the answer needs none.</returns>
     public async Task<IDisposable?> EnterSavedAsync(long bytes, CancellationToken cancellation) =>
-        bytes > MessageBytesPerPlace ? await TakePlacesAsync("saved answers", bytes, cancellation) : null;
+        bytes > MessageBytesPerPlace
+            ? await TakePlacesAsync("saved answers", bytes, isUrgent: false, cancellation)
+            : null;
 
     public void Dispose() => _places.Dispose();
 
@@ -111,14 +120,19 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         }
     }
 
-    private async ValueTask<Place> EnterAsync(long messageBytes, long windowBytes, CancellationToken cancellation)
+    private async ValueTask<Place> EnterAsync(
+        long messageBytes,
+        long windowBytes,
+        bool isUrgent,
+        CancellationToken cancellation
+    )
     {
         if (messageBytes > _messageBytesMax)
         {
             throw Refusal();
         }
 
-        var entering = TakePlacesAsync(Connection, messageBytes, cancellation);
+        var entering = TakePlacesAsync(Connection, messageBytes, isUrgent, cancellation);
         if (!entering.IsCompleted)
         {
             // The beginning of the message arrives meanwhile, and thousands of calls may wait.
@@ -144,10 +158,15 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         return new(taken, time);
     }
 
-    private async Task<RateLimitLease> TakePlacesAsync(string group, long bytes, CancellationToken cancellation)
+    private async Task<RateLimitLease> TakePlacesAsync(
+        string group,
+        long bytes,
+        bool isUrgent,
+        CancellationToken cancellation
+    )
     {
         var count = (int)Math.Min(_placeCount, 1 + (bytes / MessageBytesPerPlace));
-        await _next.EnterAsync(group, cancellation);
+        await _next.EnterAsync(group, isUrgent, cancellation);
         try
         {
             return await _places.AcquireAsync(count, cancellation);
@@ -163,9 +182,9 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     /// room has ended. A message waits before it is read. Afterwards it would need a buffer of its own, and the servers
     /// would fill the window again.
     /// </summary>
-    private async Task TakeTurnToParseAsync(CancellationToken cancellation)
+    private async Task TakeTurnToParseAsync(bool isUrgent, CancellationToken cancellation)
     {
-        await Parsing.EnterToWorkAsync(Connection, cancellation);
+        await Parsing.EnterToWorkAsync(Connection, isUrgent, cancellation);
         Parsing.Leave();
         CountUnread(0);
     }
@@ -225,6 +244,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         /// <summary>The length of the present message if it is parsed in a turn, otherwise 0.</summary>
         private long _turnBytes;
         private bool _hasLostTurn;
+        private bool _isUrgent;
 
         /// <summary>
         /// Set for a very long message, whose objects can take fifteen times its size. Null for a forwarded stream,
@@ -292,7 +312,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
 
                 if (_left == 0 && _hasLostTurn)
                 {
-                    await all.TakeTurnToParseAsync(cancellationToken);
+                    await all.TakeTurnToParseAsync(_isUrgent, cancellationToken);
                 }
 
                 return read;
@@ -303,16 +323,17 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
             {
                 // The gRPC library takes the memory for a message as soon as it has the prefix.
                 (_prefixRead, _left) = (0, BinaryPrimitives.ReadUInt32BigEndian(_prefix.AsSpan(1)));
+                _isUrgent = IsUrgent(isFirst: _earlierBytes == 0, _left);
                 _place =
                     _left > ShortBytes
-                        ? await all.EnterAsync(_left, WindowAfter(_earlierBytes), cancellationToken)
+                        ? await all.EnterAsync(_left, WindowAfter(_earlierBytes), _isUrgent, cancellationToken)
                         : null;
                 var needsTurn = _left is > TinyBytes and <= ShortBytes && method is { IsServerStreaming: true };
                 (_turnBytes, _hasLostTurn) = (needsTurn ? _left : 0, false);
                 if (needsTurn)
                 {
                     CountUnread(_left);
-                    await all.TakeTurnToParseAsync(cancellationToken);
+                    await all.TakeTurnToParseAsync(_isUrgent, cancellationToken);
                 }
 
                 _earlierBytes += _left;

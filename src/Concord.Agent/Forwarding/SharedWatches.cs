@@ -517,6 +517,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
 
         /// <summary>The call is writing a message. Otherwise it takes the next one at once.</summary>
         private bool _isBusy;
+        private bool _hasSentView;
         private RpcException? _refusal;
 
         public Shared Shared => shared;
@@ -573,9 +574,9 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         {
             while (true)
             {
-                if (CallRoom.Current is { } call && BeginLongMessage())
+                if (CallRoom.Current is { } call && BeginLongMessage(out var isUrgent))
                 {
-                    await call.TakeTurnAsync(cancellation);
+                    await call.TakeTurnAsync(isUrgent, cancellation);
                 }
 
                 lock (all._lock)
@@ -601,7 +602,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
 
                     if (Whole && shared.HasView)
                     {
-                        Whole = false;
+                        (Whole, _hasSentView) = (false, true);
                         return new() { Full = shared.Table.Full() };
                     }
 
@@ -625,11 +626,13 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         public void Dispose() => all.Close(this);
 
         /// <summary>Whether the next message is long. Further changes count while it waits for its turn.</summary>
-        private bool BeginLongMessage()
+        private bool BeginLongMessage(out bool isUrgent)
         {
             lock (all._lock)
             {
-                var isLong = (Whole ? shared.Table.Bytes : _waitingBytes) > QuickBytes;
+                var bytes = Whole ? shared.Table.Bytes : _waitingBytes;
+                var isLong = bytes > QuickBytes;
+                isUrgent = LongAnswers.IsUrgent(isFirst: !_hasSentView, bytes);
                 _isBusy |= isLong;
                 return isLong;
             }

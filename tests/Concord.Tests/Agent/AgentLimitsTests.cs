@@ -49,6 +49,66 @@ public sealed class AgentLimitsTests
         }
     }
 
+    [Theory]
+    [InlineData(LongAnswers.ShortBytes + 1, true)]
+    [InlineData(LongAnswers.MessageBytesPerPlace + 1, false)]
+    public async Task A_first_answer_gets_a_place_before_the_changes_of_other_streams(int length, bool isAhead)
+    {
+        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        var receiving = await TakeAllPlacesAsync(answers);
+        var order = new System.Collections.Concurrent.ConcurrentQueue<string>();
+        List<Task> reads = [];
+        for (var i = 0; i < 3; i++)
+        {
+            var older = answers.Wrap(new MemoryStream([.. Framed(1), .. Framed(length)]));
+            await older.ReadExactlyAsync(new byte[6], Stop);
+            reads.Add(ReceiveAsync(older, "change"));
+        }
+
+        reads.Add(ReceiveAsync(answers.Wrap(new MemoryStream(Framed(length))), "first"));
+        receiving.Take(isAhead ? 1 : 2).ToList().ForEach(static body => body.Dispose());
+        await Task.WhenAll(reads);
+
+        // One change has left the line already, and waits for the places themselves.
+        Assert.Equal(isAhead ? 1 : 3, order.ToList().IndexOf("first"));
+
+        async Task ReceiveAsync(Stream body, string name)
+        {
+            await body.ReadExactlyAsync(new byte[5], Stop);
+            order.Enqueue(name);
+            await body.DisposeAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_first_answer_is_parsed_before_the_changes_of_other_streams()
+    {
+        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        await Task.WhenAll(
+            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.EnterAsync("other", Stop))
+        );
+        var change = answers.Parsing.EnterAsync("other", Stop);
+        var body = answers.Wrap(
+            new MemoryStream([.. Framed(4096), .. Framed(4096)]),
+            ServerCalls.MethodOf("/concord.v1.Registry/Watch")
+        );
+        var first = body.ReadExactlyAsync(new byte[5 + 4096], Stop).AsTask();
+        var otherChange = answers.Parsing.EnterAsync("third", Stop);
+
+        // The test keeps each place that it gets, so the stream can only have had its turn before.
+        answers.Parsing.Leave();
+        await change;
+        Assert.False(answers.Parsing.HasWaitingBesides("third"));
+        await first;
+
+        var second = body.ReadExactlyAsync(new byte[5 + 4096], Stop).AsTask();
+        answers.Parsing.Leave();
+        await otherChange;
+        Assert.False(second.IsCompleted);
+        answers.Parsing.Leave();
+        await second;
+    }
+
     [Fact]
     public void A_difference_adds_replaces_and_removes_settings_in_the_order_of_their_keys()
     {
@@ -547,6 +607,26 @@ public sealed class AgentLimitsTests
     [InlineData(512L, 128)]
     public void Connections_leave_memory_and_descriptors(long? descriptors, long connections) =>
         Assert.Equal(connections, ConnectionShare.Of(256 << 20, descriptors));
+
+    /// <summary>A message of zeros with the prefix of gRPC.</summary>
+    private static byte[] Framed(int length)
+    {
+        var bytes = new byte[5 + length];
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), length);
+        return bytes;
+    }
+
+    private static async Task<List<Stream>> TakeAllPlacesAsync(LongAnswers answers)
+    {
+        List<Stream> bodies = [];
+        while (bodies.Count < LongAnswers.PlacesMin)
+        {
+            bodies.Add(answers.Wrap(new MemoryStream(Framed(LongAnswers.ShortBytes + 1))));
+            await bodies[^1].ReadExactlyAsync(new byte[5], Stop);
+        }
+
+        return bodies;
+    }
 
     private static CallRoom.Call Begin(CallRoom room)
     {

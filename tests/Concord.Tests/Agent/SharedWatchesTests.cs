@@ -301,6 +301,41 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         await call;
     }
 
+    [Fact]
+    public async Task Only_the_first_view_of_a_follower_is_encoded_before_the_changes_of_others()
+    {
+        var view = new WatchServicesResponse
+        {
+            Full = new() { Instances = { new ServiceInstance { Id = new('i', 100_000) } } },
+        };
+        using var older = _watches.Open(new());
+        using var newer = _watches.Open(new());
+        await SendAsync(view);
+        await older.NextAsync(Stop);
+        var room = new CallRoom(1 << 20) { Turns = new(1) };
+        await room.Turns.EnterAsync("other", Stop);
+
+        // The test keeps each place that it gets, so the follower can only have had its turn before.
+        Assert.False(await IsLeftWaitingAsync());
+        await SendAsync(view);
+        await older.NextAsync(Stop);
+        Assert.True(await IsLeftWaitingAsync());
+
+        async Task<bool> IsLeftWaitingAsync()
+        {
+            var change = room.Turns.EnterAsync("other", Stop);
+            var http = new DefaultHttpContext { Connection = { Id = "one" } };
+            var call = room.ServeAsync(http, async _ => await newer.NextAsync(Stop));
+            room.Turns.Leave();
+            await change;
+            var waits = room.Turns.HasWaitingBesides("other");
+            room.Turns.Leave();
+            await call;
+            await room.Turns.EnterAsync("other", Stop);
+            return waits;
+        }
+    }
+
     [Theory]
     [InlineData("new")]
     [InlineData(null)]

@@ -27,6 +27,24 @@ public sealed class FairPlacesTests
     }
 
     [Fact]
+    public async Task Urgent_callers_get_every_second_place()
+    {
+        var places = new FairPlaces(1);
+        await places.EnterAsync("busy", default);
+        var waiting = "abcdXYZ".ToDictionary(name => places.EnterAsync($"{name}", char.IsUpper(name), default));
+        var order = "";
+
+        while (waiting.Count > 0)
+        {
+            places.Leave();
+            waiting.Remove(await Task.WhenAny(waiting.Keys).WaitAsync(Wait.Bound), out var name);
+            order += name;
+        }
+
+        Assert.Equal("XaYbZcd", order);
+    }
+
+    [Fact]
     public async Task Cancelled_waiters_do_not_stay_in_the_queue()
     {
         var places = new FairPlaces(1);
