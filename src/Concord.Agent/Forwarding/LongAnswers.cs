@@ -236,6 +236,8 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     {
         /// <summary>A flag, and the length of the message.</summary>
         private readonly byte[] _prefix = new byte[1 + sizeof(uint)];
+        private readonly Lock _ending = new();
+        private bool _hasEnded;
         private int _prefixRead;
         private long _left;
         private long _earlierBytes;
@@ -324,10 +326,11 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
                 // The gRPC library takes the memory for a message as soon as it has the prefix.
                 (_prefixRead, _left) = (0, BinaryPrimitives.ReadUInt32BigEndian(_prefix.AsSpan(1)));
                 _isUrgent = IsUrgent(isFirst: _earlierBytes == 0, _left);
-                _place =
-                    _left > ShortBytes
-                        ? await all.EnterAsync(_left, WindowAfter(_earlierBytes), _isUrgent, cancellationToken)
-                        : null;
+                if (_left > ShortBytes)
+                {
+                    Hold(await all.EnterAsync(_left, WindowAfter(_earlierBytes), _isUrgent, cancellationToken));
+                }
+
                 var needsTurn = _left is > TinyBytes and <= ShortBytes && method is { IsServerStreaming: true };
                 (_turnBytes, _hasLostTurn) = (needsTurn ? _left : 0, false);
                 if (needsTurn)
@@ -367,11 +370,31 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         {
             if (disposing)
             {
+                lock (_ending)
+                {
+                    _hasEnded = true;
+                }
+
                 _place?.Dispose();
                 inner.Dispose();
             }
 
             base.Dispose(disposing);
+        }
+
+        /// <summary>A stream can end while it gets its place. Only the time limit would free that place.</summary>
+        private void Hold(Place place)
+        {
+            lock (_ending)
+            {
+                if (!_hasEnded)
+                {
+                    _place = place;
+                    return;
+                }
+            }
+
+            place.Dispose();
         }
     }
 }

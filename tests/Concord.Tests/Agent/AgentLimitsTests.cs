@@ -49,6 +49,22 @@ public sealed class AgentLimitsTests
         }
     }
 
+    [Fact]
+    public async Task A_stream_that_ends_while_it_gets_its_place_gives_it_back()
+    {
+        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        var receiving = await TakeAllPlacesAsync(answers);
+        var ended = answers.Wrap(new MemoryStream(Framed(LongAnswers.ShortBytes + 1)));
+        var prefix = ended.ReadExactlyAsync(new byte[5], Stop).AsTask();
+
+        await ended.DisposeAsync();
+        await receiving[0].DisposeAsync();
+        await prefix;
+
+        var next = answers.Wrap(new MemoryStream(Framed(LongAnswers.ShortBytes + 1)));
+        Assert.True(next.ReadExactlyAsync(new byte[5], Stop).AsTask().IsCompletedSuccessfully);
+    }
+
     [Theory]
     [InlineData(LongAnswers.ShortBytes + 1, true)]
     [InlineData(LongAnswers.MessageBytesPerPlace + 1, false)]
