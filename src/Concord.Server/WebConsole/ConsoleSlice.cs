@@ -9,12 +9,15 @@ internal static class ConsoleSlice
     public const string Root = "/console";
 
     public static IServiceCollection AddConsole(this IServiceCollection services) =>
-        services.AddSingleton<ConsoleChanges>().AddSingleton<ConsoleServer>();
+        services.AddSingleton<ConsoleChanges>().AddSingleton<LateServer>();
+
+    public static ConsoleServer ConsoleServer(this IServiceProvider services) =>
+        (ConsoleServer)services.GetRequiredService<LateServer>().Value;
 
     public static void MapConsole(this LazyRoutes routes) =>
         routes.Add(static pages =>
             pages.MapConsole(
-                pages.ServiceProvider.GetRequiredService<ConsoleServer>,
+                pages.ServiceProvider.ConsoleServer,
                 pages.ServiceProvider.GetRequiredService<ILoggerFactory>()
             )
         );
@@ -39,4 +42,10 @@ internal static class ConsoleSlice
             http.Response.Headers.Location = Root[1..] + "/";
             return Task.CompletedTask;
         };
+
+    /// <summary>Registering the server's own type would load the assemblies of the console at each start.</summary>
+    private sealed class LateServer(IServiceProvider services)
+    {
+        public object Value { get; } = ActivatorUtilities.CreateInstance<ConsoleServer>(services);
+    }
 }

@@ -4,6 +4,7 @@ using Concord.Server.Calls;
 using Concord.Server.Configs;
 using Concord.Server.Configs.Model;
 using Concord.Server.Settings;
+using Concord.Server.WebConsole;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Grpc.Core;
@@ -166,7 +167,7 @@ public sealed class ConfigMemoryTests
     {
         await using var server = await AuthServer.StartAsync();
         using var http = new HttpClient { BaseAddress = new(server.Url) };
-        var places = server.Server.Services.GetRequiredService<Concord.Server.WebConsole.ConsoleServer>().Rendering;
+        var places = server.Server.Services.ConsoleServer().Rendering;
         using (var others = new CancellationTokenSource())
         {
             while (places.EnterAsync("others", others.Token).IsCompleted) { }

@@ -163,7 +163,7 @@ public sealed class ProviderTests : IAsyncLifetime
     [Fact]
     public async Task A_sign_in_asks_the_provider_before_the_waiting_ones_of_a_busy_address()
     {
-        var places = _server.Server.Services.GetRequiredService<ConsoleServer>().ProviderPlaces;
+        var places = _server.Server.Services.ConsoleServer().ProviderPlaces;
         for (var i = 0; i < ProviderSettings.ConnectionsMax; i++)
         {
             await places.EnterAsync("other", default);

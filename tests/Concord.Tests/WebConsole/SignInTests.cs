@@ -28,7 +28,7 @@ public sealed class SignInTests
         using var lines = new StreamReader(await watching.Content.ReadAsStreamAsync(_cancellation));
         await lines.ReadLineAsync(_cancellation);
         using var request = new HttpRequestMessage(HttpMethod.Get, "/console/keys");
-        var cluster = server.Server.Services.GetRequiredService<ConsoleServer>().ClusterId;
+        var cluster = server.Server.Services.ConsoleServer().ClusterId;
         request.Headers.Add("Cookie", $"concord-session-{cluster}={session}");
 
         using var page = await http.SendAsync(request, _cancellation);
@@ -44,7 +44,7 @@ public sealed class SignInTests
         await using var server = await AuthServer.EnabledAsync();
         using var visitor = new Visitor(server.Server);
         var page = await visitor.OpenAsync("apps");
-        var places = server.Server.Services.GetRequiredService<ConsoleServer>().Rendering;
+        var places = server.Server.Services.ConsoleServer().Rendering;
         using (var others = new CancellationTokenSource())
         {
             while (places.EnterAsync("others", others.Token).IsCompleted) { }

@@ -28,7 +28,7 @@ public sealed class UncertainWriteTests
         using var put = new StringContent("""{"key":"aw==","value":"dg=="}""", Encoding.UTF8, "application/json");
         using var saved = await http.PostAsync("/v3/kv/put", put, Cancellation);
         var console = DispatchProxy.Create<IConsoleServer, LosingServer>();
-        ((LosingServer)console).Inner = server.Server.Services.GetRequiredService<ConsoleServer>();
+        ((LosingServer)console).Inner = server.Server.Services.ConsoleServer();
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Services.AddRoutingCore();
