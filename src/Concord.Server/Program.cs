@@ -68,7 +68,9 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
             );
         }
 
-        var exitCode = await server.WaitForStopAsync(cancellation);
+        var stopping = server.WaitForStopAsync(cancellation);
+        await server.UnusedMemory().RunAsync(stopping, log.MemoryReturned);
+        var exitCode = await stopping;
         log.Stopping();
         if (exitCode != ExitCode.Stopped)
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -45,6 +46,34 @@ public sealed class ProcessLimitTests
         await server.Process.WaitForLineAsync(line => line.Contains("Snapshot at entry", StringComparison.Ordinal));
         await PutAsync(server, 200);
         silent.ForEach(socket => socket.Dispose());
+    }
+
+    [Fact]
+    public async Task A_quiet_server_returns_the_memory_of_its_compacted_history()
+    {
+        Assert.SkipUnless(Built.Long, "the server waits for a quiet minute: CONCORD_LONG=1");
+        var stop = TestContext.Current.CancellationToken;
+        using var folder = new TemporaryFolder();
+        await using var server = await ServerProcess.StartAsync(folder["data"], 0, "--snapshot-count", "100");
+        var put = new PutRequest { Key = ByteString.CopyFromUtf8("a"), Value = ByteString.CopyFrom(new byte[50_000]) };
+        var revision = 0L;
+        for (var i = 0; i < 6000; i++)
+        {
+            revision = (await server.KV.PutAsync(put, cancellationToken: stop)).Header.Revision;
+        }
+
+        using var process = Process.GetProcessById(server.Process.Id);
+        var peak = process.WorkingSet64;
+        await server.KV.CompactAsync(new() { Revision = revision }, cancellationToken: stop);
+        await server.Process.WaitForLineAsync(
+            static line => line.Contains("Returned unused memory", StringComparison.Ordinal),
+            TimeSpan.FromMinutes(5)
+        );
+
+        process.Refresh();
+        Assert.InRange(process.WorkingSet64, 1, peak - 150_000_000);
+        var read = await server.KV.RangeAsync(new() { Key = put.Key }, cancellationToken: stop);
+        Assert.Equal(put.Value, Assert.Single(read.Kvs).Value);
     }
 
     [Fact]

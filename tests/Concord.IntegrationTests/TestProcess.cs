@@ -84,8 +84,9 @@ internal sealed partial class TestProcess : IAsyncDisposable
     }
 
     /// <summary>Waits for the first line that matches, and also looks at the lines that were already written.</summary>
-    public async Task<string> WaitForLineAsync(Func<string, bool> matches)
+    public async Task<string> WaitForLineAsync(Func<string, bool> matches, TimeSpan? patience = null)
     {
+        patience ??= Patience;
         var found = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
@@ -100,13 +101,13 @@ internal sealed partial class TestProcess : IAsyncDisposable
         var ended = _process.WaitForExitAsync();
         try
         {
-            await Task.WhenAny(found.Task, ended).WaitAsync(Patience);
+            await Task.WhenAny(found.Task, ended).WaitAsync(patience.Value);
         }
         catch (TimeoutException)
         {
             throw new TimeoutException(
                 $"{_process.StartInfo.FileName} did not write the expected "
-                    + $"line within {Patience.TotalSeconds} s:\n{Output}"
+                    + $"line within {patience.Value.TotalSeconds} s:\n{Output}"
             );
         }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using Concord.Limits;
 
 namespace Concord.Gateway.Admission;
@@ -18,8 +17,6 @@ internal sealed class ResidentMemory(long most, Func<long> measure, Action relea
     /// <summary>When a collection last left too much memory in use. Null if the last one has freed enough.</summary>
     private long? _fullAt;
 
-    private delegate int Trim(nuint keptBytes);
-
     public long Most => most;
 
     public long UsedBytes => measure();
@@ -29,7 +26,7 @@ internal sealed class ResidentMemory(long most, Func<long> measure, Action relea
         new(
             Math.Min(ProcessLimits.MemoryBytes / 3 * 4, Read("/proc/meminfo", "MemTotal:") ?? long.MaxValue),
             static () => Read("/proc/self/status", "RssAnon:") ?? 0,
-            Release,
+            new ShrinkingHeap().Compact,
             time
         );
 
@@ -55,17 +52,6 @@ internal sealed class ResidentMemory(long most, Func<long> measure, Action relea
         }
 
         return UsedBytes;
-    }
-
-    private static void Release()
-    {
-        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-
-        // Only the GNU C library has this function.
-        if (NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "malloc_trim", out var trim))
-        {
-            Marshal.GetDelegateForFunctionPointer<Trim>(trim)(0);
-        }
     }
 
     /// <summary>The bytes of a row such as "MemTotal: 1024 kB". Null if the system does not report it.</summary>

@@ -221,6 +221,23 @@ internal sealed class ConcordServer : IAsyncDisposable
         return ExitCodeOf(await Replica.Failure);
     }
 
+    /// <summary>Only the program runs this, because the servers of tests share one heap.</summary>
+    public UnusedMemory UnusedMemory()
+    {
+        var (calls, connections) = (
+            Services.GetRequiredService<CallMemory>(),
+            Services.GetRequiredService<ConnectionLimit>()
+        );
+
+        // The other members must not take the pause for a failure, even if it is four times longer than estimated.
+        return new(
+            new ShrinkingHeap(),
+            () => Replica.Status.SizeBytes + calls.Taken + (connections.Open * MemoryShare.ConnectionBytes),
+            TimeSpan.FromTicks(Math.Min(Options.ElectionTimeout.Ticks, TimeSpan.TicksPerSecond) / 4),
+            TimeProvider.System
+        );
+    }
+
     private static int ExitCodeOf(Exception error) =>
         error switch
         {

@@ -13,7 +13,7 @@ internal static class MemoryShare
     private const long ProgramBytes = 48 << 20;
 
     /// <summary>The memory of an idle connection with TLS and its buffers.</summary>
-    private const long ConnectionBytes = 64 << 10;
+    public const long ConnectionBytes = 64 << 10;
 
     /// <summary>
     /// The memory of a watch without events, as measured. The first watch of a range takes about twice as much.

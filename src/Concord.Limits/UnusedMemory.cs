@@ -1,0 +1,113 @@
+namespace Concord.Limits;
+
+/// <summary>
+/// Returns memory to the system after a peak. .NET collects garbage only when more is allocated. So a process that has
+/// become quiet would keep the memory of its peak forever: docs/design/0037-unused-memory.md.
+/// </summary>
+/// <param name="countedBytes">An estimate of what the process needs now. Only its changes matter.</param>
+/// <param name="pauseMax">The longest estimated time for which all threads may stop.</param>
+public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, TimeSpan pauseMax, TimeProvider time)
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    /// <summary>.NET returns free memory at a collection, about 160 MB for each second since the last one.</summary>
+    public static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
+
+    /// <summary>Less memory is not worth a collection.</summary>
+    private const long BytesMin = 2 << 20;
+
+    /// <summary>An idle process returns smaller amounts again and again. They would fill its log.</summary>
+    private const long ReportedBytesMin = 32 << 20;
+
+    /// <summary>Memory stays if the present load would use it within so many intervals.</summary>
+    private const int IntervalsAhead = 5;
+
+    /// <summary>The measured speed of compacting small objects that are alive.</summary>
+    private const double CompactedBytesPerSecond = 300e6;
+
+    /// <summary>The measured speed at which the system takes memory back.</summary>
+    private const double ReturnedBytesPerSecond = 5e9;
+
+    /// <summary>A collection in the background takes about two seconds for each gigabyte that is alive.</summary>
+    private const int BackgroundStepsMax = 120;
+
+    private long _allocated;
+
+    /// <summary>What the heap held beyond the estimate after the last try, or the smallest amount since.</summary>
+    private long _left;
+
+    /// <summary>Runs until <paramref name="stopping"/> has ended.</summary>
+    /// <param name="report">Gets the MiB that the heap held before and after it has returned much memory.</param>
+    public async Task RunAsync(Task stopping, Action<long, long> report)
+    {
+        while (await WaitAsync(Interval, stopping).ConfigureAwait(false))
+        {
+            var before = heap.HeldBytes;
+            if (IsWorthTrying(before))
+            {
+                if (CanCompact || await ShrinkInStepsAsync(before, stopping).ConfigureAwait(false))
+                {
+                    heap.Compact();
+                }
+
+                var after = heap.HeldBytes;
+                _left = after - countedBytes();
+                if (before - after >= ReportedBytesMin)
+                {
+                    report(before >> 20, after >> 20);
+                }
+            }
+        }
+    }
+
+    private bool CanCompact =>
+        (heap.UsedBytes / CompactedBytesPerSecond) + (heap.HeldBytes / ReturnedBytesPerSecond) <= pauseMax.TotalSeconds;
+
+    private bool IsWorthTrying(long held)
+    {
+        var (allocated, counted) = (heap.AllocatedBytes - _allocated, countedBytes());
+        _allocated += allocated;
+        _left = Math.Min(_left, held - counted);
+
+        // The cost of a try grows with what is alive, so the gain must grow with it too.
+        return held - counted - _left >= Math.Max(Math.Max(BytesMin, counted / 4), IntervalsAhead * allocated);
+    }
+
+    /// <summary>Collects and returns memory without a long pause. True if the rest can be compacted.</summary>
+    private async Task<bool> ShrinkInStepsAsync(long held, Task stopping)
+    {
+        var hasEnded = heap.CollectInBackground();
+        for (var step = 0; step < BackgroundStepsMax && !hasEnded(); step++)
+        {
+            if (!await WaitAsync(Step, stopping).ConfigureAwait(false))
+            {
+                return false;
+            }
+        }
+
+        // Until the next collection, .NET reports the free regions as returned although it still has them.
+        while (await WaitAsync(Step, stopping).ConfigureAwait(false))
+        {
+            heap.CollectYoung();
+            if (CanCompact)
+            {
+                return true;
+            }
+
+            if (held - heap.HeldBytes < BytesMin)
+            {
+                break;
+            }
+
+            held = heap.HeldBytes;
+        }
+
+        return false;
+    }
+
+    private async Task<bool> WaitAsync(TimeSpan pause, Task stopping)
+    {
+        await Task.WhenAny(stopping, Task.Delay(pause, time)).ConfigureAwait(false);
+        return !stopping.IsCompleted;
+    }
+}

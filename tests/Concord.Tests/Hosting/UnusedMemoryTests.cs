@@ -1,0 +1,180 @@
+using Concord.Limits;
+
+namespace Concord.Tests.Hosting;
+
+/// <summary>All sizes here are MiB. Each test describes what happens in each minute.</summary>
+public sealed class UnusedMemoryTests
+{
+    private readonly TestHeap _heap = new();
+    private readonly List<(long Before, long After)> _reports = [];
+
+    [Fact]
+    public async Task History_that_is_compacted_long_after_its_writes_is_returned()
+    {
+        await RunAsync(() => _heap.Store(340), Quiet, Quiet, () => _heap.Drop(300), Quiet);
+
+        Assert.Equal(["background", "young", "compact"], _heap.Collections);
+        Assert.Equal([(340, 40)], _reports);
+    }
+
+    [Fact]
+    public async Task A_small_heap_is_compacted_at_once_and_without_a_report()
+    {
+        await RunAsync(() => _heap.Waste(10), Quiet, Quiet, Quiet);
+
+        Assert.Equal(["compact"], _heap.Collections);
+        Assert.Empty(_reports);
+    }
+
+    [Fact]
+    public async Task Memory_stays_while_the_load_would_soon_use_it()
+    {
+        void Load() => _heap.Allocate(70);
+
+        await RunAsync(() => _heap.Waste(300), Load, Load, Load);
+
+        Assert.Empty(_heap.Collections);
+    }
+
+    [Fact]
+    public async Task A_light_load_does_not_keep_the_memory_of_a_peak()
+    {
+        await RunAsync(() => _heap.Waste(300), () => _heap.Allocate(50));
+
+        Assert.Equal([(300, 0)], _reports);
+    }
+
+    [Fact]
+    public async Task A_large_heap_is_never_compacted_and_is_tried_only_once()
+    {
+        await RunAsync(() => _heap.Store(1200), () => _heap.Drop(800), Quiet, Quiet, Quiet);
+
+        Assert.Equal(["background", "young"], _heap.Collections);
+        Assert.Empty(_reports);
+    }
+
+    [Fact]
+    public async Task A_large_heap_is_not_collected_for_little_garbage()
+    {
+        await RunAsync(() => _heap.Store(1200), () => _heap.Drop(100), Quiet);
+
+        Assert.Empty(_heap.Collections);
+    }
+
+    [Fact]
+    public async Task Live_objects_that_nobody_counts_prevent_a_compaction_too()
+    {
+        await RunAsync(() => _heap.Keep(400), Quiet, Quiet);
+
+        Assert.Equal(["background", "young"], _heap.Collections);
+    }
+
+    [Fact]
+    public async Task Gigabytes_are_returned_in_steps_before_the_rest_is_compacted()
+    {
+        _heap.HasFreeRegions = true;
+
+        await RunAsync(() => _heap.Store(1500), () => _heap.Drop(1490));
+
+        Assert.Equal(["background", "young", "young", "young", "compact"], _heap.Collections);
+        Assert.Equal([(1500, 10)], _reports);
+    }
+
+    [Fact]
+    public async Task Memory_that_stayed_after_one_try_does_not_hide_a_later_peak()
+    {
+        await RunAsync(() => _heap.Keep(400), Quiet, _heap.CollectAllByItself, () => _heap.Waste(50), Quiet);
+
+        Assert.Equal([(50, 0)], _reports);
+    }
+
+    private static void Quiet() { }
+
+    private Task RunAsync(params Action[] minutes)
+    {
+        var time = new ScriptedTime(new(minutes));
+        var unused = new UnusedMemory(_heap, () => _heap.Counted << 20, TimeSpan.FromMilliseconds(250), time);
+        return unused.RunAsync(time.Ended.Task, (before, after) => _reports.Add((before, after)));
+    }
+
+    /// <summary>Each wait ends at once, until the minutes are used up.</summary>
+    private sealed class ScriptedTime(Queue<Action> minutes) : TimeProvider
+    {
+        public TaskCompletionSource Ended { get; } = new();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            if (dueTime == UnusedMemory.Interval)
+            {
+                (minutes.TryDequeue(out var minute) ? minute : Ended.SetResult)();
+            }
+
+            return System.CreateTimer(callback, state, TimeSpan.Zero, period);
+        }
+    }
+
+    private sealed class TestHeap : IShrinkingHeap
+    {
+        private long _held;
+        private long _used;
+        private long _alive;
+        private long _allocated;
+
+        public List<string> Collections { get; } = [];
+
+        public long Counted { get; private set; }
+
+        /// <summary>False if each region has a survivor.</summary>
+        public bool HasFreeRegions { get; set; }
+
+        /// <summary>Like .NET, this leaves the free regions out after a collection in the background.</summary>
+        public long HeldBytes => (HasFreeRegions && Collections is [.., "background"] ? _used : _held) << 20;
+
+        public long UsedBytes => _used << 20;
+
+        public long AllocatedBytes => _allocated << 20;
+
+        public void Allocate(long size) => _allocated += size;
+
+        public void Waste(long size) => (_held, _used, _allocated) = (_held + size, _used + size, _allocated + size);
+
+        public void Keep(long size)
+        {
+            Waste(size);
+            _alive += size;
+        }
+
+        public void Store(long size)
+        {
+            Keep(size);
+            Counted += size;
+        }
+
+        public void Drop(long size) => (_alive, Counted) = (_alive - size, Counted - size);
+
+        public void CollectAllByItself() => _held = _used = _alive = 0;
+
+        public Func<bool> CollectInBackground()
+        {
+            Collections.Add("background");
+            var steps = 3;
+            return () =>
+            {
+                _used = --steps > 0 ? _used : _alive;
+                return steps <= 0;
+            };
+        }
+
+        public void CollectYoung()
+        {
+            Collections.Add("young");
+            _held = HasFreeRegions ? Math.Max(_used, _held - 160) : _held;
+        }
+
+        public void Compact()
+        {
+            Collections.Add("compact");
+            _held = _used = _alive;
+        }
+    }
+}
