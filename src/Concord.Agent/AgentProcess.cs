@@ -97,6 +97,7 @@ internal sealed class AgentProcess : IAsyncDisposable
             {
                 ReportStalled = new AgentLog(logging.CreateLogger("Concord.Agent")).EndedStalled,
             };
+            services.AddSingleton(calls);
             services.AddHostedService(provider =>
             {
                 var log = provider.GetRequiredService<AgentLog>();
@@ -222,6 +223,13 @@ internal sealed class AgentProcess : IAsyncDisposable
             .ApplicationStopping.Register(() => asked.TrySetResult(FatalErrorHandler.BugCode));
         using var term = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+        var calls = agent.Services.GetRequiredService<CallRoom>();
+        await new UnusedMemory(
+            new ShrinkingHeap(),
+            () => calls.CountedBytes,
+            UnusedMemory.UsualPauseMax,
+            TimeProvider.System
+        ).RunAsync(asked.Task, log.MemoryReturned);
         var exitCode = await asked.Task;
         log.Stopping();
         return exitCode;

@@ -10,6 +10,9 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
+    /// <summary>Callers and other members do not take a pause of this length for a failure.</summary>
+    public static readonly TimeSpan UsualPauseMax = TimeSpan.FromMilliseconds(250);
+
     /// <summary>.NET returns free memory at a collection, about 160 MB for each second since the last one.</summary>
     public static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
 

@@ -69,7 +69,7 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
         }
 
         var stopping = server.WaitForStopAsync(cancellation);
-        await server.UnusedMemory().RunAsync(stopping, log.MemoryReturned);
+        await server.CreateUnusedMemory().RunAsync(stopping, log.MemoryReturned);
         var exitCode = await stopping;
         log.Stopping();
         if (exitCode != ExitCode.Stopped)

@@ -70,6 +70,9 @@ internal sealed partial class CallRoom(long bytesMax)
     /// <summary>Gets the number of processes whose calls were ended because they do not read.</summary>
     internal Action<int>? ReportStalled { get; init; }
 
+    /// <summary>What all calls and connections count.</summary>
+    public long CountedBytes => Volatile.Read(ref _used) + Volatile.Read(ref _connectionBytes);
+
     /// <summary>The call that has started the running code. It may have ended.</summary>
     public static Call? Current => Running.Value;
 

@@ -222,7 +222,7 @@ internal sealed class ConcordServer : IAsyncDisposable
     }
 
     /// <summary>Only the program runs this, because the servers of tests share one heap.</summary>
-    public UnusedMemory UnusedMemory()
+    public UnusedMemory CreateUnusedMemory()
     {
         var (calls, connections) = (
             Services.GetRequiredService<CallMemory>(),
@@ -233,7 +233,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         return new(
             new ShrinkingHeap(),
             () => Replica.Status.SizeBytes + calls.Taken + (connections.Open * MemoryShare.ConnectionBytes),
-            TimeSpan.FromTicks(Math.Min(Options.ElectionTimeout.Ticks, TimeSpan.TicksPerSecond) / 4),
+            TimeSpan.FromTicks(Math.Min(Options.ElectionTimeout.Ticks / 4, UnusedMemory.UsualPauseMax.Ticks)),
             TimeProvider.System
         );
     }
