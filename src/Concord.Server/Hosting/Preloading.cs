@@ -21,7 +21,6 @@ internal static class Preloading
     {
         LoggerFactory.Create(static logging => logging.AddSimpleConsole()).Dispose();
 
-        // The first histogram compiles regular expressions. The first flush of the log would wait for that.
         using (var telemetry = new ServerTelemetry("Concord.Preloading"))
         {
             telemetry.Meter.CreateHistogram<double>("first").Record(0);

@@ -13,32 +13,25 @@ internal abstract class PrometheusFamily
     /// <summary>The most series of a histogram with one label. A cluster has at most half as many members.</summary>
     internal const int SeriesMax = 256;
 
-    public static PrometheusFamily Of(MetricFactory factory, Instrument instrument)
+    /// <summary>From one millisecond to eight seconds.</summary>
+    private static double[] UsualBounds => [.. Enumerable.Range(0, 14).Select(static power => (1 << power) / 1000.0)];
+
+    /// <param name="factory">Only readings use it.</param>
+    public static PrometheusFamily Of(Lazy<MetricFactory> factory, Instrument instrument)
     {
         var (name, help) = (instrument.Name, instrument.Description ?? "");
         return instrument switch
         {
-            Histogram<double> histogram => new Times(names =>
-                factory.CreateHistogram(
-                    name,
-                    help,
-                    names,
-                    new()
-                    {
-                        Buckets =
-                        [
-                            .. histogram.Advice?.HistogramBucketBoundaries
-                                ?? Prometheus.Histogram.ExponentialBuckets(0.001, 2, 14),
-                        ],
-                    }
-                )
+            Histogram<double> histogram => new Times(
+                [.. histogram.Advice?.HistogramBucketBoundaries ?? UsualBounds],
+                (names, bounds) => factory.Value.CreateHistogram(name, help, names, new() { Buckets = bounds })
             ),
             ObservableCounter<long> or ObservableCounter<double> => new Numbers<Counter.Child>(
-                names => factory.CreateCounter(name, help, names),
+                names => factory.Value.CreateCounter(name, help, names),
                 static (series, value) => series.IncTo(value)
             ),
             ObservableGauge<long> or ObservableGauge<double> => new Numbers<Gauge.Child>(
-                names => factory.CreateGauge(name, help, names),
+                names => factory.Value.CreateGauge(name, help, names),
                 static (series, value) => series.Set(value)
             ),
             _ => throw new NotSupportedException(
@@ -49,8 +42,8 @@ internal abstract class PrometheusFamily
 
     public abstract void Take(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags);
 
-    /// <summary>All values of one reading have arrived. Series without a value are removed.</summary>
-    public abstract void Sweep();
+    /// <summary>Brings the library's series up to date, after the observable values of a reading have arrived.</summary>
+    public abstract void EndReading();
 
     private static (string[] Names, string[] Values) Labels(ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
@@ -62,6 +55,8 @@ internal abstract class PrometheusFamily
 
         return (names, values);
     }
+
+    private static string Key(string[] values) => string.Join('\0', values);
 
     /// <summary>An observable number. Only one reading may use it at a time.</summary>
     private sealed class Numbers<TSeries>(Func<string[], Collector<TSeries>> create, Action<TSeries, double> set)
@@ -82,7 +77,7 @@ internal abstract class PrometheusFamily
             }
         }
 
-        public override void Sweep()
+        public override void EndReading()
         {
             if (_collector is null)
             {
@@ -101,66 +96,73 @@ internal abstract class PrometheusFamily
 
             _seen.Clear();
         }
-
-        private static string Key(string[] values) => string.Join('\0', values);
     }
 
     /// <summary>
-    /// A histogram. Any thread may add a value at any time. With at most one label, this allocates nothing.
+    /// A histogram. Any thread may add a value at any time. With at most one label, this allocates nothing. The library
+    /// gets the values only at a reading, because its first use compiles regular expressions, and a flush would wait.
     /// </summary>
-    private sealed class Times(Func<string[], Prometheus.Histogram> create) : PrometheusFamily
+    private sealed class Times(double[] bounds, Func<string[], double[], Prometheus.Histogram> create)
+        : PrometheusFamily
     {
-        private readonly ConcurrentDictionary<object, Prometheus.Histogram.Child> _byLabel = new();
+        private readonly ConcurrentDictionary<object, Series> _byLabels = new();
         private readonly Lock _lock = new();
-        private volatile Prometheus.Histogram? _collector;
+        private Prometheus.Histogram? _collector;
 
         public override void Take(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
-            var collector = _collector ?? Create(tags);
-            switch (tags.Length)
+            var key = tags switch
             {
-                case 0:
-                    collector.Observe(value);
-                    break;
-                case 1 when tags[0].Value is { } label:
-                    (_byLabel.TryGetValue(label, out var series) ? series : Add(collector, label)).Observe(value);
-                    break;
-                default:
-                    collector.WithLabels(Labels(tags).Values).Observe(value);
-                    break;
-            }
+                [] => "",
+                [{ Value: { } label }] => label,
+                _ => Key(Labels(tags).Values),
+            };
+            (_byLabels.TryGetValue(key, out var series) ? series : Add(key, tags)).Sums.Add(value);
         }
 
-        public override void Sweep() { }
+        public override void EndReading()
+        {
+            if (_byLabels.Values.FirstOrDefault() is not { } first)
+            {
+                return;
+            }
+
+            _collector ??= create(first.Labels.Names, bounds);
+            lock (_lock)
+            {
+                foreach (var series in _byLabels.Values)
+                {
+                    series.Shown ??= _collector.WithLabels(series.Labels.Values);
+                    series.Sums.MoveTo(series.Shown.Observe);
+                }
+            }
+        }
 
         /// <summary>
         /// A server without a disk is a new member after each restart, so the series of former members would pile up.
         /// The series in use begin again at zero, as they do after a restart of this server.
         /// </summary>
-        private Prometheus.Histogram.Child Add(Prometheus.Histogram collector, object label)
+        private Series Add(object key, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
             lock (_lock)
             {
-                if (_byLabel.Count >= SeriesMax && !_byLabel.ContainsKey(label))
+                if (tags.Length == 1 && _byLabels.Count >= SeriesMax && !_byLabels.ContainsKey(key))
                 {
-                    foreach (var series in _byLabel.Values)
+                    foreach (var series in _byLabels.Values)
                     {
-                        series.Remove();
+                        series.Shown?.Remove();
                     }
 
-                    _byLabel.Clear();
+                    _byLabels.Clear();
                 }
 
-                return _byLabel.GetOrAdd(label, collector.WithLabels(label.ToString()!));
+                return _byLabels.GetOrAdd(key, new Series(Labels(tags), new(bounds)));
             }
         }
 
-        private Prometheus.Histogram Create(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+        private sealed record Series((string[] Names, string[] Values) Labels, BucketSums Sums)
         {
-            lock (_lock)
-            {
-                return _collector ??= create(Labels(tags).Names);
-            }
+            public Prometheus.Histogram.Child? Shown { get; set; }
         }
     }
 }

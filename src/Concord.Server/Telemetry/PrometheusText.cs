@@ -12,15 +12,14 @@ internal sealed class PrometheusText : IDisposable
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-    private readonly CollectorRegistry _registry = Metrics.NewCustomRegistry();
+    private readonly Lazy<CollectorRegistry> _registry = new(static () => Metrics.NewCustomRegistry());
     private readonly MeterListener _listener = new();
     private readonly List<PrometheusFamily> _families = [];
     private readonly FairPlaces _asking = new(1);
 
     public PrometheusText(Meter meter)
     {
-        var factory = Metrics.WithCustomRegistry(_registry);
-        factory.ExemplarBehavior = ExemplarBehavior.NoExemplars();
+        var factory = new Lazy<MetricFactory>(CreateFactory);
         _listener.InstrumentPublished = (instrument, listener) =>
         {
             if (!ReferenceEquals(instrument.Meter, meter))
@@ -56,11 +55,11 @@ internal sealed class PrometheusText : IDisposable
             _listener.RecordObservableInstruments();
             lock (_families)
             {
-                _families.ForEach(static family => family.Sweep());
+                _families.ForEach(static family => family.EndReading());
             }
 
             await _registry
-                .CollectAndExportAsTextAsync(text, ExpositionFormat.PrometheusText, cancellation)
+                .Value.CollectAndExportAsTextAsync(text, ExpositionFormat.PrometheusText, cancellation)
                 .ConfigureAwait(false);
         }
         finally
@@ -73,4 +72,11 @@ internal sealed class PrometheusText : IDisposable
     }
 
     public void Dispose() => _listener.Dispose();
+
+    private MetricFactory CreateFactory()
+    {
+        var factory = Metrics.WithCustomRegistry(_registry.Value);
+        factory.ExemplarBehavior = ExemplarBehavior.NoExemplars();
+        return factory;
+    }
 }

@@ -105,6 +105,28 @@ public sealed class PrometheusTextTests : IDisposable
     }
 
     [Fact]
+    public async Task A_histogram_counts_each_value_once_and_keeps_values_at_a_bound_in_their_bucket()
+    {
+        var times = _meter.CreateHistogram(
+            "took",
+            "s",
+            "Took.",
+            tags: null,
+            new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 1] }
+        );
+
+        // The sum of three times 0.1 is rounded up, and so is its third.
+        Array.ForEach([0.1, 0.1, 0.1], times.Record);
+        await ReadAsync();
+        Array.ForEach([0.25, 0.5], times.Record);
+        await ReadAsync();
+        var text = new MetricsText(await ReadAsync());
+
+        Assert.Equal((3, 5), (text["took_bucket{le=\"0.1\"}"], text["took_bucket{le=\"1\"}"]));
+        Assert.Equal((5, 1.05), (text["took_count"], Math.Round(text["took_sum"], 9)));
+    }
+
+    [Fact]
     public async Task The_series_of_former_members_do_not_pile_up_in_a_histogram()
     {
         var times = _meter.CreateHistogram<double>("took", "s", "Took.");
@@ -112,6 +134,10 @@ public sealed class PrometheusTextTests : IDisposable
         {
             times.Record(1, new KeyValuePair<string, object?>("To", $"m{member}"));
             times.Record(1, new KeyValuePair<string, object?>("To", "stays"));
+            if (member % 100 == 0)
+            {
+                await ReadAsync();
+            }
         }
 
         var series = new MetricsText(await ReadAsync()).Of("took_count");

@@ -48,8 +48,11 @@ internal static partial class StartReport
         value.Length > 0 && !value.AsSpan().ContainsAny(' ', '"', '\'') ? value : $"\"{value}\"";
 
     /// <summary>A URL may contain a user name and a password, or a secret in its query.</summary>
+    /// <remarks>Most values have neither, and the first regular expression would delay the start.</remarks>
     private static string WithoutSecrets(string value) =>
-        QueryOfUrl().Replace(UserOfUrl().Replace(value, "://***@"), "$1?***");
+        value.AsSpan().ContainsAny('@', '?')
+            ? QueryOfUrl().Replace(UserOfUrl().Replace(value, "://***@"), "$1?***")
+            : value;
 
     [GeneratedRegex("://[^/]*@")]
     private static partial Regex UserOfUrl();
