@@ -42,7 +42,7 @@ internal abstract class PrometheusFamily
 
     public abstract void Take(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags);
 
-    /// <summary>Brings the library's series up to date, after the observable values of a reading have arrived.</summary>
+    /// <summary>Brings the library's series up to date, after all values of a reading have arrived.</summary>
     public abstract void EndReading();
 
     private static (string[] Names, string[] Values) Labels(ReadOnlySpan<KeyValuePair<string, object?>> tags)
