@@ -74,6 +74,22 @@ internal sealed class SnapshotWorker
         _thread.Stop(waits: true);
     }
 
+    /// <summary>
+    /// This is outside of <see cref="Writing"/>, so that the callback does not refer to the view. The log's thread
+    /// keeps its last job until the next write, and the view can be as large as the quota.
+    /// </summary>
+    private void Adopt(LogPosition position, long bytes, long started, Action<SnapshotOutcome> done) =>
+        _writer.Adopt(position, adopted =>
+        {
+            if (adopted)
+            {
+                var took = Stopwatch.GetElapsedTime(started);
+                _events.SnapshotWritten(position.Index.Value, bytes, (long)took.TotalMilliseconds);
+            }
+
+            done(adopted ? SnapshotOutcome.Adopted : SnapshotOutcome.NoRoom);
+        });
+
     private sealed class Writing(
         SnapshotWorker worker,
         SnapshotMetadata metadata,
@@ -134,19 +150,7 @@ internal sealed class SnapshotWorker
             var bytes = file.BodyBytes;
             var position = file.Commit();
             worker._metrics.SnapshotSave.Record(Stopwatch.GetElapsedTime(_started).TotalSeconds);
-            worker._writer.Adopt(position, adopted =>
-            {
-                if (adopted)
-                {
-                    worker._events.SnapshotWritten(
-                        position.Index.Value,
-                        bytes,
-                        (long)Stopwatch.GetElapsedTime(_started).TotalMilliseconds
-                    );
-                }
-
-                done(adopted ? SnapshotOutcome.Adopted : SnapshotOutcome.NoRoom);
-            });
+            worker.Adopt(position, bytes, _started, done);
         }
     }
 }

@@ -27,6 +27,20 @@ public sealed class OldStateTests
     }
 
     [Fact]
+    public async Task The_thread_for_the_log_does_not_keep_the_state_of_a_snapshot_that_ends_after_the_last_write()
+    {
+        using var mayWrite = new ManualResetEventSlim();
+        var hasBegun = false;
+        await using var group = await StartAsync(1, snapshotEntries: 50, snapshotLogBytes: 10_000_000);
+        group.DiskOf(0).Creating = path => _ = IsSnapshot(path) && (hasBegun = true) && mayWrite.Wait(Long);
+        var version = await PutWeakAsync(group[0]);
+        await PutAsync(group[0], "other", count: 50);
+        await UntilAsync(() => hasBegun);
+
+        await DeleteAndAwaitGoneAsync(group[0], version, afterLastWrite: mayWrite.Set);
+    }
+
+    [Fact]
     public async Task The_thread_for_watches_does_not_keep_its_last_state()
     {
         await using var group = await StartAsync(1);
@@ -146,11 +160,16 @@ public sealed class OldStateTests
         static WeakReference Weak(LocalReplica replica) => new(replica.View.Get("old"u8));
     }
 
-    private static async Task DeleteAndAwaitGoneAsync(LocalReplica replica, WeakReference version)
+    private static async Task DeleteAndAwaitGoneAsync(
+        LocalReplica replica,
+        WeakReference version,
+        Action? afterLastWrite = null
+    )
     {
         await replica.ProposeAsync(new WriteCommand(new DeleteOperation(KeyRange.Single("old"u8.ToArray()))), Patience);
         await PutAsync(replica, "other");
         await replica.ProposeAsync(new CompactCommand(replica.View.Revision), Patience);
+        afterLastWrite?.Invoke();
         await Wait.UntilAsync(
             () =>
             {
