@@ -117,7 +117,7 @@ internal sealed partial class AgentLog(ILogger logger) : IConnectionLimitLog
     )]
     public partial void EndedStalled(int count);
 
-    [LoggerMessage(2121, LogLevel.Information, "Returned unused memory: the heap went from {Before} to {After} MiB")]
+    [LoggerMessage(2121, LogLevel.Information, "Returned unused memory: the process went from {Before} to {After} MiB")]
     public partial void MemoryReturned(long before, long after);
 
     void IConnectionLimitLog.Refused(string address, int most) => TooManyConnections(address, most);

@@ -6,7 +6,7 @@ namespace Concord.Limits;
 /// <summary>The ways in which the managed heap can return memory to the system.</summary>
 public interface IShrinkingHeap
 {
-    /// <summary>What the heap has taken from the system.</summary>
+    /// <summary>The resident memory of the whole process.</summary>
     long HeldBytes { get; }
 
     /// <summary>The objects, including garbage that is not collected yet.</summary>
@@ -21,8 +21,11 @@ public interface IShrinkingHeap
     /// <summary>Stops all threads for a short time, and returns a part of the free regions.</summary>
     void CollectYoung();
 
-    /// <summary>Stops all threads until everything that is alive lies together, and returns all other memory.</summary>
+    /// <summary>Stops all threads until the small objects that are alive lie together. That frees regions.</summary>
     void Compact();
+
+    /// <summary>Stops all threads until the heap is compact and all free memory is returned.</summary>
+    void Shrink();
 }
 
 /// <summary>The heap of this process.</summary>
@@ -30,8 +33,11 @@ public sealed class ShrinkingHeap : IShrinkingHeap
 {
     private delegate int Trim(nuint keptBytes);
 
-    /// <remarks>.NET reports only what it held at the last collection. New objects may have added to that.</remarks>
-    public long HeldBytes => Math.Max(GC.GetGCMemoryInfo().TotalCommittedBytes, UsedBytes);
+    /// <remarks>
+    /// The collector's own figure leaves out the regions that it will return later. The system's figure is zero if it
+    /// cannot be read.
+    /// </remarks>
+    public long HeldBytes => Math.Max(Environment.WorkingSet, UsedBytes);
 
     public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);
 
@@ -58,7 +64,9 @@ public sealed class ShrinkingHeap : IShrinkingHeap
 
     public void CollectYoung() => GC.Collect(0);
 
-    public void Compact()
+    public void Compact() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true, compacting: true);
+
+    public void Shrink()
     {
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 

@@ -14,7 +14,7 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
     public static readonly TimeSpan UsualPauseMax = TimeSpan.FromMilliseconds(250);
 
     /// <summary>.NET returns free memory at a collection, about 160 MB for each second since the last one.</summary>
-    public static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
 
     /// <summary>Less memory is not worth a collection.</summary>
     private const long BytesMin = 2 << 20;
@@ -25,8 +25,11 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
     /// <summary>Memory stays if the present load would use it within so many intervals.</summary>
     private const int IntervalsAhead = 5;
 
+    /// <summary>A backup or a slow reader can keep old data alive. No count shows when that ends.</summary>
+    private const int IntervalsUntilRetry = 30;
+
     /// <summary>The measured speed of compacting small objects that are alive.</summary>
-    private const double CompactedBytesPerSecond = 300e6;
+    private const double CompactedBytesPerSecond = 400e6;
 
     /// <summary>The measured speed at which the system takes memory back.</summary>
     private const double ReturnedBytesPerSecond = 5e9;
@@ -34,78 +37,107 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
     /// <summary>A collection in the background takes about two seconds for each gigabyte that is alive.</summary>
     private const int BackgroundStepsMax = 120;
 
+    /// <summary>.NET returns a region for large objects only when it was free during five full collections.</summary>
+    private const int UselessStepsMax = 8;
+
     private long _allocated;
 
-    /// <summary>What the heap held beyond the estimate after the last try, or the smallest amount since.</summary>
+    /// <summary>What the process held beyond the estimate after the last try, or the smallest amount since.</summary>
     private long _left;
 
+    /// <summary>Null if the last try has compacted the heap, so that nothing is left to return.</summary>
+    private int? _intervalsUntilRetry;
+
+    private TimeSpan TimeToCompact => TimeSpan.FromSeconds(heap.UsedBytes / CompactedBytesPerSecond);
+
+    private bool CanShrinkAtOnce =>
+        TimeToCompact + TimeSpan.FromSeconds(heap.HeldBytes / ReturnedBytesPerSecond) <= pauseMax;
+
     /// <summary>Runs until <paramref name="stopping"/> has ended.</summary>
-    /// <param name="report">Gets the MiB that the heap held before and after it has returned much memory.</param>
+    /// <param name="report">Gets the MiB that the process held before and after it has returned much memory.</param>
     public async Task RunAsync(Task stopping, Action<long, long> report)
     {
         while (await WaitAsync(Interval, stopping).ConfigureAwait(false))
         {
             var before = heap.HeldBytes;
-            if (IsWorthTrying(before))
+            if (!IsWorthTrying(before))
             {
-                if (CanCompact || await ShrinkInStepsAsync(before, stopping).ConfigureAwait(false))
-                {
-                    heap.Compact();
-                }
+                continue;
+            }
 
-                var after = heap.HeldBytes;
-                _left = after - countedBytes();
-                if (before - after >= ReportedBytesMin)
-                {
-                    report(before >> 20, after >> 20);
-                }
+            // The estimate may fall during the try. The next check must see that.
+            var counted = countedBytes();
+            _intervalsUntilRetry = IntervalsUntilRetry;
+            if (CanShrinkAtOnce || await ShrinkInStepsAsync(stopping).ConfigureAwait(false))
+            {
+                heap.Shrink();
+                _intervalsUntilRetry = null;
+            }
+
+            var after = heap.HeldBytes;
+            _left = after - counted;
+            if (before - after >= ReportedBytesMin)
+            {
+                report(before >> 20, after >> 20);
             }
         }
     }
-
-    private bool CanCompact =>
-        (heap.UsedBytes / CompactedBytesPerSecond) + (heap.HeldBytes / ReturnedBytesPerSecond) <= pauseMax.TotalSeconds;
 
     private bool IsWorthTrying(long held)
     {
         var (allocated, counted) = (heap.AllocatedBytes - _allocated, countedBytes());
         _allocated += allocated;
-        _left = Math.Min(_left, held - counted);
+        _left = Math.Min(_left, --_intervalsUntilRetry == 0 ? 0 : held - counted);
 
         // The cost of a try grows with what is alive, so the gain must grow with it too.
         return held - counted - _left >= Math.Max(Math.Max(BytesMin, counted / 4), IntervalsAhead * allocated);
     }
 
-    /// <summary>Collects and returns memory without a long pause. True if the rest can be compacted.</summary>
-    private async Task<bool> ShrinkInStepsAsync(long held, Task stopping)
+    /// <summary>Collects and returns memory without a long pause. True if the rest can be done at once.</summary>
+    private async Task<bool> ShrinkInStepsAsync(Task stopping)
+    {
+        await CollectInBackgroundAsync(stopping).ConfigureAwait(false);
+        var (smallest, uselessSteps, isCompact) = (heap.HeldBytes, 0, false);
+        while (uselessSteps < UselessStepsMax && await WaitAsync(Step, stopping).ConfigureAwait(false))
+        {
+            if (CanShrinkAtOnce)
+            {
+                return true;
+            }
+
+            if (uselessSteps == 0 || TimeToCompact > pauseMax)
+            {
+                heap.CollectYoung();
+            }
+            else if (!isCompact)
+            {
+                // All other regions have survivors.
+                heap.Compact();
+                isCompact = true;
+            }
+            else
+            {
+                await CollectInBackgroundAsync(stopping).ConfigureAwait(false);
+                heap.CollectYoung();
+            }
+
+            var held = heap.HeldBytes;
+            (smallest, uselessSteps) = smallest - held >= BytesMin ? (held, 0) : (smallest, uselessSteps + 1);
+        }
+
+        return false;
+    }
+
+    private async Task CollectInBackgroundAsync(Task stopping)
     {
         var hasEnded = heap.CollectInBackground();
         for (var step = 0; step < BackgroundStepsMax && !hasEnded(); step++)
         {
             if (!await WaitAsync(Step, stopping).ConfigureAwait(false))
             {
-                return false;
+                return;
             }
         }
-
-        // Until the next collection, .NET reports the free regions as returned although it still has them.
-        while (await WaitAsync(Step, stopping).ConfigureAwait(false))
-        {
-            heap.CollectYoung();
-            if (CanCompact)
-            {
-                return true;
-            }
-
-            if (held - heap.HeldBytes < BytesMin)
-            {
-                break;
-            }
-
-            held = heap.HeldBytes;
-        }
-
-        return false;
     }
 
     private async Task<bool> WaitAsync(TimeSpan pause, Task stopping)

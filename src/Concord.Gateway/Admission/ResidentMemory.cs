@@ -26,7 +26,7 @@ internal sealed class ResidentMemory(long most, Func<long> measure, Action relea
         new(
             Math.Min(ProcessLimits.MemoryBytes / 3 * 4, Read("/proc/meminfo", "MemTotal:") ?? long.MaxValue),
             static () => Read("/proc/self/status", "RssAnon:") ?? 0,
-            new ShrinkingHeap().Compact,
+            new ShrinkingHeap().Shrink,
             time
         );
 

@@ -13,7 +13,7 @@ public sealed class UnusedMemoryTests
     {
         await RunAsync(() => _heap.Store(340), Quiet, Quiet, () => _heap.Drop(300), Quiet);
 
-        Assert.Equal(["background", "young", "compact"], _heap.Collections);
+        Assert.Equal(["background", "shrink"], _heap.Collections);
         Assert.Equal([(340, 40)], _reports);
     }
 
@@ -22,7 +22,7 @@ public sealed class UnusedMemoryTests
     {
         await RunAsync(() => _heap.Waste(10), Quiet, Quiet, Quiet);
 
-        Assert.Equal(["compact"], _heap.Collections);
+        Assert.Equal(["shrink"], _heap.Collections);
         Assert.Empty(_reports);
     }
 
@@ -49,7 +49,7 @@ public sealed class UnusedMemoryTests
     {
         await RunAsync(() => _heap.Store(1200), () => _heap.Drop(800), Quiet, Quiet, Quiet);
 
-        Assert.Equal(["background", "young"], _heap.Collections);
+        Assert.Equal(["background"], _heap.Collections.Where(static one => one != "young"));
         Assert.Empty(_reports);
     }
 
@@ -66,7 +66,7 @@ public sealed class UnusedMemoryTests
     {
         await RunAsync(() => _heap.Keep(400), Quiet, Quiet);
 
-        Assert.Equal(["background", "young"], _heap.Collections);
+        Assert.Equal(["background"], _heap.Collections.Where(static one => one != "young"));
     }
 
     [Fact]
@@ -76,8 +76,36 @@ public sealed class UnusedMemoryTests
 
         await RunAsync(() => _heap.Store(1500), () => _heap.Drop(1490));
 
-        Assert.Equal(["background", "young", "young", "young", "compact"], _heap.Collections);
+        Assert.Equal(["background", "young", "young", "young", "shrink"], _heap.Collections);
         Assert.Equal([(1500, 10)], _reports);
+    }
+
+    [Fact]
+    public async Task Gigabytes_with_scattered_survivors_are_compacted_before_they_are_returned_in_steps()
+    {
+        await RunAsync(() => _heap.Store(1500), () => _heap.Drop(1490));
+
+        Assert.Equal(["background", "young", "compact"], _heap.Collections[..3]);
+        Assert.Equal(["young", "young", "young", "shrink"], _heap.Collections[^4..]);
+        Assert.Equal([(1500, 10)], _reports);
+    }
+
+    [Fact]
+    public async Task Regions_of_large_objects_get_the_full_collections_that_they_need()
+    {
+        (_heap.HasFreeRegions, _heap.FullCollectionsNeeded) = (true, 6);
+
+        await RunAsync(() => _heap.Store(1500), () => _heap.Drop(1490));
+
+        Assert.Equal([(1500, 10)], _reports);
+    }
+
+    [Fact]
+    public async Task Objects_that_nobody_counts_are_returned_some_time_after_their_end()
+    {
+        await RunAsync([() => _heap.Keep(400), Quiet, () => _heap.Free(400), .. Enumerable.Repeat(Quiet, 30)]);
+
+        Assert.Equal([(400, 0)], _reports);
     }
 
     [Fact]
@@ -127,8 +155,10 @@ public sealed class UnusedMemoryTests
         /// <summary>False if each region has a survivor.</summary>
         public bool HasFreeRegions { get; set; }
 
-        /// <summary>Like .NET, this leaves the free regions out after a collection in the background.</summary>
-        public long HeldBytes => (HasFreeRegions && Collections is [.., "background"] ? _used : _held) << 20;
+        /// <summary>Free regions are returned only after so many full collections.</summary>
+        public int FullCollectionsNeeded { get; set; }
+
+        public long HeldBytes => _held << 20;
 
         public long UsedBytes => _used << 20;
 
@@ -152,11 +182,14 @@ public sealed class UnusedMemoryTests
 
         public void Drop(long size) => (_alive, Counted) = (_alive - size, Counted - size);
 
+        public void Free(long size) => _alive -= size;
+
         public void CollectAllByItself() => _held = _used = _alive = 0;
 
         public Func<bool> CollectInBackground()
         {
             Collections.Add("background");
+            FullCollectionsNeeded--;
             var steps = 3;
             return () =>
             {
@@ -168,12 +201,19 @@ public sealed class UnusedMemoryTests
         public void CollectYoung()
         {
             Collections.Add("young");
-            _held = HasFreeRegions ? Math.Max(_used, _held - 160) : _held;
+            _held = HasFreeRegions && FullCollectionsNeeded <= 0 ? Math.Max(_used, _held - 160) : _held;
         }
 
         public void Compact()
         {
             Collections.Add("compact");
+            (HasFreeRegions, _used) = (true, _alive);
+            FullCollectionsNeeded--;
+        }
+
+        public void Shrink()
+        {
+            Collections.Add("shrink");
             _held = _used = _alive;
         }
     }

@@ -37,6 +37,6 @@ internal sealed partial class HostLog(ILogger logger)
     [LoggerMessage(1104, LogLevel.Information, "Settings: {Settings}")]
     public partial void Settings(string settings);
 
-    [LoggerMessage(1107, LogLevel.Information, "Returned unused memory: the heap went from {Before} to {After} MiB")]
+    [LoggerMessage(1107, LogLevel.Information, "Returned unused memory: the process went from {Before} to {After} MiB")]
     public partial void MemoryReturned(long before, long after);
 }
