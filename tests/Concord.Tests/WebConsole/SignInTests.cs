@@ -3,7 +3,6 @@ using AngleSharp.Html.Dom;
 using Concord.Server.WebConsole;
 using Concord.Tests.Auth;
 using Concord.Tests.Tls;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.WebConsole;
 
