@@ -26,7 +26,7 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
     private const int IntervalsAhead = 5;
 
     /// <summary>A backup or a slow reader can keep old data alive. No count shows when that ends.</summary>
-    private const int IntervalsUntilRetry = 30;
+    private const long FirstRetryIntervals = 30;
 
     /// <summary>The measured speed of compacting small objects that are alive.</summary>
     private const double CompactedBytesPerSecond = 400e6;
@@ -45,8 +45,17 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
     /// <summary>What the process held beyond the estimate after the last try, or the smallest amount since.</summary>
     private long _left;
 
-    /// <summary>Null if the last try has compacted the heap, so that nothing is left to return.</summary>
-    private int? _intervalsUntilRetry;
+    /// <summary>What was alive after the last try, or the smallest size since. It includes uncounted objects.</summary>
+    private long _alive;
+
+    /// <summary>The try has compacted the heap, so a retry would not return more.</summary>
+    private bool _isCompact;
+
+    /// <summary>Null if no retry is needed.</summary>
+    private long? _intervalsUntilRetry;
+
+    /// <summary>This doubles with each retry, because a large key space never becomes small enough.</summary>
+    private long _retryIntervals = FirstRetryIntervals;
 
     private TimeSpan TimeToCompact => TimeSpan.FromSeconds(heap.UsedBytes / CompactedBytesPerSecond);
 
@@ -67,15 +76,17 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
 
             // The estimate may fall during the try. The next check must see that.
             var counted = countedBytes();
-            _intervalsUntilRetry = IntervalsUntilRetry;
+            _isCompact = false;
             if (CanShrinkAtOnce || await ShrinkInStepsAsync(stopping).ConfigureAwait(false))
             {
                 heap.Shrink();
-                _intervalsUntilRetry = null;
+                _isCompact = true;
             }
 
             var after = heap.HeldBytes;
-            _left = after - counted;
+            (_left, _alive) = (after - counted, heap.UsedBytes);
+            _retryIntervals = _intervalsUntilRetry <= 0 ? 2 * _retryIntervals : FirstRetryIntervals;
+            _intervalsUntilRetry = _isCompact ? null : _retryIntervals;
             if (before - after >= ReportedBytesMin)
             {
                 report(before >> 20, after >> 20);
@@ -88,18 +99,26 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
         var (allocated, counted) = (heap.AllocatedBytes - _allocated, countedBytes());
         _allocated += allocated;
         _left = Math.Min(_left, --_intervalsUntilRetry == 0 ? 0 : held - counted);
+        _alive = Math.Min(_alive, heap.UsedBytes);
 
         // The cost of a try grows with what is alive, so the gain must grow with it too.
-        return held - counted - _left >= Math.Max(Math.Max(BytesMin, counted / 4), IntervalsAhead * allocated);
+        var gainMin = Math.Max(BytesMin, Math.Max(counted, _alive) / 4);
+        return held - counted - _left >= Math.Max(gainMin, IntervalsAhead * allocated);
     }
 
     /// <summary>Collects and returns memory without a long pause. True if the rest can be done at once.</summary>
     private async Task<bool> ShrinkInStepsAsync(Task stopping)
     {
         await CollectInBackgroundAsync(stopping).ConfigureAwait(false);
-        var (smallest, uselessSteps, isCompact) = (heap.HeldBytes, 0, false);
+        var (smallest, uselessSteps) = (heap.HeldBytes, 0);
         while (uselessSteps < UselessStepsMax && await WaitAsync(Step, stopping).ConfigureAwait(false))
         {
+            if (IntervalsAhead * (heap.AllocatedBytes - _allocated) > smallest)
+            {
+                // The load is back.
+                return false;
+            }
+
             if (CanShrinkAtOnce)
             {
                 return true;
@@ -109,11 +128,11 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
             {
                 heap.CollectYoung();
             }
-            else if (!isCompact)
+            else if (!_isCompact)
             {
                 // All other regions have survivors.
                 heap.Compact();
-                isCompact = true;
+                _isCompact = true;
             }
             else
             {

@@ -45,11 +45,12 @@ public sealed class UnusedMemoryTests
     }
 
     [Fact]
-    public async Task A_large_heap_is_never_compacted_and_is_tried_only_once()
+    public async Task A_large_heap_is_never_compacted_and_is_tried_ever_more_rarely()
     {
-        await RunAsync(() => _heap.Store(1200), () => _heap.Drop(800), Quiet, Quiet, Quiet);
+        await RunAsync([() => _heap.Store(1200), () => _heap.Drop(800), .. Enumerable.Repeat(Quiet, 200)]);
 
-        Assert.Equal(["background"], _heap.Collections.Where(static one => one != "young"));
+        // These are the first try, and those after 30 and 90 minutes.
+        Assert.Equal(Enumerable.Repeat("background", 3), _heap.Collections.Where(static one => one != "young"));
         Assert.Empty(_reports);
     }
 
@@ -116,6 +117,33 @@ public sealed class UnusedMemoryTests
         Assert.Equal([(50, 0)], _reports);
     }
 
+    [Fact]
+    public async Task A_heap_that_was_compacted_in_steps_is_not_compacted_again()
+    {
+        await RunAsync([() => _heap.Store(1500), () => _heap.Drop(1406), .. Enumerable.Repeat(Quiet, 100)]);
+
+        Assert.Single(_heap.Collections, "compact");
+        Assert.Equal([(1500, 94)], _reports);
+    }
+
+    [Fact]
+    public async Task Little_garbage_is_no_reason_to_compact_a_long_log_again()
+    {
+        await RunAsync(() => _heap.Keep(80), Quiet, () => _heap.Waste(10), Quiet, Quiet);
+
+        Assert.Equal(["shrink"], _heap.Collections);
+    }
+
+    [Fact]
+    public async Task The_steps_end_when_the_load_returns()
+    {
+        _heap.AllocatedPerStep = 400;
+
+        await RunAsync(() => _heap.Store(1500), () => _heap.Drop(1490));
+
+        Assert.Equal(["background", "young"], _heap.Collections);
+    }
+
     private static void Quiet() { }
 
     private Task RunAsync(params Action[] minutes)
@@ -157,6 +185,8 @@ public sealed class UnusedMemoryTests
 
         /// <summary>Free regions are returned only after so many full collections.</summary>
         public int FullCollectionsNeeded { get; set; }
+
+        public long AllocatedPerStep { get; set; }
 
         public long HeldBytes => _held << 20;
 
@@ -201,6 +231,7 @@ public sealed class UnusedMemoryTests
         public void CollectYoung()
         {
             Collections.Add("young");
+            Allocate(AllocatedPerStep);
             _held = HasFreeRegions && FullCollectionsNeeded <= 0 ? Math.Max(_used, _held - 160) : _held;
         }
 
