@@ -3,7 +3,6 @@ using Concord.Server.WebConsole;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using static Concord.Tests.Etcd.EtcdServer;
 
 namespace Concord.Tests.WebConsole;
@@ -15,7 +14,7 @@ public sealed class LiveStreamTests
     {
         var cancellation = TestContext.Current.CancellationToken;
         await using var server = await AuthServer.EnabledAsync();
-        var console = server.Server.Services.GetRequiredService<ConsoleServer>();
+        var console = server.Server.Services.ConsoleServer();
         using var visitor = new Visitor(server.Server);
         var page = await visitor.OpenAsync("apps");
         await visitor.SubmitAsync(
