@@ -12,7 +12,7 @@ public interface IShrinkingHeap
     /// <summary>The objects, including garbage that is not collected yet.</summary>
     long UsedBytes { get; }
 
-    /// <summary>All that was allocated since the start.</summary>
+    /// <summary>The sum of all allocations since the start.</summary>
     long AllocatedBytes { get; }
 
     /// <summary>Begins to collect all garbage while the threads run. The result tells when that has ended.</summary>

@@ -25,7 +25,7 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
     /// <summary>Memory stays if the present load would use it within so many intervals.</summary>
     private const int IntervalsAhead = 5;
 
-    /// <summary>A backup or a slow reader can keep old data alive. No count shows when that ends.</summary>
+    /// <summary>A backup or a slow reader can keep old data alive. The estimate does not show when that ends.</summary>
     private const long FirstRetryIntervals = 30;
 
     /// <summary>The measured speed of compacting small objects that are alive.</summary>
@@ -130,7 +130,7 @@ public sealed class UnusedMemory(IShrinkingHeap heap, Func<long> countedBytes, T
             }
             else if (!_isCompact)
             {
-                // All other regions have survivors.
+                // The last step has returned nothing, so the remaining regions probably hold live objects.
                 heap.Compact();
                 _isCompact = true;
             }
