@@ -11,7 +11,8 @@
 # Variables: ROUNDS (7), SECONDS_EACH (1), CLIENTS ("64 256"), KILLS (10), WARM_UP (8 s), MEMBERS (3), OTHER, OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
-command -v etcd >/dev/null && command -v etcdctl >/dev/null || { echo "etcd and etcdctl are not in PATH; install Debian's etcd-server and etcd-client to compare." >&2; exit 1; }
+need etcd etcd-server
+need etcdctl etcd-client
 ROUNDS="${ROUNDS:-7}"
 SECONDS_EACH="${SECONDS_EACH:-1}"
 read -ra CLIENTS <<<"${CLIENTS:-64 256}"

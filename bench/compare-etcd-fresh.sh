@@ -10,8 +10,8 @@
 # Variables: ROUNDS (12), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, OTHER, OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
-command -v etcd >/dev/null || { echo "etcd is not in PATH; install Debian's etcd-server to compare." >&2; exit 1; }
-command -v etcdctl >/dev/null || { echo "etcdctl is not in PATH; install Debian's etcd-client." >&2; exit 1; }
+need etcd etcd-server
+need etcdctl etcd-client
 ROUNDS="${ROUNDS:-12}"
 SECONDS_EACH="${SECONDS_EACH:-1}"
 WARM_UP="${WARM_UP:-6}"

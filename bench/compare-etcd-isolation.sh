@@ -10,7 +10,8 @@
 # Variables: ROUNDS (2), CUTS (6), OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
-command -v etcd >/dev/null && command -v etcdctl >/dev/null || { echo "etcd and etcdctl are not in PATH; install Debian's etcd-server and etcd-client to compare." >&2; exit 1; }
+need etcd etcd-server
+need etcdctl etcd-client
 [ "$(id -u)" = 0 ] || { echo "network namespaces need root" >&2; exit 1; }
 ROUNDS="${ROUNDS:-2}"
 CUTS="${CUTS:-6}"

@@ -9,8 +9,8 @@
 # Variables: KEYS (100000), REST (150 s), OTHER, OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
-command -v etcd >/dev/null || { echo "etcd is not in PATH; install Debian's etcd-server to compare." >&2; exit 1; }
-command -v etcdctl >/dev/null || { echo "etcdctl is not in PATH; install Debian's etcd-client." >&2; exit 1; }
+need etcd etcd-server
+need etcdctl etcd-client
 KEYS="${KEYS:-100000}"
 REST="${REST:-150}"
 OUT="${OUT:-$ROOT/bench/results/compare-etcd-memory}"

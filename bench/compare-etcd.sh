@@ -10,7 +10,7 @@
 # KEYS (1000000), OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
-command -v etcd >/dev/null || { echo "etcd is not in PATH; install Debian's etcd-server to compare." >&2; exit 1; }
+need etcd etcd-server
 ROUNDS="${ROUNDS:-3}"
 SECONDS_EACH="${SECONDS_EACH:-1}"
 WARM_UP="${WARM_UP:-3}"

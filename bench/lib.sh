@@ -19,6 +19,11 @@ trap cleanup EXIT
 
 say() { echo "== $*" >&2; }
 
+# need PROGRAM PACKAGE
+need() {
+  command -v "$1" >/dev/null || { echo "$1 is not in PATH. Install Debian's package $2." >&2; exit 1; }
+}
+
 # What users run: one file, compiled ahead of time.
 build_server() {
   [ -n "${SKIP_BUILD:-}" ] && return

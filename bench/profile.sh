@@ -6,7 +6,7 @@
 # Variables: WORKLOAD (put), CLIENTS ("1 64 256"), SECONDS_EACH (4), OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
-command -v perf >/dev/null || { echo "perf is not in PATH; install Debian's linux-perf." >&2; exit 1; }
+need perf linux-perf
 WORKLOAD="${WORKLOAD:-put}"
 CLIENTS="${CLIENTS:-1 64 256}"
 SECONDS_EACH="${SECONDS_EACH:-4}"
