@@ -123,8 +123,8 @@ internal sealed class Following(MemberState state)
 
         for (int i = known; i < entries.Length; i++)
         {
-            // An entry keeps the bytes of its whole message. While the disk hangs, the leader repeats a full message
-            // with each heartbeat, and a few bytes of it may be new.
+            // An entry may keep the bytes of its whole message. While the disk hangs, the leader repeats a full
+            // message with each heartbeat, and a few bytes of it may be new.
             state.Append(known == 0 ? entries[i] : entries[i] with { Data = entries[i].Data.ToArray() });
         }
     }

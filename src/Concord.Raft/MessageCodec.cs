@@ -81,9 +81,16 @@ public static class MessageCodec
     /// The message, or null if the bytes are not exactly one well-formed message of this version. Entries refer to
     /// <paramref name="data"/> instead of copying it, so that memory must not be used again.
     /// </summary>
-    public static RaftMessage? Decode(ReadOnlyMemory<byte> data)
+    public static RaftMessage? Decode(ReadOnlyMemory<byte> data) => Decode(new VarintReader(data));
+
+    /// <summary>
+    /// Like <see cref="Decode(ReadOnlyMemory{byte})"/>, but the memory may be used again. Each entry gets an array of
+    /// its own, which a state machine can keep without keeping the other entries.
+    /// </summary>
+    public static RaftMessage? DecodeCopy(ReadOnlyMemory<byte> data) => Decode(new VarintReader(data, copies: true));
+
+    private static RaftMessage? Decode(VarintReader reader)
     {
-        var reader = new VarintReader(data);
         if (reader.Byte() != Version)
         {
             return null;

@@ -47,7 +47,8 @@ internal ref struct VarintWriter(IBufferWriter<byte> output)
 /// Reads what <see cref="VarintWriter"/> wrote. After the first fault everything reads as zero and <see cref="Failed"/>
 /// stays set, so a decoder checks once, at its end.
 /// </summary>
-internal ref struct VarintReader(ReadOnlyMemory<byte> input)
+/// <param name="copies">The results do not refer to the input.</param>
+internal ref struct VarintReader(ReadOnlyMemory<byte> input, bool copies = false)
 {
     private readonly ReadOnlyMemory<byte> _input = input;
     private int _position;
@@ -122,13 +123,13 @@ internal ref struct VarintReader(ReadOnlyMemory<byte> input)
         return (int)value;
     }
 
-    /// <summary>A slice of the input, not a copy.</summary>
+    /// <summary>A slice of the input, or a copy of it.</summary>
     public ReadOnlyMemory<byte> Bytes(int max)
     {
         int length = Count(max, 1);
         var bytes = _input.Slice(_position, length);
         _position += length;
-        return bytes;
+        return copies ? bytes.ToArray() : bytes;
     }
 
     private long Signed()

@@ -125,8 +125,7 @@ internal static class PeerCodec
         var kind = (Kind)reader.Byte();
         if (kind == Kind.Raft)
         {
-            // The entries refer to these bytes and live as long as the log, so the payload is copied.
-            var message = MessageCodec.Decode(reader.Rest.ToArray())
+            var message = MessageCodec.DecodeCopy(reader.Rest)
                 ?? throw new PeerProtocolException(
                     "a Raft message is malformed; the sender may run another version of the program"
                 );

@@ -84,6 +84,17 @@ public sealed class MessageCodecTests
             Assert.Equal(bytes, Encode(decoded));
         });
 
+    [Fact]
+    public void A_copy_does_not_change_with_the_bytes() =>
+        Messages.Sample(message =>
+        {
+            byte[] bytes = Encode(message);
+            var decoded = MessageCodec.DecodeCopy(bytes);
+            Array.Fill(bytes, (byte)0xFF);
+
+            Assert.Equal(Encode(message), Encode(decoded!));
+        });
+
     /// <summary>A message that is one byte shorter or longer must be refused.</summary>
     [Fact]
     public void Cut_or_lengthened_bytes_are_refused() =>
