@@ -258,6 +258,9 @@ public sealed class NodeCore
             : (proposal.Refusal.Outcome(), LogIndex.Zero, Term.Zero);
     }
 
+    /// <inheritdoc cref="RaftCore.ReportAwaited"/>
+    public void ReportAwaited(MemberId member, LogIndex index) => _raft.ReportAwaited(member, index);
+
     /// <summary>
     /// The leader of <paramref name="term"/> has appended a command of this member at <paramref name="index"/>. The
     /// answer comes when the entry at that index is applied here.

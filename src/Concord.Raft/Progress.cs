@@ -38,6 +38,9 @@ internal sealed class Progress(MemberId id, LogIndex next)
     /// <summary>The highest commit index that was sent.</summary>
     public LogIndex SentCommit { get; private set; }
 
+    /// <summary>The last entry that a caller of this member waits for.</summary>
+    public LogIndex Awaited { get; private set; }
+
     /// <summary>The index of the snapshot that is being sent.</summary>
     public LogIndex PendingSnapshot { get; private set; }
 
@@ -83,6 +86,8 @@ internal sealed class Progress(MemberId id, LogIndex next)
             InflightBytes += bytes;
         }
     }
+
+    public void Await(LogIndex index) => Awaited = RaftLog.Max(Awaited, index);
 
     public void SentHeartbeat(LogIndex commit) => SentCommit = RaftLog.Max(SentCommit, commit);
 

@@ -155,6 +155,12 @@ public sealed class RaftCore
 
     public ProposalResult Propose(ReadOnlyMemory<byte> command) => Propose([command]);
 
+    /// <summary>
+    /// A caller of <paramref name="member"/> waits for this entry, so that member must learn of its commit at once.
+    /// Under heavy load, other members learn of it with the next entries.
+    /// </summary>
+    public void ReportAwaited(MemberId member, LogIndex index) => _roles.Replication.Find(member)?.Await(index);
+
     /// <summary>What commands count towards <see cref="RaftOptions.MaxUncommittedBytes"/>.</summary>
     public static long Weigh(ReadOnlySpan<ReadOnlyMemory<byte>> commands)
     {

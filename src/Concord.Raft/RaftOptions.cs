@@ -130,6 +130,11 @@ public sealed record RaftOptions
     /// <summary>Members of all kinds. More voters make commits slower, not safer.</summary>
     public int MaxMembers { get; init; } = UsualMembersMax;
 
+    /// <summary>
+    /// The load counts as heavy if so many entries are committed together. Their callers will soon send the next ones.
+    /// </summary>
+    internal int HeavyLoadEntries { get; init; } = 8;
+
     /// <summary>None, except in tests that check that the simulator finds these bugs.</summary>
     internal BrokenRules Broken { get; init; }
 

@@ -175,6 +175,7 @@ internal sealed class ReadRounds
         {
             if (reader.Request is { } request)
             {
+                _replication.Find(request.From)?.Await(index);
                 _state.Outbox.Now.Add(
                     new RaftMessage.ReadIndexResponse(
                         _state.Id,

@@ -14,6 +14,7 @@ internal sealed class Replication
     /// <summary>The last entry that is committed, and durable on this member.</summary>
     private LogIndex _settled;
     private long _unsettledBytes;
+    private bool _hasTicked;
 
     public Replication(MemberState state)
     {
@@ -222,6 +223,9 @@ internal sealed class Replication
         follower.HoldProbe();
     }
 
+    /// <summary>Ends the wait of <see cref="MayCommitWait"/>.</summary>
+    public void Tick() => _hasTicked = true;
+
     /// <inheritdoc cref="Progress.AgeProbe"/>
     public void AgeProbes() => _followers.ForEach(static follower => follower.AgeProbe());
 
@@ -296,6 +300,8 @@ internal sealed class Replication
         {
             while (TrySend(follower)) { }
         }
+
+        _hasTicked = false;
     }
 
     /// <summary>False when there is nothing more to send now.</summary>
@@ -332,13 +338,25 @@ internal sealed class Replication
         }
 
         // There are no entries to send, or no room for them. The follower still has to learn the commit index.
-        if (RaftLog.Min(log.Committed, follower.Next.Previous) > follower.SentCommit)
+        var commit = RaftLog.Min(log.Committed, follower.Next.Previous);
+        if (commit > follower.SentCommit && !MayCommitWait(follower, commit))
         {
             SendAppend(follower, default);
         }
 
         return false;
     }
+
+    /// <summary>
+    /// Under heavy load, the commit index waits for the next entries, because a message of its own costs both members
+    /// almost as much as one with entries. The wait also ends when all entries are committed, or at the next tick.
+    /// </summary>
+    private bool MayCommitWait(Progress follower, LogIndex commit) =>
+        commit - follower.SentCommit >= _state.Options.HeavyLoadEntries
+        && _state.Log.LastIndex > _state.Log.Committed
+        && !_hasTicked
+        && !follower.Id.IsStore
+        && follower.SentCommit >= RaftLog.Max(follower.Awaited, _state.Memberships.Newest.Index);
 
     /// <summary>
     /// The last entry that a member may get now. While a cluster moves from servers to a store or back, the store gets

@@ -320,6 +320,7 @@ internal sealed class Roles
     private void TickLeader()
     {
         _reads.Tick();
+        _replication.Tick();
         _transfer.Tick();
         if (_disk.Tick() && !_transfer.IsActive && _replication.BestSuccessor() is { Active: true } successor)
         {

@@ -165,6 +165,11 @@ internal sealed class PeerMessageHandler(
             return;
         }
 
+        if (outcome == RequestOutcome.Done)
+        {
+            node.ReportAwaited(from, first + (commands.Length - 1));
+        }
+
         // The reply is sent before the entries. The entries are sent later, when the effects are performed.
         network.Send(
             from,

@@ -189,6 +189,7 @@ internal sealed record RunSettings
             MaxInflightEntries = _inflightEntries,
             MaxInflightBytes = 4L * _messageBytes,
             SlowFlushTicks = 30,
+            HeavyLoadEntries = IsBusy ? 1 : options.HeavyLoadEntries,
         };
 
     public NodeOptions Node(NodeOptions options) =>

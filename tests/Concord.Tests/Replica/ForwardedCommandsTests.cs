@@ -33,6 +33,28 @@ public sealed class ForwardedCommandsTests
         Assert.Equal(taken, busy.Count(command => Forward(command) is [RequestOutcome.Done]));
     }
 
+    [Fact]
+    public void Under_heavy_load_only_the_member_that_has_forwarded_commands_learns_of_their_commit_at_once()
+    {
+        _group.Elect(1);
+        Forward([.. Enumerable.Repeat(Put("user", 1), 20)]);
+        var last = _group[1].LastIndex;
+        var network = new Queue<RaftMessage>();
+        _group.MemberOf(1).Perform(network);
+        while (network.TryDequeue(out var append))
+        {
+            _group.MemberOf(append.To.Value).Receive(append);
+        }
+
+        // This command is never committed, so the load goes on.
+        _group.Propose(1, NodeDriver.Put("later", "1"));
+        _group.Loses = message => message is RaftMessage.AppendEntriesResponse answer && answer.Index > last;
+        _group.Settle();
+
+        Assert.Equal((last, last), (_group[1].CommitIndex, _group[2].CommitIndex));
+        Assert.Equal(last.Value - 20, _group[3].CommitIndex.Value);
+    }
+
     private static ReadOnlyMemory<byte> Put(string user, int bytes)
     {
         var output = new ArrayBufferWriter<byte>();
