@@ -49,6 +49,28 @@ public sealed class ProcessLimitTests
     }
 
     [Fact]
+    public async Task The_console_takes_no_memory_until_somebody_opens_it()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "the loaded files are read from /proc");
+        var stop = TestContext.Current.CancellationToken;
+        using var folder = new TemporaryFolder();
+        await using var server = await ServerProcess.StartAsync(folder["data"], 0);
+        await PutAsync(server, 0);
+        var maps = $"/proc/{server.Process.Id}/maps";
+        var before = await File.ReadAllTextAsync(maps, stop);
+
+        using var http = new HttpClient { BaseAddress = new(server.Address) };
+        await http.GetStringAsync("/console/", stop);
+
+        var after = await File.ReadAllTextAsync(maps, stop);
+        foreach (var assembly in new[] { "/Concord.Console.dll", "/Microsoft.AspNetCore.Components.dll" })
+        {
+            Assert.DoesNotContain(assembly, before, StringComparison.Ordinal);
+            Assert.Contains(assembly, after, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task A_quiet_server_returns_the_memory_of_its_compacted_history()
     {
         Assert.SkipUnless(Built.Long, "the server waits for a quiet minute: CONCORD_LONG=1");
