@@ -96,4 +96,7 @@ internal static partial class GatewayLog
             + "does, or give the gateway more memory ({Before} more since the last warning)"
     )]
     public static partial void TooManyStreams(ILogger log, System.Net.EndPoint? address, int before);
+
+    [LoggerMessage(7315, LogLevel.Information, "Returned unused memory: the process went from {Before} to {After} MiB")]
+    public static partial void MemoryReturned(ILogger log, long before, long after);
 }

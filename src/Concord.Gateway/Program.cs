@@ -1,6 +1,7 @@
 using System.CommandLine.Invocation;
 using Concord.Client;
 using Concord.Gateway;
+using Concord.Gateway.Admission;
 using Concord.Gateway.Hosting;
 using Concord.Limits;
 
@@ -36,12 +37,17 @@ static async Task<int> RunAsync(GatewaySettings settings, CancellationToken canc
             .AddressesOf(app)
             .Select(address => address.GetLeftPart(UriPartial.Authority))
             .ToList();
-        GatewayLog.Serving(
-            app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Gateway"),
-            string.Join(' ', addresses.SkipLast(1)),
-            addresses[^1]
-        );
-        await app.WaitForShutdownAsync(cancellation);
+        var log = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Gateway");
+        GatewayLog.Serving(log, string.Join(' ', addresses.SkipLast(1)), addresses[^1]);
+        var limits = app.Services.GetRequiredService<GatewayLimits>();
+        var stopped = app.WaitForShutdownAsync(cancellation);
+        await new UnusedMemory(
+            new ShrinkingHeap(),
+            () => limits.CountedBytes,
+            UnusedMemory.UsualPauseMax,
+            TimeProvider.System
+        ).RunAsync(stopped, (before, after) => GatewayLog.MemoryReturned(log, before, after));
+        await stopped;
         return 0;
     }
     catch (Exception error)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Concord.Client;
 using Concord.Client.Configs;
@@ -34,21 +35,7 @@ public sealed partial class GatewayFaultTests(ITestOutputHelper output)
         await PublishAsync(client, "routing/prod/echo", Routing);
 
         var echoes = await Task.WhenAll(Enumerable.Range(0, 6).Select(i => EchoAsync(servers, i < 3 ? "a" : "b")));
-        await using var gateway = TestProcess.Start(
-            Built.Gateway,
-            [
-                "--endpoints",
-                servers,
-                "--zone",
-                "a",
-                "--listen-urls",
-                "http://127.0.0.1:0",
-                "--listen-admin-url",
-                "http://127.0.0.1:0",
-                "--cache-dir",
-                folder["gateway"],
-            ]
-        );
+        await using var gateway = TestProcess.Start(Built.Gateway, [.. Arguments(servers, folder), "--zone", "a"]);
         try
         {
             var line = await gateway.WaitForLineAsync(line => Traffic().IsMatch(line));
@@ -119,17 +106,7 @@ public sealed partial class GatewayFaultTests(ITestOutputHelper output)
         await PublishAsync(client, "routing/prod/echo", "maintenance: { b: new switches }");
         await using var open = await EchoAsync(servers, "a");
         await using var closed = await EchoAsync(servers, "b");
-        string[] arguments =
-        [
-            "--endpoints",
-            servers,
-            "--listen-urls",
-            "http://127.0.0.1:0",
-            "--listen-admin-url",
-            "http://127.0.0.1:0",
-            "--cache-dir",
-            folder["gateway"],
-        ];
+        var arguments = Arguments(servers, folder);
         await using (var first = TestProcess.Start(Built.Gateway, arguments))
         {
             await ReadyAsync(
@@ -156,6 +133,55 @@ public sealed partial class GatewayFaultTests(ITestOutputHelper output)
         using var admin = new HttpClient { BaseAddress = new Uri(started.Groups["admin"].Value) };
         Assert.Equal("Degraded", await admin.GetStringAsync("/readyz", TestContext.Current.CancellationToken));
     }
+
+    [Fact]
+    public async Task A_quiet_gateway_returns_the_memory_of_connections_that_have_ended()
+    {
+        Assert.SkipUnless(Built.Long, "the gateway checks its memory once a minute: CONCORD_LONG=1");
+        var stop = TestContext.Current.CancellationToken;
+        using var folder = new TemporaryFolder();
+        await using var server = await ServerProcess.StartAsync(folder["data"], 0);
+        await using var client = new ConcordClient(server.Address);
+        await PublishAsync(client, "gateway/prod", Routes);
+        await using var echo = await EchoAsync(server.Address, "a");
+        await using var gateway = TestProcess.Start(Built.Gateway, Arguments(server.Address, folder));
+        var started = Traffic().Match(await gateway.WaitForLineAsync(line => Traffic().IsMatch(line)));
+        await ReadyAsync(started.Groups["admin"].Value);
+        var address = new Uri(started.Groups["traffic"].Value);
+        using var process = Process.GetProcessById(gateway.Id);
+
+        var users = Enumerable.Range(0, 4000).Select(static _ => new HttpClient()).ToList();
+        foreach (var user in users)
+        {
+            user.DefaultRequestHeaders.Add("Cookie", "a=" + new string('c', 20_000));
+            await user.GetStringAsync(address, stop);
+        }
+
+        var peak = process.WorkingSet64;
+        users.ForEach(static user => user.Dispose());
+        await gateway.WaitForLineAsync(
+            static line => line.Contains("Returned unused memory", StringComparison.Ordinal),
+            TimeSpan.FromMinutes(5)
+        );
+
+        process.Refresh();
+        output.WriteLine($"from {peak >> 20} to {process.WorkingSet64 >> 20} MiB");
+        Assert.InRange(process.WorkingSet64, 1, peak - 100_000_000);
+        using var late = new HttpClient();
+        Assert.Contains("zone=a", await late.GetStringAsync(address, stop), StringComparison.Ordinal);
+    }
+
+    private static string[] Arguments(string servers, TemporaryFolder folder) =>
+        [
+            "--endpoints",
+            servers,
+            "--listen-urls",
+            "http://127.0.0.1:0",
+            "--listen-admin-url",
+            "http://127.0.0.1:0",
+            "--cache-dir",
+            folder["gateway"],
+        ];
 
     private static async Task WrittenAsync(string directory, string pattern)
     {

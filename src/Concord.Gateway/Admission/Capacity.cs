@@ -16,10 +16,10 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
     private const int OwnDescriptors = 320 + AdminConnections;
 
     /// <summary>A connection with TLS. Most of that memory lies outside of the heap.</summary>
-    private const int ConnectionBytes = 64 << 10;
+    public const int ConnectionBytes = 64 << 10;
 
     /// <summary>A request with both of its connections and a part of its body.</summary>
-    private const int RequestBytes = 128 << 10;
+    public const int RequestBytes = 128 << 10;
 
     /// <summary>What the TLS library takes if a client announces the longest message.</summary>
     private const int HandshakeBytes = 256 << 10;

@@ -68,6 +68,10 @@ internal sealed class GatewayLimits
 
     public ConnectionLimit Handshakes { get; }
 
+    /// <summary>An estimate of the memory that the open connections and requests need.</summary>
+    public long CountedBytes =>
+        ((long)Connections.Open * Capacity.ConnectionBytes) + ((long)Requests.Open * Capacity.RequestBytes);
+
     /// <summary>The address for health and metrics. It is set before the addresses are bound.</summary>
     public ListenOptions? AdminAddress { get; set; }
 
