@@ -54,6 +54,12 @@ public sealed class KeySpace
     /// </summary>
     public long SizeBytes => _editor.SizeBytes + _editor.Leases.SizeBytes;
 
+    /// <summary>
+    /// True if a version has kept the bytes of the last command (<see cref="ApplyShared"/>). It keeps them at least
+    /// until the next compaction.
+    /// </summary>
+    public bool KeepsLastCommand => _editor.HasShared;
+
     /// <summary>True while compacted versions remain in memory.</summary>
     public bool HasTrimming => _trimmer.HasWork;
 
@@ -99,7 +105,7 @@ public sealed class KeySpace
 
     private CommandResult Run(Command command, bool sharesBytes)
     {
-        _editor.SharesBytes = sharesBytes;
+        (_editor.SharesBytes, _editor.HasShared) = (sharesBytes, false);
         OperationResult? result = null;
         var denied = AccessCheck.Check(_editor.Auth, _editor.Leases.Entries, command, isProposal: false);
         var error =

@@ -24,6 +24,9 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
     /// <summary>The bytes of the present command never change, so a version may keep them instead of a copy.</summary>
     public bool SharesBytes { get; set; }
 
+    /// <summary>A version has kept the bytes of the present command.</summary>
+    public bool HasShared { get; set; }
+
     public KeyTreeEditor Tree => tree;
 
     public ChangeLog Log => log;
@@ -169,6 +172,7 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
             return null;
         }
 
+        HasShared = true;
         var (between, after) = (value.Offset - key.Offset - key.Count, data.Length - value.Offset - value.Count);
         return (data, new((byte)key.Offset, (byte)between, (byte)after));
     }

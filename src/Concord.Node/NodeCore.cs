@@ -18,12 +18,6 @@ namespace Concord.Node;
 public sealed class NodeCore
 {
     /// <summary>
-    /// The most reads that wait until this replica has applied their entry. On a full disk that can take days. A host
-    /// has far fewer calls in progress, so the callers of the oldest ones have given up.
-    /// </summary>
-    internal const int WaitingReadsMax = 20_000;
-
-    /// <summary>
     /// A step ends after this many views from before compactions. A view keeps its own copy of each changed part of the
     /// tree, and the quota does not count these copies. A long log can have thousands of compactions.
     /// </summary>
@@ -37,8 +31,7 @@ public sealed class NodeCore
     private readonly MembershipChanges _members;
     private readonly SnapshotWait _wait;
     private readonly ProposalRoom _room;
-    private readonly List<(RequestToken Token, LogIndex Index)> _waitingReads = [];
-    private readonly Dictionary<RequestToken, (LeaseId Lease, bool Renew)> _leaseCalls = [];
+    private readonly WaitingReads _reads;
     private readonly List<RequestToken> _superseded = [];
     private readonly Func<IReadOnlySet<LeaseId>> _revokedUnderWay;
     private NodeEffects _next = new();
@@ -90,6 +83,7 @@ public sealed class NodeCore
         _members = new(options, _raft, _pending, recovered.Snapshot.Membership);
         _wait = new(options, raft.SlowFlushTicks, _raft, _state, Snapshots);
         _room = new(_raft, raft.MaxUncommittedBytes);
+        _reads = new(_raft, _state, _revokedUnderWay);
     }
 
     public MemberId Id => _raft.Id;
@@ -345,12 +339,12 @@ public sealed class NodeCore
     /// leader could renew a lease that its successor is about to end, or a leader that has not applied a grant yet
     /// could say that there is no such lease.
     /// </summary>
-    public void KeepAlive(RequestToken token, LeaseId lease) => AskLease(token, lease, renew: true);
+    public void KeepAlive(RequestToken token, LeaseId lease) => _reads.AskLease(token, lease, renew: true, _next);
 
     /// <summary>
     /// Asks for the time that a lease has left. This takes a read round, as <see cref="KeepAlive"/> does.
     /// </summary>
-    public void TimeToLive(RequestToken token, LeaseId lease) => AskLease(token, lease, renew: false);
+    public void TimeToLive(RequestToken token, LeaseId lease) => _reads.AskLease(token, lease, renew: false, _next);
 
     /// <summary>One unit of time has passed.</summary>
     public void Tick()
@@ -364,7 +358,7 @@ public sealed class NodeCore
             Receive(held);
         }
 
-        RenewBeforeApplying();
+        _reads.RenewBeforeApplying(_next);
         ProposeExpiry();
         _members.Tick();
         if (IsLeading)
@@ -429,7 +423,7 @@ public sealed class NodeCore
 
         foreach (var read in step.Reads)
         {
-            Take(read, effects);
+            _reads.Take(read, effects);
         }
 
         effects.Membership = step.Memberships.Count > 0 ? step.Memberships[^1].Membership : null;
@@ -453,7 +447,7 @@ public sealed class NodeCore
         AnswerSuperseded(effects);
         FollowRole(effects);
         _state.Publish(effects);
-        AnswerReads(effects);
+        _reads.AnswerApplied(effects);
         if (_state.MayExpireMore)
         {
             ProposeExpiry();
@@ -594,7 +588,17 @@ public sealed class NodeCore
             throw Unknown($"the command in log entry {entry.Index} cannot be read ({error.Message})", error);
         }
 
-        return _state.Apply(command, effects);
+        var result = _state.Apply(command, effects);
+        if (_state.KeepsLastCommand)
+        {
+            Snapshots.CountShared(entry);
+        }
+        else if (command is CompactCommand)
+        {
+            Snapshots.EndSharing();
+        }
+
+        return result;
     }
 
     private static UnknownEntryException Unknown(string what, Exception? inner) =>
@@ -614,111 +618,6 @@ public sealed class NodeCore
         {
             _state.EndLeases(effects);
         }
-    }
-
-    private void Take(in ReadResult read, NodeEffects effects)
-    {
-        var token = new RequestToken((long)read.ReadId);
-        if (read.Outcome != ReadOutcome.Ready)
-        {
-            var outcome = read.Outcome == ReadOutcome.Overloaded ? RequestOutcome.Overloaded : RequestOutcome.NotLeader;
-            RefuseRead(token, outcome, effects);
-            return;
-        }
-
-        if (_waitingReads.Count == WaitingReadsMax)
-        {
-            RefuseRead(_waitingReads[0].Token, RequestOutcome.Overloaded, effects);
-            _waitingReads.RemoveAt(0);
-        }
-
-        _waitingReads.Add((token, read.Index));
-    }
-
-    private void RefuseRead(RequestToken token, RequestOutcome outcome, NodeEffects effects)
-    {
-        if (_leaseCalls.Remove(token))
-        {
-            effects.Leases.Add(new(token, outcome, null));
-        }
-        else
-        {
-            effects.Reads.Add(new(token, outcome));
-        }
-    }
-
-    private void AskLease(RequestToken token, LeaseId lease, bool renew)
-    {
-        if (!IsLeading)
-        {
-            _next.Leases.Add(new(token, RequestOutcome.NotLeader, null));
-            return;
-        }
-
-        _leaseCalls.Add(token, (lease, renew));
-        _raft.ReadIndex((ulong)token.Value);
-    }
-
-    private void AnswerRead(RequestToken token, NodeEffects effects)
-    {
-        if (!_leaseCalls.Remove(token, out var call))
-        {
-            effects.Reads.Add(new(token, RequestOutcome.Done));
-        }
-        else if (call.Renew)
-        {
-            _state.KeepAlive(token, call.Lease, effects);
-        }
-        else
-        {
-            _state.TimeToLive(token, call.Lease, effects);
-        }
-    }
-
-    private void AnswerReads(NodeEffects effects)
-    {
-        var kept = 0;
-        for (var i = 0; i < _waitingReads.Count; i++)
-        {
-            var read = _waitingReads[i];
-            if (read.Index <= AppliedIndex)
-            {
-                AnswerRead(read.Token, effects);
-            }
-            else
-            {
-                _waitingReads[kept++] = read;
-            }
-        }
-
-        _waitingReads.RemoveRange(kept, _waitingReads.Count - kept);
-    }
-
-    /// <summary>
-    /// Answers confirmed renewals that only wait for this leader's disk. The followers can commit without that disk,
-    /// and that includes the end of a lease. So a slow flush would end leases that were renewed in time. A lease that
-    /// exists in the applied state still exists after the unapplied entries, unless one of them ends it.
-    /// </summary>
-    private void RenewBeforeApplying()
-    {
-        if (_raft.Role != RaftRole.Leader || _leaseCalls.Count == 0 || _waitingReads.Count == 0)
-        {
-            return;
-        }
-
-        var revoked = RevokedUnderWay();
-        var renewals = _waitingReads.FindAll(IsRenewalOfLivingLease);
-        _waitingReads.RemoveAll(IsRenewalOfLivingLease);
-        foreach (var (token, _) in renewals)
-        {
-            AnswerRead(token, _next);
-        }
-
-        bool IsRenewalOfLivingLease((RequestToken Token, LogIndex Index) read) =>
-            _leaseCalls.TryGetValue(read.Token, out var call)
-            && call.Renew
-            && _state.IsRenewable(call.Lease)
-            && !revoked.Contains(call.Lease);
     }
 
     private void ProposeExpiry()

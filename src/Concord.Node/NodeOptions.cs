@@ -38,7 +38,7 @@ public sealed record NodeOptions
     /// <summary>
     /// A snapshot writes the whole state. So it waits until the log since the last one has reached the size of the
     /// state divided by this number. Snapshots then write at most this many times the bytes of the log, and a restart
-    /// replays about a quarter of what it loads. The host may let the log grow to <see cref="SnapshotLogBytes"/>.
+    /// replays about a quarter of what it loads. The host may wait longer (<see cref="SnapshotSchedule.MayWait"/>).
     /// </summary>
     public int SnapshotStateShare { get; init; } = 4;
 

@@ -11,7 +11,14 @@ public sealed class SnapshotSchedule
     /// <summary>The bytes that an entry takes besides its data.</summary>
     private const int EntryOverheadBytes = 32;
 
+    /// <summary>The place of an entry in the log's array, while that array grows.</summary>
+    private const int PlaceBytes = 120;
+
     private readonly NodeOptions _options;
+
+    /// <summary>The part of <see cref="MemoryBytes"/> that the state uses too. A snapshot would not free it.</summary>
+    private long _sharedBytes;
+    private long _sharedAtBegin;
     private long _entriesAtBegin;
     private long _bytesAtBegin;
     private long _memoryAtBegin;
@@ -36,7 +43,15 @@ public sealed class SnapshotSchedule
     public long Bytes { get; private set; }
 
     /// <summary>These entries take less memory than the log may have, so a snapshot that is due may wait.</summary>
-    public bool MayWait => MemoryBytes < _options.SnapshotLogBytes;
+    /// <remarks>
+    /// Bytes that they share with the state do not count. But a compaction can leave those bytes to the log alone, so
+    /// the log must not be longer than that of the largest state.
+    /// </remarks>
+    public bool MayWait =>
+        (MemoryBytes < LogBytesFor(_options.QuotaBytes) ? OwnMemoryBytes : MemoryBytes) < _options.SnapshotLogBytes;
+
+    /// <summary>The memory that a snapshot would free, at most.</summary>
+    public long OwnMemoryBytes => MemoryBytes - _sharedBytes;
 
     /// <summary>Their memory: each has at least <see cref="LogEntry.MemoryBytesMin"/> bytes.</summary>
     internal long MemoryBytes { get; private set; }
@@ -56,17 +71,20 @@ public sealed class SnapshotSchedule
     public bool IsDue(long stateBytes) =>
         !IsRunning
         && (Entries >= _options.SnapshotEntries || Bytes >= _options.SnapshotLogBytes)
-        && (
-            Bytes >= Math.Min(stateBytes / _options.SnapshotStateShare, _options.SnapshotLogBytesMax)
-            || Entries * LogEntry.MemoryBytesMin >= _options.UntrimmedBytesMax
-        );
+        && (Bytes >= LogBytesFor(stateBytes) || Entries * LogEntry.MemoryBytesMin >= _options.UntrimmedBytesMax);
 
     internal void Count(in LogEntry entry)
     {
         Entries++;
         Bytes += entry.Data.Length + EntryOverheadBytes;
-        MemoryBytes += Math.Max(entry.Data.Length + EntryOverheadBytes, LogEntry.MemoryBytesMin);
+        MemoryBytes += MemoryOf(entry);
     }
+
+    /// <summary>The state has kept the data of this entry instead of a copy.</summary>
+    internal void CountShared(in LogEntry entry) => _sharedBytes += MemoryOf(entry) - PlaceBytes;
+
+    /// <summary>After a compaction, the state may drop the data of any earlier entry.</summary>
+    internal void EndSharing() => (_sharedBytes, _sharedAtBegin) = (0, 0);
 
     /// <summary>A snapshot was due at this entry, and the process before this one has not written it.</summary>
     internal void NoteEarlierTry() => (_wasTriedBeforeRestart, _memoryAtFirstTry) = (true, MemoryBytes);
@@ -77,6 +95,7 @@ public sealed class SnapshotSchedule
         IsRunning = true;
         LastIndex = index;
         (_entriesAtBegin, _bytesAtBegin, _memoryAtBegin) = (Entries, Bytes, MemoryBytes);
+        _sharedAtBegin = _sharedBytes;
         _memoryAtFirstTry = WasTried ? _memoryAtFirstTry : MemoryBytes;
     }
 
@@ -90,6 +109,7 @@ public sealed class SnapshotSchedule
             Entries -= _entriesAtBegin;
             Bytes -= _bytesAtBegin;
             MemoryBytes -= _memoryAtBegin;
+            _sharedBytes -= _sharedAtBegin;
         }
     }
 
@@ -101,5 +121,12 @@ public sealed class SnapshotSchedule
         MemoryBytes = 0;
         IsFailing = _wasTriedBeforeRestart = false;
         (_entriesAtBegin, _bytesAtBegin, _memoryAtBegin, _memoryAtFirstTry) = (0, 0, 0, 0);
+        EndSharing();
     }
+
+    private static long MemoryOf(in LogEntry entry) =>
+        Math.Max(entry.Data.Length + EntryOverheadBytes, LogEntry.MemoryBytesMin);
+
+    private long LogBytesFor(long stateBytes) =>
+        Math.Min(stateBytes / _options.SnapshotStateShare, _options.SnapshotLogBytesMax);
 }

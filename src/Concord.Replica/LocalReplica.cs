@@ -188,6 +188,9 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     /// </summary>
     public bool IsDiskFull => _engine.IsDiskShort;
 
+    /// <summary>The memory that the log since the last snapshot takes besides the state.</summary>
+    public long LogMemoryBytes => _shared.LogMemoryBytes;
+
     public bool RefusesGrowth
     {
         get => _refusesGrowth;

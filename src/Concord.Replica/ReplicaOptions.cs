@@ -55,7 +55,8 @@ public sealed record ReplicaOptions
 
     /// <summary>
     /// A member rests after a snapshot, because each snapshot slows the flushes of the log down. The rest lasts the
-    /// time of the snapshot multiplied by this factor. It ends when the log reaches <see cref="SnapshotLogBytes"/>.
+    /// time of the snapshot multiplied by this factor. It ends when the log takes too much memory
+    /// (<see cref="SnapshotSchedule.MayWait"/>).
     /// </summary>
     internal int SnapshotRestFactor { get; init; } = 20;
 

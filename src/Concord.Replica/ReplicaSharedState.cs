@@ -52,6 +52,13 @@ internal sealed class ReplicaSharedState(
         set => Volatile.Write(ref field, value);
     } = long.MinValue;
 
+    /// <inheritdoc cref="LocalReplica.LogMemoryBytes"/>
+    public long LogMemoryBytes
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
+
     public bool HasFailed => _failure is not null;
 
     /// <summary>Completes with the reason when the replica cannot continue.</summary>
@@ -116,6 +123,7 @@ internal sealed class ReplicaSharedState(
 
     public void Publish(NodeCore node)
     {
+        LogMemoryBytes = node.Snapshots.OwnMemoryBytes;
         _facts = new(
             node.Leader.Value,
             node.Term.Value,

@@ -46,7 +46,7 @@ internal sealed class ReplicaUpkeep(
     private const double StateBytesPerReplaySecond = 32 << 20;
 
     /// <summary>Limits the rest after a snapshot that has waited long for the disk.</summary>
-    private static readonly TimeSpan RestMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RestMax = TimeSpan.FromMinutes(1);
 
     private long _restEnds = long.MinValue;
     private TimeSpan _replayTime;

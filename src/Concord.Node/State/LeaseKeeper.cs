@@ -35,7 +35,7 @@ internal sealed class LeaseKeeper(NodeOptions options)
         }
 
         var countdown = _clock.Find(lease);
-        if (countdown is { IsExpiring: true } && _waitingCount == NodeCore.WaitingReadsMax)
+        if (countdown is { IsExpiring: true } && _waitingCount == WaitingReads.CountMax)
         {
             // A majority that takes no entries still confirms renewals. So the end of a lease can wait for days.
             effects.Leases.Add(new(token, RequestOutcome.Overloaded, null));

@@ -36,6 +36,9 @@ public sealed class StateMachine
     /// <summary>How many operations were applied, for metrics.</summary>
     public AppliedOperations Applied { get; private set; }
 
+    /// <inheritdoc cref="KeySpace.KeepsLastCommand"/>
+    internal bool KeepsLastCommand => _space.KeepsLastCommand;
+
     /// <summary>Commands were applied that no published view shows yet.</summary>
     public bool IsUnpublished { get; private set; }
 

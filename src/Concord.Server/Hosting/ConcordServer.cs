@@ -232,7 +232,11 @@ internal sealed class ConcordServer : IAsyncDisposable
         // The other members must not take the pause for a failure, even if it is four times longer than estimated.
         return new(
             new ShrinkingHeap(),
-            () => Replica.Status.SizeBytes + calls.Taken + (connections.Open * MemoryShare.ConnectionBytes),
+            () =>
+                Replica.Status.SizeBytes
+                + Replica.LogMemoryBytes
+                + calls.Taken
+                + (connections.Open * MemoryShare.ConnectionBytes),
             TimeSpan.FromTicks(Math.Min(Options.ElectionTimeout.Ticks / 4, UnusedMemory.UsualPauseMax.Ticks)),
             TimeProvider.System
         );

@@ -71,7 +71,7 @@ public sealed class NodeCoreTests
 
         var oldest = group.NextToken();
         group[2].Read(oldest);
-        for (var reads = 1; reads <= NodeCore.WaitingReadsMax; reads++)
+        for (var reads = 1; reads <= WaitingReads.CountMax; reads++)
         {
             group[2].Read(group.NextToken());
             if (reads % 1000 == 0)
@@ -83,10 +83,7 @@ public sealed class NodeCoreTests
         Assert.Equal(new ReadAnswer(oldest, RequestOutcome.Overloaded), Assert.Single(group.MemberOf(2).Reads));
         group.MemberOf(2).HoldsFlushes = false;
         group.Settle();
-        Assert.Equal(
-            NodeCore.WaitingReadsMax,
-            group.MemberOf(2).Reads.Count(one => one.Outcome == RequestOutcome.Done)
-        );
+        Assert.Equal(WaitingReads.CountMax, group.MemberOf(2).Reads.Count(one => one.Outcome == RequestOutcome.Done));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Concord.Mvcc;
 using Concord.Node;
 using Concord.Raft;
 
@@ -5,6 +6,8 @@ namespace Concord.Tests.Node;
 
 public sealed class SnapshotScheduleTests
 {
+    private static readonly Command LongPut = NodeDriver.Put("key", new string('v', 10_000));
+
     private readonly SnapshotSchedule _schedule = new(
         new()
         {
@@ -81,6 +84,71 @@ public sealed class SnapshotScheduleTests
         _schedule.End(succeeded: false);
 
         Assert.True(_schedule.IsDue(0));
+    }
+
+    [Fact]
+    public void Puts_let_a_snapshot_wait_until_the_log_is_as_long_as_that_of_the_largest_state()
+    {
+        var node = WithPuts(39);
+        Assert.True(node.Core.Snapshots.MayWait);
+
+        node.Do(LongPut);
+        Assert.False(node.Core.Snapshots.MayWait);
+    }
+
+    [Fact]
+    public void Commands_whose_bytes_the_state_does_not_keep_end_the_wait_sooner()
+    {
+        var node = WithPuts(10);
+        var refused = NodeDriver.Put("key", new string('v', 10_000), new LeaseId(7));
+        for (var i = 0; i < 5; i++)
+        {
+            Assert.True(node.Core.Snapshots.MayWait);
+            Assert.Equal(StoreError.LeaseNotFound, node.Do(refused).Error);
+        }
+
+        Assert.False(node.Core.Snapshots.MayWait);
+    }
+
+    [Fact]
+    public void A_compaction_ends_the_wait_because_only_the_log_keeps_the_old_values_then()
+    {
+        var node = WithPuts(10);
+        Assert.InRange(node.Core.Snapshots.OwnMemoryBytes, 1000, 2000);
+
+        node.Do(new CompactCommand(node.Core.View.Revision));
+
+        Assert.InRange(node.Core.Snapshots.OwnMemoryBytes, 100_000, 102_000);
+        Assert.False(node.Core.Snapshots.MayWait);
+    }
+
+    [Theory]
+    [InlineData(false, 120)]
+    [InlineData(true, 120 + LogEntry.MemoryBytesMin)]
+    public void A_snapshot_leaves_the_memory_of_the_later_entries(bool compacts, long expected)
+    {
+        var node = WithPuts(10);
+        var (snapshot, view) = node.Core.BeginSnapshot();
+        if (compacts)
+        {
+            node.Do(new CompactCommand(view.Revision));
+        }
+
+        node.Do(LongPut);
+        node.Core.EndSnapshot(snapshot, succeeded: true);
+
+        Assert.Equal(expected, node.Core.Snapshots.OwnMemoryBytes);
+    }
+
+    private static NodeDriver WithPuts(int count)
+    {
+        var node = NodeDriver.Leading(new() { SnapshotLogBytes = 50_000, QuotaBytes = 4 * 400_000 });
+        for (; count > 0; count--)
+        {
+            node.Do(LongPut);
+        }
+
+        return node;
     }
 
     private void Count(int entries, int bytes)

@@ -185,7 +185,7 @@ public sealed class SnapshotWaitTests
         }
 
         _group.TickAll(30);
-        for (var i = 0; i <= NodeCore.WaitingReadsMax; i++)
+        for (var i = 0; i <= WaitingReads.CountMax; i++)
         {
             _group[1].KeepAlive(_group.NextToken(), new(1));
             _group.Settle();
@@ -195,7 +195,7 @@ public sealed class SnapshotWaitTests
 
         _group[2].EndSnapshot(snapshot, succeeded: true);
         _group.TickAll(5);
-        Assert.Equal(NodeCore.WaitingReadsMax + 1, _group.MemberOf(1).Leases.Count);
+        Assert.Equal(WaitingReads.CountMax + 1, _group.MemberOf(1).Leases.Count);
     }
 
     [Fact]

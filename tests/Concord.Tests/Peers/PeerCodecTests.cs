@@ -2,6 +2,7 @@ using Concord.Mvcc;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica.Peers;
+using Concord.Tests.Node;
 
 namespace Concord.Tests.Peers;
 
@@ -23,6 +24,24 @@ public sealed class PeerCodecTests
             new PeerMessage.Proposed([3, 4], RequestOutcome.Overloaded, new(9), new(2))
         );
         Assert.Equal((RequestOutcome.Overloaded, new LogIndex(9), new Term(2)), (word.Outcome, word.First, word.Term));
+    }
+
+    [Fact]
+    public void A_follower_needs_the_memory_of_a_put_only_once()
+    {
+        var put = NodeDriver.Encode(NodeDriver.Put("key", new string('v', 100)));
+        LogEntry[] entries = [new(new(1), new(1), EntryKind.Command, put), new(new(2), new(1), EntryKind.Command, put)];
+        var sent = new RaftMessage.AppendEntries(From, new(1), new(1), LogIndex.Zero, Term.Zero, entries, new(2));
+        var space = new KeySpace();
+
+        var got = (RaftMessage.AppendEntries)((PeerMessage.Raft)RoundTrip(new PeerMessage.Raft(sent))).Message;
+
+        Assert.Equal(2, got.Entries.Length);
+        foreach (var entry in got.Entries.Span)
+        {
+            space.ApplyShared(CommandCodec.Decode(entry.Data));
+            Assert.True(space.KeepsLastCommand);
+        }
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class SnapshotRestTests : IDisposable
 
     [Theory]
     [InlineData(100, 2_000)]
-    [InlineData(2_000, 10_000)]
+    [InlineData(4_000, 60_000)]
     public async Task A_snapshot_waits_until_the_rest_is_over(int snapshotMilliseconds, int restMilliseconds)
     {
         await using var replica = await StartAfterSnapshotAsync(snapshotMilliseconds);
@@ -44,7 +44,26 @@ public sealed class SnapshotRestTests : IDisposable
     {
         await using var replica = await StartAfterSnapshotAsync(snapshotMilliseconds: 100);
 
-        await PutAsync(replica, entries, bytes);
+        for (var i = 0; i < entries; i++)
+        {
+            await replica.ProposeAsync(
+                new WriteCommand(new DeleteOperation(KeyRange.Single(new byte[bytes]))),
+                _patience
+            );
+        }
+
+        await ReplicaGroup.UntilAsync(() => Written == 2);
+    }
+
+    [Fact]
+    public async Task Values_that_the_state_shares_end_the_rest_only_after_a_compaction()
+    {
+        await using var replica = await StartAfterSnapshotAsync(snapshotMilliseconds: 100);
+        await PutAsync(replica, 3, LogBytes);
+        Assert.Equal(1, Count("Writing a snapshot"));
+        Assert.InRange(replica.LogMemoryBytes, 1, 1000);
+
+        await replica.ProposeAsync(new CompactCommand(replica.View.Revision), _patience);
 
         await ReplicaGroup.UntilAsync(() => Written == 2);
     }
