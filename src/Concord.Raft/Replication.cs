@@ -64,6 +64,9 @@ internal sealed class Replication
         {
             Append(EntryKind.Empty, default);
         }
+
+        // Only the former leader knew whose callers wait for the earlier entries.
+        _followers.ForEach(follower => follower.Await(log.LastIndex));
     }
 
     public void End() => _followers.Clear();

@@ -83,6 +83,17 @@ public sealed class CommitIndexTests
         Assert.Equal([2UL, 3UL], Told(Acknowledge(change), change));
     }
 
+    [Fact]
+    public void The_entries_of_the_former_leader_do_not_wait()
+    {
+        var leader = Of(5, hardState: At(1), logTerms: [.. Enumerable.Repeat(1L, Group)]).BecomeLeader();
+        var first = leader.Core.LastIndex;
+        leader.Core.Propose(new byte[1]);
+        leader.Receive(leader.Accept(Peer(2), first));
+
+        Assert.Equal([2UL, 3UL], Told(leader.Receive(leader.Accept(Peer(3), first)), first));
+    }
+
     private static IEnumerable<ulong> Told(List<RaftMessage> sent, LogIndex commit) =>
         sent.OfType<RaftMessage.AppendEntries>().Where(one => one.Commit == commit).Select(one => one.To.Value);
 
