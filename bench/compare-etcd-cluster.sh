@@ -8,12 +8,12 @@
 #   ROUNDS=1 KILLS=3 bench/compare-etcd-cluster.sh                   a quick look
 #   OTHER=/path/to/concord-server bench/compare-etcd-cluster.sh      also compares with another build of Concord
 #
-# Variables: ROUNDS (7), SECONDS_EACH (1), CLIENTS ("64 256"), KILLS (10), WARM_UP (8 s), MEMBERS (3), OTHER, OUT, SKIP_BUILD.
+# Variables: ROUNDS (12), SECONDS_EACH (1), CLIENTS ("64 256"), KILLS (10), WARM_UP (8 s), MEMBERS (3), OTHER, OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
 need etcd etcd-server
 need etcdctl etcd-client
-ROUNDS="${ROUNDS:-7}"
+ROUNDS="${ROUNDS:-12}"
 SECONDS_EACH="${SECONDS_EACH:-1}"
 read -ra CLIENTS <<<"${CLIENTS:-64 256}"
 KILLS="${KILLS:-10}"
