@@ -11,7 +11,7 @@ public sealed class SnapshotSchedule
     /// <summary>The bytes that an entry takes besides its data.</summary>
     private const int EntryOverheadBytes = 32;
 
-    /// <summary>The place of an entry in the log's array, while that array grows.</summary>
+    /// <summary>The memory of an entry in the log's array. It is largest while that array grows.</summary>
     private const int PlaceBytes = 120;
 
     private readonly NodeOptions _options;
@@ -44,8 +44,8 @@ public sealed class SnapshotSchedule
 
     /// <summary>These entries take less memory than the log may have, so a snapshot that is due may wait.</summary>
     /// <remarks>
-    /// Bytes that they share with the state do not count. But a compaction can leave those bytes to the log alone, so
-    /// the log must not be longer than that of the largest state.
+    /// Bytes that they share with the state do not count. After a compaction, only the log may hold those bytes. So
+    /// they do count when the log reaches the size that is allowed for a state at its quota.
     /// </remarks>
     public bool MayWait =>
         (MemoryBytes < LogBytesFor(_options.QuotaBytes) ? OwnMemoryBytes : MemoryBytes) < _options.SnapshotLogBytes;

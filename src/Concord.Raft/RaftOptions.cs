@@ -131,7 +131,7 @@ public sealed record RaftOptions
     public int MaxMembers { get; init; } = UsualMembersMax;
 
     /// <summary>
-    /// The load counts as heavy if so many entries are committed together. Their callers will soon send the next ones.
+    /// The load counts as heavy if this many entries are committed together. Their callers will soon send more.
     /// </summary>
     internal int HeavyLoadEntries { get; init; } = 8;
 

@@ -351,8 +351,8 @@ internal sealed class Replication
     }
 
     /// <summary>
-    /// Under heavy load, the commit index waits for the next entries, because a message of its own costs both members
-    /// almost as much as one with entries. The wait also ends when all entries are committed, or at the next tick.
+    /// Under heavy load, the commit index waits for the next entries. This saves both members a message and its
+    /// system calls. The wait also ends when all entries are committed, or at the next tick.
     /// </summary>
     private bool MayCommitWait(Progress follower, LogIndex commit) =>
         commit - follower.SentCommit >= _state.Options.HeavyLoadEntries
