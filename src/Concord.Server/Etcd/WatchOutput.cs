@@ -182,13 +182,26 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
             return 0;
         }
 
+        // Messages of the same size differ only in the id, and one copy is faster than three. The buffer does not
+        // grow here, because it has room for all collected bytes.
+        var model = Span<byte>.Empty;
         foreach (var (id, _) in watches[..count])
         {
-            var size = headerSize + NumberSize(id) + eventsSize;
-            var span = Message(size, size);
-            _buffer.AsSpan(_header.At, headerSize).CopyTo(span);
-            _buffer.AsSpan(_events.At, eventsSize).CopyTo(span[WriteNumber(span, headerSize, WatchIdTag, id)..]);
-            _length += size;
+            var (start, size) = (_length, headerSize + NumberSize(id) + eventsSize);
+            if (model.Length == LeanCall.PrefixBytes + size)
+            {
+                model.CopyTo(_buffer.AsSpan(start));
+            }
+            else
+            {
+                var span = Message(size, size);
+                _buffer.AsSpan(_header.At, headerSize).CopyTo(span);
+                _buffer.AsSpan(_events.At, eventsSize).CopyTo(span[^eventsSize..]);
+                model = _buffer.AsSpan(start, LeanCall.PrefixBytes + size);
+            }
+
+            WriteNumber(_buffer, start + LeanCall.PrefixBytes + headerSize, WatchIdTag, id);
+            _length = start + model.Length;
         }
 
         return count;

@@ -7,8 +7,10 @@ using Concord.Limits;
 using Concord.Server.Calls;
 using Concord.Server.Http;
 using Concord.Server.Http.Http2;
+using Concord.Server.Telemetry;
 using Concord.Server.Tls;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -37,7 +39,7 @@ internal static class ClientPort
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <param name="tls">The TLS settings for an https address. Otherwise it is not used.</param>
-    public static void Listen(KestrelServerOptions kestrel, Uri url, TlsPort? tls)
+    public static void Listen(KestrelServerOptions kestrel, Uri url, TlsPort? tls, ClientTraffic traffic)
     {
         if (url.Host == "localhost")
         {
@@ -50,17 +52,30 @@ internal static class ClientPort
 
         void Configure(ListenOptions listen)
         {
-            if (url.Scheme == "https")
+            var hasTls = url.Scheme == "https";
+            if (hasTls)
             {
                 listen.UseTls(tls ?? throw new InvalidOperationException($"{url} has no certificate."));
             }
 
             var gate = kestrel.ApplicationServices.GetRequiredService<CallGate>();
-            listen.Use(next => connection => ChooseProtocolAsync(next, connection, gate));
+            listen.Use(next =>
+                connection => ChooseProtocolAsync(next, connection, gate, hasTls ? null : SocketOf(connection))
+            );
         }
+
+        DirectSocket? SocketOf(ConnectionContext connection) =>
+            connection.Features.Get<IConnectionSocketFeature>() is { } feature
+                ? new(feature.Socket, connection, traffic.CountSent)
+                : null;
     }
 
-    private static async Task ChooseProtocolAsync(ConnectionDelegate next, ConnectionContext connection, CallGate gate)
+    private static async Task ChooseProtocolAsync(
+        ConnectionDelegate next,
+        ConnectionContext connection,
+        CallGate gate,
+        DirectSocket? socket
+    )
     {
         var negotiated = connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol ?? default;
         bool? isHttp2 = negotiated.Span.SequenceEqual(SslApplicationProtocol.Http2.Protocol.Span);
@@ -84,7 +99,7 @@ internal static class ClientPort
         }
 
         connection.Features.Get<ConnectionSlot>()?.Spoke();
-        await (isHttp2.Value ? ServeHttp2Async(next, connection, gate) : ServeHttp1Async(next, connection));
+        await (isHttp2.Value ? ServeHttp2Async(next, connection, gate, socket) : ServeHttp1Async(next, connection));
     }
 
     private static Task ServeHttp1Async(ConnectionDelegate next, ConnectionContext connection)
@@ -93,7 +108,12 @@ internal static class ClientPort
         return next(connection);
     }
 
-    private static async Task ServeHttp2Async(ConnectionDelegate next, ConnectionContext connection, CallGate gate)
+    private static async Task ServeHttp2Async(
+        ConnectionDelegate next,
+        ConnectionContext connection,
+        CallGate gate,
+        DirectSocket? socket
+    )
     {
         var http2 = new KnownHttp2();
         connection.Features.Set<ITlsApplicationProtocolFeature>(http2);
@@ -104,7 +124,13 @@ internal static class ClientPort
 
         var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         var streams = new HeldStreams(gate.CountStreams(address), TimeProvider.System);
-        var output = new BypassOutput(connection, gate.CountWaiting(address), gate.CountBatches(address), streams);
+        var output = new BypassOutput(
+            connection,
+            gate.CountWaiting(address),
+            gate.CountBatches(address),
+            streams,
+            socket
+        );
         var input = new Bypass(new AuthorityRepair(connection.Transport.Input), output, TimeProvider.System);
         using var closed = connection.ConnectionClosed.Register(output.Bodies.CloseAll);
         connection.Features.Set(input);

@@ -420,7 +420,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         );
         foreach (var url in options.ListenClientUrls)
         {
-            ClientPort.Listen(kestrel, url, tls);
+            ClientPort.Listen(kestrel, url, tls, telemetry.Traffic);
         }
 
         foreach (var url in options.ListenRedisUrls)

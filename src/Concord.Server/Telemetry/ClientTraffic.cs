@@ -47,6 +47,9 @@ internal sealed class ClientTraffic
             return next(connection);
         };
 
+    /// <summary>Counts bytes that were sent directly to a socket.</summary>
+    public void CountSent(int bytes) => _bytes.Add(Sent, bytes);
+
     private sealed record CountedTransport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     private sealed class CountedReader(PipeReader inner, StripedCounters bytes) : PipeReader

@@ -94,7 +94,7 @@ public sealed class WatchOutputTests
         var (changes, view) = Changes();
         var header = new ResponseHeader { Revision = view.Revision };
         var events = new WatchNotice.Events(3, view.Revision, [changes[0]], view.CompactedRevision);
-        long[] ids = [0, 127, 128, -1, .. Enumerable.Range(1000, 1000)];
+        long[] ids = [0, 0, 127, 5, 128, -1, -2, 0, .. Enumerable.Range(1000, 1000)];
         var pipe = new Pipe(new(pauseWriterThreshold: 0));
         var output = new WatchOutput(pipe.Writer, _ => hasRoom);
 

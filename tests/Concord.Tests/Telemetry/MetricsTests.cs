@@ -160,6 +160,21 @@ public sealed class MetricsTests : IAsyncLifetime
         double Rise(string series) => after[series] - before[series];
     }
 
+    /// <summary>The value is much longer than the text of the metrics, which counts too.</summary>
+    [Fact]
+    public async Task The_bytes_of_a_grpc_answer_count_as_sent()
+    {
+        const string Sent = "etcd_network_client_grpc_sent_bytes_total";
+        var key = ByteString.CopyFromUtf8("a");
+        await Kv.PutAsync(new() { Key = key, Value = ByteString.CopyFrom(new byte[1_000_000]) });
+        var before = await MetricsText.ReadAsync(Url, Patience);
+
+        await Kv.RangeAsync(new() { Key = key });
+
+        var after = await MetricsText.ReadAsync(Url, Patience);
+        Assert.InRange(after[Sent] - before[Sent], 900_000, 1_500_000);
+    }
+
     [Fact]
     public async Task Calls_are_counted_by_method_and_code()
     {

@@ -6,11 +6,17 @@ namespace Concord.Server.Http.Http2;
 /// Lets many threads write to one transport. They add bytes to <see cref="Outgoing"/>, and one of them at a time sends
 /// all collected bytes with one write.
 /// </summary>
+/// <param name="socket">If it is not null, it is used instead of the transport.</param>
 /// <param name="gate">The owner's lock. It guards <see cref="Outgoing"/> and the state of this class.</param>
 /// <param name="refill">Called with the lock held when there is room for more bytes.</param>
 /// <param name="hold">Gets the memory of long batches. It returns false if there is no room for it.</param>
-internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill, Func<long, bool> hold)
-    : IThreadPoolWorkItem
+internal sealed class BatchSender(
+    PipeWriter transport,
+    DirectSocket? socket,
+    Lock gate,
+    Action refill,
+    Func<long, bool> hold
+) : IThreadPoolWorkItem
 {
     /// <summary>So many bytes of answers may wait for a slow client. A longer batch of answers is no faster.</summary>
     public const int BatchBytes = 64 << 10;
@@ -83,8 +89,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
         if (bytes > 0)
         {
             // A large buffer grows in one step, because each step copies all its bytes.
-            var length = Outgoing.Length + bytes + FrameHeaderBytes;
-            Outgoing.Grow(length > BatchBytes / 2 ? LongBatchBytes : length);
+            Outgoing.Grow(_mayBeLong ? LongBatchBytes : Outgoing.Length + bytes + FrameHeaderBytes);
         }
 
         return bytes;
@@ -200,9 +205,7 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
         Exception? failure = null;
         try
         {
-            transport.WriteInOnePiece(_sending.Span);
-            _sending.Clear();
-            var write = transport.FlushAsync();
+            var write = socket is null ? WriteToTransportAsync() : socket.SendAsync(_sending);
             if (!write.IsCompleted)
             {
                 lock (gate)
@@ -245,6 +248,13 @@ internal sealed class BatchSender(PipeWriter transport, Lock gate, Action refill
 
         // This thread may have other work, so it does not go on sending for the others.
         SendSoon();
+    }
+
+    private ValueTask<FlushResult> WriteToTransportAsync()
+    {
+        transport.WriteInOnePiece(_sending.Span);
+        _sending.Clear();
+        return transport.FlushAsync();
     }
 
     private int RoomFor(int bytes)

@@ -63,15 +63,17 @@ internal sealed class BypassOutput : PipeWriter
     /// them.
     /// </param>
     /// <param name="holdBatches">The same for long batches. Without room, the batches are short.</param>
+    /// <param name="socket">If it is null, the bytes go through the transport of the connection.</param>
     public BypassOutput(
         ConnectionContext connection,
         Func<long, bool> hold,
         Func<long, bool> holdBatches,
-        HeldStreams streams
+        HeldStreams streams,
+        DirectSocket? socket = null
     )
     {
         (_connection, _hold, Streams) = (connection, hold, streams);
-        _sender = new(connection.Transport.Output, _lock, WriteWaiting, holdBatches);
+        _sender = new(connection.Transport.Output, socket, _lock, WriteWaiting, holdBatches);
         Bodies = new(_lock, _sender, _windows, streams);
     }
 

@@ -67,6 +67,15 @@ internal sealed class PooledBytes(int grownBytesMin = 0) : IBufferWriter<byte>
         }
     }
 
+    /// <summary>Changes to a smaller buffer if the bytes fit in one.</summary>
+    public void Shrink()
+    {
+        if (Length <= PooledMax && CapacityFor(Length) < Capacity)
+        {
+            Replace(ArrayPool<byte>.Shared.Rent(Math.Max(BytesMin, Length)));
+        }
+    }
+
     /// <summary>Moves bytes from the front of another queue. If possible, it takes the memory instead.</summary>
     public void MoveFrom(PooledBytes other, int count)
     {
