@@ -1,23 +1,26 @@
 #!/bin/bash
 # Compares clusters of three members on this machine, Concord and etcd in turns. First puts load on the leader and on a
 # follower, then kills the leader again and again. Needs etcd and etcdctl in PATH (Debian: etcd-server, etcd-client).
-# The turns are short, so that a change in the speed of the machine affects all clusters.
+# Each workload gets new clusters, as in compare-etcd-fresh.sh. The turns are short, so that a change in the speed of
+# the machine affects all clusters.
 # Writes bench/results/compare-etcd-cluster.md and .jsonl. The members and the load generator share processors and disk.
 #
-#   bench/compare-etcd-cluster.sh
+#   bench/compare-etcd-cluster.sh                                    about a quarter of an hour
 #   ROUNDS=1 KILLS=3 bench/compare-etcd-cluster.sh                   a quick look
 #   OTHER=/path/to/concord-server bench/compare-etcd-cluster.sh      also compares with another build of Concord
 #
-# Variables: ROUNDS (12), SECONDS_EACH (1), CLIENTS ("64 256"), KILLS (10), WARM_UP (8 s), MEMBERS (3), OTHER, OUT, SKIP_BUILD.
+# Variables: ROUNDS (12), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, KILLS (10), MEMBERS (3), OTHER, OUT,
+# SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
 need etcd etcd-server
 need etcdctl etcd-client
 ROUNDS="${ROUNDS:-12}"
 SECONDS_EACH="${SECONDS_EACH:-1}"
-read -ra CLIENTS <<<"${CLIENTS:-64 256}"
+KEYS="${KEYS:-100000}"
+WORKLOADS="${WORKLOADS:-put:1 put:64 put:256 compare-and-swap:64 range:64 range-50:32 fan-out:10000}"
 KILLS="${KILLS:-10}"
-WARM_UP="${WARM_UP:-8}"
+WARM_UP="${WARM_UP:-6}"
 MEMBERS="${MEMBERS:-3}"
 OUT="${OUT:-$ROOT/bench/results/compare-etcd-cluster}"
 RESULTS="$WORK/results.jsonl"
@@ -27,13 +30,13 @@ PORTS=()
 PEERS=()
 PIDS=()
 NAMES=(concord etcd ${OTHER:+other})
-declare -A PORTS_OF PEERS_OF PIDS_OF
+declare -A PORTS_OF=() PEERS_OF=() PIDS_OF=()
 
 # member NAME INDEX: starts one member; its process id is in PIDS[INDEX].
 member() {
   local name="$1" i="$2" line initial=""
   for j in $(seq 0 $((MEMBERS - 1))); do initial+="${initial:+,}n$j=http://127.0.0.1:${PEERS[$j]}"; done
-  line=(--name "n$i" --data-dir "$WORK/$name-$i" --listen-client-urls "http://127.0.0.1:${PORTS[$i]}" --advertise-client-urls "http://127.0.0.1:${PORTS[$i]}"
+  line=(--name "n$i" --data-dir "$WORK/$name/$i" --listen-client-urls "http://127.0.0.1:${PORTS[$i]}" --advertise-client-urls "http://127.0.0.1:${PORTS[$i]}"
     --listen-peer-urls "http://127.0.0.1:${PEERS[$i]}" --initial-advertise-peer-urls "http://127.0.0.1:${PEERS[$i]}" --initial-cluster "$initial"
     --quota-backend-bytes 8589934592)
   case "$name" in
@@ -49,7 +52,7 @@ member() {
 other_port() {
   local port
   while port="$(free_port)"; do
-    [[ " ${PORTS[*]} ${PEERS[*]} " == *" $port "* ]] || { echo "$port"; return; }
+    [[ " ${PORTS[*]} ${PEERS[*]} ${PORTS_OF[*]} ${PEERS_OF[*]} " == *" $port "* ]] || { echo "$port"; return; }
   done
 }
 
@@ -81,40 +84,63 @@ leader() {
 use() {
   read -ra PORTS <<<"${PORTS_OF[$1]}"
   read -ra PEERS <<<"${PEERS_OF[$1]}"
-  read -ra PIDS <<<"${PIDS_OF[$1]}"
+  read -ra PIDS <<<"${PIDS_OF[$1]:-}"
 }
 
+start_members() {
+  local i
+  use "$1"
+  for i in $(seq 0 $((MEMBERS - 1))); do member "$1" "$i"; done
+  PIDS_OF[$1]="${PIDS[*]}"
+}
+
+stop_members() {
+  local pid
+  use "$1"
+  for pid in "${PIDS[@]}"; do stop "$pid"; done
+}
+
+# found NAME: makes a cluster with the keys, and keeps its data. The processes that store the keys are not measured,
+# because etcd reads many times slower after a bulk load, until it restarts.
 found() {
-  local name="$1" i l
-  PORTS=() PEERS=() PIDS=()
-  for i in $(seq 0 $((MEMBERS - 1))); do
+  local l
+  PORTS=() PEERS=()
+  for _ in $(seq "$MEMBERS"); do
     PORTS+=("$(other_port)")
     PEERS+=("$(other_port)")
   done
-  for i in $(seq 0 $((MEMBERS - 1))); do member "$name" "$i"; done
-  PORTS_OF[$name]="${PORTS[*]}" PEERS_OF[$name]="${PEERS[*]}" PIDS_OF[$name]="${PIDS[*]}"
+  PORTS_OF[$1]="${PORTS[*]}" PEERS_OF[$1]="${PEERS[*]}"
+  mkdir "$WORK/$1"
+  start_members "$1"
   l="$(leader)" || exit 1
-  # Warm up first: a server that runs for months has compiled its code long ago.
-  "$BENCH" load --endpoint "127.0.0.1:${PORTS[$l]}" --label "$name" --seconds "$WARM_UP" --clients 64 --workload put range >/dev/null
+  "$BENCH" fill --endpoint "127.0.0.1:${PORTS[$l]}" --keys "$KEYS" >/dev/null
+  stop_members "$1"
+  mv "$WORK/$1" "$WORK/$1-filled"
 }
 
-# turn NAME leader|follower WORKLOAD CLIENTS
+# begin NAME: starts the cluster with the data that it had after it was founded.
+begin() {
+  rm -rf "${WORK:?}/$1"
+  cp -a "$WORK/$1-filled" "$WORK/$1"
+  sync -f "$WORK"
+  start_members "$1"
+}
+
+# turn NAME leader|follower WORKLOAD:CLIENTS SECONDS FILE
 turn() {
-  local l load=("$BENCH" load --label "$1" --workload "$3" --clients "$4" --warm-up 0.5 --seconds "$SECONDS_EACH")
+  local i suffix=""
   use "$1"
-  l="$(leader)" || exit 1
-  if [ "$2" = leader ]; then
-    "${load[@]}" --endpoint "127.0.0.1:${PORTS[$l]}" --server-pid "${PIDS[$l]}" --out "$RESULTS" >/dev/null
-  else
-    "${load[@]}" --endpoint "127.0.0.1:${PORTS[$(((l + 1) % MEMBERS))]}" --out "$WORK/follower.jsonl" >/dev/null
-    sed -E 's/"workload":"([a-z]+)"/"workload":"\1-at-follower"/' "$WORK/follower.jsonl" >>"$RESULTS"
-    rm -f "$WORK/follower.jsonl"
-  fi
+  i="$(leader)" || exit 1
+  [ "$2" = leader ] || i=$(((i + 1) % MEMBERS)) suffix="-at-follower"
+  run_workload "$3" "${PORTS[$i]}" "${PIDS[$i]}" --label "$1" --seconds "$4" --out "$WORK/turn.jsonl"
+  sed -E "s/(\"workload\":\"[^\"]+)/\1$suffix/" "$WORK/turn.jsonl" >>"$5"
+  rm "$WORK/turn.jsonl"
 }
 
 kill_leaders() {
   local name="$1" i l survivors
-  use "$name"
+  begin "$name"
+  turn "$name" leader put:64 "$WARM_UP" /dev/null
   for _ in $(seq 1 "$KILLS"); do
     l="$(leader)" || exit 1
     survivors=()
@@ -129,16 +155,21 @@ kill_leaders() {
 build
 mkdir -p "$(dirname "$OUT")"
 for name in "${NAMES[@]}"; do found "$name"; done
-for place in leader follower; do
-  for workload in put range; do
-    for clients in "${CLIENTS[@]}"; do
-      say "$workload with $clients clients at the $place"
-      for _ in $(seq "$ROUNDS"); do
-        for name in "${NAMES[@]}"; do turn "$name" "$place" "$workload" "$clients"; done
-      done
+for workload in $WORKLOADS; do
+  say "$workload"
+  for name in "${NAMES[@]}"; do
+    begin "$name"
+    # A server that runs for months has compiled its code long ago.
+    for place in leader follower; do turn "$name" "$place" "$workload" "$WARM_UP" /dev/null; done
+  done
+  for _ in $(seq "$ROUNDS"); do
+    for place in leader follower; do
+      for name in "${NAMES[@]}"; do turn "$name" "$place" "$workload" "$SECONDS_EACH" "$RESULTS"; done
     done
   done
+  for name in "${NAMES[@]}"; do stop_members "$name"; done
 done
+
 for name in "${NAMES[@]}"; do kill_leaders "$name"; done
 
 {
@@ -147,7 +178,10 @@ for name in "${NAMES[@]}"; do kill_leaders "$name"; done
   machine
   echo "- etcd: $(etcd --version | head -1)"
   [ -z "${OTHER:-}" ] || echo "- other: Concord $("$OTHER" --version)"
-  echo "- rounds: $ROUNDS, in turns; $SECONDS_EACH s for each measurement; values of 256 bytes; every write flushed on a majority"
+  echo "- new clusters with $KEYS keys for each workload; $WARM_UP s to warm up the leader, and the same for a follower"
+  echo "- then $ROUNDS turns of $SECONDS_EACH s each at both; values of 256 bytes; every write flushed on a majority"
+  echo "- processor time and memory are those of the member that gets the calls, and the memory includes the history of the run"
+  echo "- fan-out-N: N watches of one key; \"clients\" is the number of their streams"
   echo "- clients and all members share the processors and the disk; the load generator is the same program"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd

@@ -36,18 +36,9 @@ add_user() {
 
 # measure NAME WORKLOAD:CLIENTS SECONDS [OPTION…]
 measure() {
-  local what kind="${2%:*}" user=()
-  [[ "$kind" != *-as-user ]] || { kind="${kind%-as-user}" user=(--user bench:bench); }
-  case "$kind" in
-    fan-out) what=(fan-out --watchers "${2#*:}" --warm-up 0.5) ;;
-    # Each watch has a stream of its own, as in a fleet. Each turn opens them again, and the garbage collector needs
-    # seconds until it has moved their objects.
-    streams) what=(fan-out --watchers "${2#*:}" --streams 0 --warm-up 3) ;;
-    long-put) what=(load --workload put --value-bytes 65536 --clients "${2#*:}" --warm-up 0.5) ;;
-    *) what=(load --workload "$kind" --clients "${2#*:}" --warm-up 0.5) ;;
-  esac
-  "$BENCH" "${what[@]}" "${user[@]}" --endpoint "127.0.0.1:${PORTS[$1]}" --server-pid "${PIDS[$1]}" --label "$1" \
-    --seconds "$3" "${@:4}" >/dev/null
+  local user=()
+  [[ "$2" != *-as-user:* ]] || user=(--user bench:bench)
+  run_workload "${2/-as-user/}" "${PORTS[$1]}" "${PIDS[$1]}" --label "$1" --seconds "$3" "${user[@]}" "${@:4}"
 }
 
 build

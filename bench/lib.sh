@@ -98,6 +98,20 @@ stop() {
   SERVERS=("${left[@]}")
 }
 
+# run_workload WORKLOAD:CLIENTS PORT SERVER_PID [OPTION…]
+run_workload() {
+  local what clients="${1#*:}"
+  case "${1%:*}" in
+    fan-out) what=(fan-out --watchers "$clients" --warm-up 0.5) ;;
+    # Each watch has a stream of its own, as in a fleet. Each turn opens them again, and the garbage collector needs
+    # seconds until it has moved their objects.
+    streams) what=(fan-out --watchers "$clients" --streams 0 --warm-up 3) ;;
+    long-put) what=(load --workload put --value-bytes 65536 --clients "$clients" --warm-up 0.5) ;;
+    *) what=(load --workload "${1%:*}" --clients "$clients" --warm-up 0.5) ;;
+  esac
+  "$BENCH" "${what[@]}" --endpoint "127.0.0.1:$2" --server-pid "$3" "${@:4}" >/dev/null
+}
+
 machine() {
   echo "- date: $(date -u +%Y-%m-%dT%H:%MZ)"
   echo "- processors: $(nproc) × $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -1)"
