@@ -6,7 +6,7 @@
 # Writes bench/results/compare-etcd-cluster.md and .jsonl. The members and the load generator share processors and disk.
 #
 #   bench/compare-etcd-cluster.sh                                    about a quarter of an hour
-#   ROUNDS=1 KILLS=3 bench/compare-etcd-cluster.sh                   a quick look
+#   WORKLOADS=put:64 KILLS=3 bench/compare-etcd-cluster.sh           a quick look
 #   OTHER=/path/to/concord-server bench/compare-etcd-cluster.sh      also compares with another build of Concord
 #
 # Variables: ROUNDS (12), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, KILLS (10), MEMBERS (3), OTHER, OUT,

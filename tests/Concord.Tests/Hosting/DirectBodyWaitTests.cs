@@ -56,7 +56,7 @@ public sealed class DirectBodyWaitTests
 
         await Write(body, 60_000);
 
-        Assert.Equal(192 << 10, wire.BatchBytes);
+        Assert.Equal(256 << 10, wire.BatchBytes);
         if (reads)
         {
             await wire.DataAsync(frames: 4);

@@ -238,8 +238,10 @@ internal sealed class BatchSender(
             }
 
             refill();
-            if (Outgoing.Length <= ShortBatchBytes)
+            if (_mayBeLong && Outgoing.Length <= ShortBatchBytes)
             {
+                // The large buffer would no longer count, and thousands of connections can wait here for a thread.
+                Outgoing.Shrink();
                 EndLong();
             }
 
@@ -264,7 +266,8 @@ internal sealed class BatchSender(
             return 0;
         }
 
-        _mayBeLong = _mayBeLong || (bytes > Room && hold(LongBatchBytes + BatchBytes));
+        // The batch that waits behind a write has a large buffer too.
+        _mayBeLong = _mayBeLong || (bytes > Room && hold(2 * LongBatchBytes));
         return Math.Clamp(Room, 0, bytes);
     }
 
