@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Concord.Client;
 using Concord.Client.Configs;
@@ -222,17 +223,14 @@ public sealed partial class GatewayFaultTests(ITestOutputHelper output)
     {
         using var http = new HttpClient { BaseAddress = new Uri(admin) };
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        string answer;
+        JsonNode backends;
         do
         {
             await timer.WaitForNextTickAsync();
-            // 503 until it is ready.
+            // The other checks can be healthy before the instances are known.
             using var response = await http.GetAsync("/health");
-            answer = await response.Content.ReadAsStringAsync();
-        } while (
-            !answer.Contains("\"status\": \"Healthy\"", StringComparison.Ordinal)
-            || answer.Contains("\"routes\": \"0\"", StringComparison.Ordinal)
-        );
+            backends = JsonNode.Parse(await response.Content.ReadAsStringAsync())!["checks"]!["backends"]!;
+        } while ((string?)backends["status"] != "Healthy" || (string?)backends["routes"] == "0");
     }
 
     [GeneratedRegex(@"Traffic at (?<traffic>http://\S+), health and metrics at (?<admin>http://\S+)")]
