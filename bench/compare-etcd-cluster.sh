@@ -10,7 +10,7 @@
 #   OTHER=/path/to/concord-server bench/compare-etcd-cluster.sh      also compares with another build of Concord
 #
 # Variables: ROUNDS (12), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, KILLS (10), MEMBERS (3), OTHER, OUT,
-# SKIP_BUILD.
+# SKIP_BUILD. CLIENTS="64 256" is short for WORKLOADS="put:64 range:64 put:256 range:256".
 . "$(dirname "$0")/lib.sh"
 
 need etcd etcd-server
@@ -18,6 +18,7 @@ need etcdctl etcd-client
 ROUNDS="${ROUNDS:-12}"
 SECONDS_EACH="${SECONDS_EACH:-1}"
 KEYS="${KEYS:-100000}"
+for clients in ${CLIENTS:-}; do WORKLOADS+=" put:$clients range:$clients"; done
 WORKLOADS="${WORKLOADS:-put:1 put:64 put:256 compare-and-swap:64 range:64 range-50:32 fan-out:10000}"
 KILLS="${KILLS:-10}"
 WARM_UP="${WARM_UP:-6}"

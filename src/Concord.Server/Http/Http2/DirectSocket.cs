@@ -27,7 +27,7 @@ internal sealed class DirectSocket(Socket socket, ConnectionContext connection, 
 
             while (!batch.IsEmpty)
             {
-                // This waits for room. It gets a copy of one byte, because a socket keeps its last buffer in memory.
+                // Sending one byte waits for room. The byte is a copy, because a socket keeps its last buffer alive.
                 ReadOnlyMemory<byte> first = batch.Span[..1].ToArray();
                 Sent(batch, await socket.SendAsync(first).ConfigureAwait(false));
                 SendWhatFits(batch);
