@@ -57,12 +57,10 @@ internal static class InlineSockets
 
     internal sealed class Reader(PipeReader inner, TimeProvider time) : PipeReader
     {
-        private static int _readers;
+        /// <summary>All servers of a process share the event thread.</summary>
+        private static readonly BusyConnections Busy = new(TimeProvider.System);
 
-        /// <summary>The reader that has received last, in the whole process.</summary>
-        private static int _last;
-
-        private readonly int _number = Interlocked.Increment(ref _readers);
+        private readonly int _number = Busy.Add();
         private readonly ThreadTurn _turn = new(time);
         private uint _reads;
         private bool _wasAlone;
@@ -117,7 +115,7 @@ internal static class InlineSockets
         /// <summary>There is one event thread for many processors, so busy connections must use the pool.</summary>
         private void ChooseThread()
         {
-            var isAlone = Interlocked.Exchange(ref _last, _number) == _number;
+            var isAlone = Busy.ReadsAlone(_number);
             if (isAlone != _wasAlone && Socket is { } socket)
             {
                 _wasAlone = isAlone;
