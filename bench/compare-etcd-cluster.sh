@@ -7,10 +7,11 @@
 #
 #   bench/compare-etcd-cluster.sh                                    about a quarter of an hour
 #   WORKLOADS=put:64 KILLS=3 bench/compare-etcd-cluster.sh           a quick look
+#   TLS=1 bench/compare-etcd-cluster.sh                              with TLS on all ports; writes …-cluster-tls.md
 #   OTHER=/path/to/concord-server bench/compare-etcd-cluster.sh      also compares with another build of Concord
 #
-# Variables: ROUNDS (12), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, KILLS (10), MEMBERS (3), OTHER, OUT,
-# SKIP_BUILD. CLIENTS="64 256" is short for WORKLOADS="put:64 range:64 put:256 range:256".
+# Variables: ROUNDS (12), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, KILLS (10), MEMBERS (3), TLS, OTHER,
+# OUT, SKIP_BUILD. CLIENTS="64 256" is short for WORKLOADS="put:64 range:64 put:256 range:256".
 . "$(dirname "$0")/lib.sh"
 
 need etcd etcd-server
@@ -23,7 +24,7 @@ WORKLOADS="${WORKLOADS:-put:1 put:64 put:256 compare-and-swap:64 range:64 range-
 KILLS="${KILLS:-10}"
 WARM_UP="${WARM_UP:-6}"
 MEMBERS="${MEMBERS:-3}"
-OUT="${OUT:-$ROOT/bench/results/compare-etcd-cluster}"
+OUT="${OUT:-$ROOT/bench/results/compare-etcd-cluster${TLS:+-tls}}"
 RESULTS="$WORK/results.jsonl"
 export ETCDCTL_API=3
 
@@ -32,14 +33,27 @@ PEERS=()
 PIDS=()
 NAMES=(concord etcd ${OTHER:+other})
 declare -A PORTS_OF=() PEERS_OF=() PIDS_OF=()
+TLS_FLAGS=()
+
+# use_tls: makes one certificate for all members. They check each other's, and the clients check theirs.
+use_tls() {
+  local cert="$WORK/member.crt" key="$WORK/member.key"
+  need openssl openssl
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$key" -out "$cert" -days 2 \
+    -subj /CN=bench -addext subjectAltName=IP:127.0.0.1 2>"$WORK/openssl.log" || { cat "$WORK/openssl.log" >&2; exit 1; }
+  SCHEME=https
+  TLS_FLAGS=(--cert-file "$cert" --key-file "$key" --peer-cert-file "$cert" --peer-key-file "$key"
+    --peer-trusted-ca-file "$cert" --peer-client-cert-auth)
+  export ETCDCTL_CACERT="$cert" SSL_CERT_FILE="$cert"
+}
 
 # member NAME INDEX: starts one member; its process id is in PIDS[INDEX].
 member() {
   local name="$1" i="$2" line initial=""
-  for j in $(seq 0 $((MEMBERS - 1))); do initial+="${initial:+,}n$j=http://127.0.0.1:${PEERS[$j]}"; done
-  line=(--name "n$i" --data-dir "$WORK/$name/$i" --listen-client-urls "http://127.0.0.1:${PORTS[$i]}" --advertise-client-urls "http://127.0.0.1:${PORTS[$i]}"
-    --listen-peer-urls "http://127.0.0.1:${PEERS[$i]}" --initial-advertise-peer-urls "http://127.0.0.1:${PEERS[$i]}" --initial-cluster "$initial"
-    --quota-backend-bytes 8589934592)
+  for j in $(seq 0 $((MEMBERS - 1))); do initial+="${initial:+,}n$j=$SCHEME://127.0.0.1:${PEERS[$j]}"; done
+  line=(--name "n$i" --data-dir "$WORK/$name/$i" --listen-client-urls "$SCHEME://127.0.0.1:${PORTS[$i]}" --advertise-client-urls "$SCHEME://127.0.0.1:${PORTS[$i]}"
+    --listen-peer-urls "$SCHEME://127.0.0.1:${PEERS[$i]}" --initial-advertise-peer-urls "$SCHEME://127.0.0.1:${PEERS[$i]}" --initial-cluster "$initial"
+    --quota-backend-bytes 8589934592 "${TLS_FLAGS[@]}")
   case "$name" in
     concord) "$CONCORD" "${line[@]}" --log-level warn >>"$WORK/$name-$i.log" 2>&1 & ;;
     other) "$OTHER" "${line[@]}" --log-level warn >>"$WORK/$name-$i.log" 2>&1 & ;;
@@ -66,7 +80,7 @@ leader() {
     done
     local -A ids=() leads=()
     for i in $(seq 0 $((MEMBERS - 1))); do
-      status="$(etcdctl --endpoints "127.0.0.1:${PORTS[$i]}" --command-timeout 1s endpoint status -w json 2>/dev/null)" || continue
+      status="$(etcdctl --endpoints "$SCHEME://127.0.0.1:${PORTS[$i]}" --command-timeout 1s endpoint status -w json 2>/dev/null)" || continue
       id="$(grep -o '"member_id":[0-9]*' <<<"$status" | cut -d: -f2)"
       lead="$(grep -o '"leader":[0-9]*' <<<"$status" | cut -d: -f2)"
       [ -n "$lead" ] && ids[$id]="$i" && leads[$lead]=1
@@ -114,7 +128,7 @@ found() {
   mkdir "$WORK/$1"
   start_members "$1"
   l="$(leader)" || exit 1
-  "$BENCH" fill --endpoint "127.0.0.1:${PORTS[$l]}" --keys "$KEYS" >/dev/null
+  "$BENCH" fill --endpoint "$SCHEME://127.0.0.1:${PORTS[$l]}" --keys "$KEYS" >/dev/null
   stop_members "$1"
   mv "$WORK/$1" "$WORK/$1-filled"
 }
@@ -145,7 +159,7 @@ kill_leaders() {
   for _ in $(seq 1 "$KILLS"); do
     l="$(leader)" || exit 1
     survivors=()
-    for i in $(seq 0 $((MEMBERS - 1))); do [ "$i" = "$l" ] || survivors+=("127.0.0.1:${PORTS[$i]}"); done
+    for i in $(seq 0 $((MEMBERS - 1))); do [ "$i" = "$l" ] || survivors+=("$SCHEME://127.0.0.1:${PORTS[$i]}"); done
     "$BENCH" outage --endpoints "${survivors[@]}" --kill "${PIDS[$l]}" --label "$name" --out "$RESULTS"
     wait "${PIDS[$l]}" 2>/dev/null || true
     member "$name" "$l"
@@ -154,6 +168,7 @@ kill_leaders() {
 }
 
 build
+[ -z "${TLS:-}" ] || use_tls
 mkdir -p "$(dirname "$OUT")"
 for name in "${NAMES[@]}"; do found "$name"; done
 for workload in $WORKLOADS; do
@@ -174,7 +189,7 @@ done
 for name in "${NAMES[@]}"; do kill_leaders "$name"; done
 
 {
-  echo "# Clusters of $MEMBERS members, Concord and etcd side by side"
+  echo "# Clusters of $MEMBERS members, Concord and etcd side by side${TLS:+, with TLS}"
   echo
   machine
   echo "- etcd: $(etcd --version | head -1)"
@@ -183,6 +198,7 @@ for name in "${NAMES[@]}"; do kill_leaders "$name"; done
   echo "- then $ROUNDS turns of $SECONDS_EACH s each at both; values of 256 bytes; every write flushed on a majority"
   echo "- processor time and memory are those of the member that gets the calls, and the memory includes the history of the run"
   echo "- fan-out-N: N watches of one key; \"clients\" is the number of their streams"
+  [ -z "${TLS:-}" ] || echo "- TLS on all ports; members show certificates to each other; access control is off"
   echo "- clients and all members share the processors and the disk; the load generator is the same program"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd

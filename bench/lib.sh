@@ -7,6 +7,7 @@ CONCORD="${CONCORD:-$ROOT/artifacts/publish/Concord.Server/release_$SYSTEM/conco
 BENCH="$ROOT/artifacts/publish/Concord.Benchmarks/release_$SYSTEM/concord-bench"
 WORK="$(mktemp -d "${TMPDIR:-/tmp}/concord-bench.XXXXXX")"
 SERVERS=()
+SCHEME=http
 
 cleanup() {
   local pid
@@ -109,7 +110,7 @@ run_workload() {
     long-put) what=(load --workload put --value-bytes 65536 --clients "$clients" --warm-up 0.5) ;;
     *) what=(load --workload "${1%:*}" --clients "$clients" --warm-up 0.5) ;;
   esac
-  "$BENCH" "${what[@]}" --endpoint "127.0.0.1:$2" --server-pid "$3" "${@:4}" >/dev/null
+  "$BENCH" "${what[@]}" --endpoint "$SCHEME://127.0.0.1:$2" --server-pid "$3" "${@:4}" >/dev/null
 }
 
 machine() {

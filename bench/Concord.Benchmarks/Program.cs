@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Concord.Benchmarks.Commands;
 using Concord.Benchmarks.Http2;
 using Concord.Benchmarks.Load;
@@ -31,6 +32,7 @@ catch (Exception exception)
                 or GrpcException
                 or BadAnswerException
                 or SocketException
+                or AuthenticationException
                 or InvalidOperationException
                 or FormatException
                 or IOException

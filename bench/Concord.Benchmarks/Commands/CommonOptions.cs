@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using Concord.Benchmarks.Http2;
 
 namespace Concord.Benchmarks.Commands;
 
@@ -9,7 +10,9 @@ internal static class CommonOptions
     public static Option<string> Endpoint() =>
         new("--endpoint")
         {
-            Description = "The client address of the server, as HOST:PORT, without TLS.",
+            Description =
+                "The client address of the server, as HOST:PORT. For TLS, write https:// before it. "
+                + "On Linux, SSL_CERT_FILE can name the certificate to trust.",
             DefaultValueFactory = _ => "127.0.0.1:2379",
         };
 
@@ -54,9 +57,14 @@ internal static class CommonOptions
     /// <exception cref="ArgumentException">The text is not HOST:PORT.</exception>
     public static DnsEndPoint Parse(string endpoint)
     {
-        var colon = endpoint.LastIndexOf(':');
-        return colon > 0 && ushort.TryParse(endpoint.AsSpan(colon + 1), out var port)
-            ? new DnsEndPoint(endpoint[..colon], port)
-            : throw new ArgumentException($"--endpoint '{endpoint}' is not HOST:PORT, such as 127.0.0.1:2379.");
+        var parts = endpoint.Split("://", 2);
+        var (scheme, address) = (parts.Length == 2 ? parts[0] : "http", parts[^1]);
+        var colon = address.LastIndexOf(':');
+        if (scheme is not ("http" or "https") || colon <= 0 || !ushort.TryParse(address[(colon + 1)..], out var port))
+        {
+            throw new ArgumentException($"--endpoint '{endpoint}' is not HOST:PORT, such as 127.0.0.1:2379.");
+        }
+
+        return scheme == "https" ? new TlsEndPoint(address[..colon], port) : new DnsEndPoint(address[..colon], port);
     }
 }

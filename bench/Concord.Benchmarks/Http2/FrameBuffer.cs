@@ -4,7 +4,7 @@ using Google.Protobuf;
 namespace Concord.Benchmarks.Http2;
 
 /// <summary>A buffer for frames that wait to be sent (RFC 9113, section 4). Not safe for several threads.</summary>
-internal sealed class FrameBuffer
+internal sealed class FrameBuffer(string scheme)
 {
     public const int HeaderBytes = 9;
 
@@ -61,7 +61,7 @@ internal sealed class FrameBuffer
         ReadOnlySpan<(string, string)> headers =
         [
             (":method", "POST"),
-            (":scheme", "http"),
+            (":scheme", scheme),
             (":path", path),
             (":authority", authority),
             ("content-type", "application/grpc"),

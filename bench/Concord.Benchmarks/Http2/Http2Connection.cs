@@ -1,14 +1,15 @@
 using System.Buffers.Binary;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Google.Protobuf;
 
 namespace Concord.Benchmarks.Http2;
 
 /// <summary>
-/// A gRPC connection over HTTP/2 without TLS (RFC 9113) that uses little processor time, because it shares the machine
-/// with the server that it measures. It has one socket and one reader. The reader runs the callbacks of the calls
-/// itself, and sends all requests that they make in a single write.
+/// A gRPC connection over HTTP/2 (RFC 9113) that uses little processor time, because it shares the machine with the
+/// server that it measures. It has one socket and one reader. The reader runs the callbacks of the calls itself, and
+/// sends all requests that they make in a single write.
 /// </summary>
 internal sealed class Http2Connection : IAsyncDisposable
 {
@@ -24,14 +25,14 @@ internal sealed class Http2Connection : IAsyncDisposable
     [ThreadStatic]
     private static Http2Connection? _reading;
 
-    private readonly Socket _socket;
+    private readonly Stream _stream;
     private readonly string _authority;
     private readonly TaskCompletionSource _settingsReceived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly System.Threading.Lock _sync = new();
 
     // Guarded by _sync.
     private readonly Dictionary<int, GrpcCall> _calls = [];
-    private readonly FrameBuffer _output = new();
+    private readonly FrameBuffer _output;
     private readonly MessageSender _sender;
     private bool _isSending;
     private int _nextStreamId = 1;
@@ -42,9 +43,10 @@ internal sealed class Http2Connection : IAsyncDisposable
     private ReceiveWindow _window;
     private Task _reader = Task.CompletedTask;
 
-    private Http2Connection(Socket socket, string authority)
+    private Http2Connection(Stream stream, string authority)
     {
-        _socket = socket;
+        _stream = stream;
+        _output = new(stream is SslStream ? "https" : "http");
         _authority = authority;
         _sender = new(_output);
     }
@@ -65,7 +67,11 @@ internal sealed class Http2Connection : IAsyncDisposable
         try
         {
             await socket.ConnectAsync(endpoint, cancellation);
-            var connection = new Http2Connection(socket, $"{endpoint.Host}:{endpoint.Port}");
+            var stream = new NetworkStream(socket, ownsSocket: true);
+            var connection = new Http2Connection(
+                endpoint is TlsEndPoint tls ? await SecureAsync(stream, tls, cancellation) : stream,
+                $"{endpoint.Host}:{endpoint.Port}"
+            );
             connection.Open(isOneOfMany ? SmallReceiveBufferBytes : ReceiveBufferBytes);
             await connection._settingsReceived.Task.WaitAsync(cancellation);
             return connection;
@@ -88,7 +94,7 @@ internal sealed class Http2Connection : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _socket.Dispose();
+        await _stream.DisposeAsync();
         await _reader;
     }
 
@@ -125,6 +131,19 @@ internal sealed class Http2Connection : IAsyncDisposable
         }
 
         FlushUnlessReading();
+    }
+
+    private static async Task<Stream> SecureAsync(Stream stream, TlsEndPoint endpoint, CancellationToken cancellation)
+    {
+        var secure = new SslStream(stream);
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = endpoint.Host,
+            ApplicationProtocols = [SslApplicationProtocol.Http2],
+            CertificateChainPolicy = endpoint.Trust,
+        };
+        await secure.AuthenticateAsClientAsync(options, cancellation);
+        return secure;
     }
 
     private void Open(int receiveBufferBytes)
@@ -184,13 +203,10 @@ internal sealed class Http2Connection : IAsyncDisposable
                     data = _output.Take();
                 }
 
-                while (data.Length > 0)
-                {
-                    data = data[await _socket.SendAsync(data).ConfigureAwait(false)..];
-                }
+                await _stream.WriteAsync(data).ConfigureAwait(false);
             }
         }
-        catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
+        catch (Exception exception) when (exception is IOException or ObjectDisposedException)
         {
             Fail(exception.Message);
         }
@@ -203,7 +219,7 @@ internal sealed class Http2Connection : IAsyncDisposable
         {
             while (true)
             {
-                var received = await _socket.ReceiveAsync(buffer.AsMemory(length)).ConfigureAwait(false);
+                var received = await _stream.ReadAsync(buffer.AsMemory(length)).ConfigureAwait(false);
                 if (received == 0)
                 {
                     Fail("the server closed the connection");
@@ -221,7 +237,7 @@ internal sealed class Http2Connection : IAsyncDisposable
         }
         catch (Exception exception)
             when (exception
-                    is SocketException
+                    is IOException
                         or ObjectDisposedException
                         or InvalidDataException
                         or InvalidProtocolBufferException

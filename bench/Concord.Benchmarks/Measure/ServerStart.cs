@@ -88,7 +88,7 @@ internal sealed class ServerStart(DnsEndPoint endpoint, string command, IReadOnl
             await call.CallAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("bench/first") });
             return true;
         }
-        catch (Exception exception) when (exception is SocketException or GrpcException)
+        catch (Exception exception) when (exception is SocketException or IOException or GrpcException)
         {
             return false;
         }

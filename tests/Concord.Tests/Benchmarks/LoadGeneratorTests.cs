@@ -1,9 +1,13 @@
 extern alias bench;
 
 using System.Net;
+using System.Security.Authentication;
+using bench::Concord.Benchmarks.Commands;
+using bench::Concord.Benchmarks.Http2;
 using bench::Concord.Benchmarks.Load;
 using Concord.Tests.Client;
 using Concord.Tests.Etcd;
+using Concord.Tests.Tls;
 
 namespace Concord.Tests.Benchmarks;
 
@@ -35,6 +39,25 @@ public sealed class LoadGeneratorTests(EtcdServer server) : IClassFixture<EtcdSe
         }
 
         Assert.Equal(before + (5 * revisionsPerStep), (await server.GetAsync("any")).Header.Revision);
+    }
+
+    [Fact]
+    public async Task With_TLS_the_answers_arrive_and_the_certificate_is_checked()
+    {
+        using var authority = new TestAuthority();
+        var issued = authority.Issue("server");
+        await using var secure = await TlsServer.StartAsync(new() { CertFile = issued.File, KeyFile = issued.KeyFile });
+        var trusted = new TlsEndPoint("127.0.0.1", secure.Url.Port) { Trust = TlsServer.Trust(authority) };
+        await using var pool = await ConnectionPool.OpenAsync(trusted, 1, default);
+        var workload = Workload.Find("range-50");
+
+        // The step throws if one of the 50 values is wrong. They need several TLS records.
+        await workload.PrepareAsync(pool[0], valueBytes: 1024);
+        await workload.Client(pool[0], client: 0, valueBytes: 1024)();
+
+        await Assert.ThrowsAsync<AuthenticationException>(() =>
+            ConnectionPool.OpenAsync(CommonOptions.Parse($"https://127.0.0.1:{secure.Url.Port}"), 1, default)
+        );
     }
 
     [Fact]
