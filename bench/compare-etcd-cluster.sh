@@ -24,6 +24,7 @@ WORKLOADS="${WORKLOADS:-put:1 put:64 put:256 compare-and-swap:64 range:64 range-
 KILLS="${KILLS:-10}"
 WARM_UP="${WARM_UP:-6}"
 MEMBERS="${MEMBERS:-3}"
+[ "${TLS:-}" = 1 ] || TLS=""
 OUT="${OUT:-$ROOT/bench/results/compare-etcd-cluster${TLS:+-tls}}"
 RESULTS="$WORK/results.jsonl"
 export ETCDCTL_API=3
@@ -168,7 +169,7 @@ kill_leaders() {
 }
 
 build
-[ -z "${TLS:-}" ] || use_tls
+[ -z "$TLS" ] || use_tls
 mkdir -p "$(dirname "$OUT")"
 for name in "${NAMES[@]}"; do found "$name"; done
 for workload in $WORKLOADS; do
@@ -198,7 +199,8 @@ for name in "${NAMES[@]}"; do kill_leaders "$name"; done
   echo "- then $ROUNDS turns of $SECONDS_EACH s each at both; values of 256 bytes; every write flushed on a majority"
   echo "- processor time and memory are those of the member that gets the calls, and the memory includes the history of the run"
   echo "- fan-out-N: N watches of one key; \"clients\" is the number of their streams"
-  [ -z "${TLS:-}" ] || echo "- TLS on all ports; members show certificates to each other; access control is off"
+  [ -z "$TLS" ] || echo "- TLS on all ports; members show certificates to each other; access control is off"
+  [ -z "$TLS" ] || echo "- with TLS, etcd 3.4.23 serves gRPC through its slower HTTP server; later versions can avoid that with --listen-client-http-urls"
   echo "- clients and all members share the processors and the disk; the load generator is the same program"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd

@@ -37,6 +37,7 @@ catch (Exception exception)
                 or FormatException
                 or IOException
                 or TimeoutException
+                or OperationCanceledException
     )
 {
     Console.Error.WriteLine(exception.Message);

@@ -21,7 +21,7 @@ internal static class DelayCommand
             Description = "The port on 127.0.0.1 to listen on.",
             Required = true,
         };
-        var endpoint = CommonOptions.Endpoint();
+        var endpoint = CommonOptions.EndpointWithoutTls();
         var delay = new Option<int>("--milliseconds")
         {
             Description = "The delay in each direction.",

@@ -19,7 +19,7 @@ internal static class ZooKeeperCommand
 
     public static Command Create()
     {
-        var endpoint = CommonOptions.Endpoint();
+        var endpoint = CommonOptions.EndpointWithoutTls();
         var clients = new Option<int>("--clients", "-c")
         {
             Description = "How many clients call at the same time.",
