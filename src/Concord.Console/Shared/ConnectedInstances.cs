@@ -12,6 +12,9 @@ namespace Concord.WebConsole.Shared;
 internal static class ConnectedInstances
 {
     /// <summary>Without room, the list is empty and <see cref="Visit.LacksInstances"/> is set.</summary>
+    /// <remarks>
+    /// The list can take all the room until it is refused. So no call that the page needs may run at the same time.
+    /// </remarks>
     /// <param name="application">Empty for all applications.</param>
     /// <param name="environment">Empty for all environments.</param>
     public static async Task<ListInstancesResponse> ReadAsync(

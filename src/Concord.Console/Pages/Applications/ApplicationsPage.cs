@@ -33,10 +33,10 @@ internal static class ApplicationsPage
 
     private static async Task ShowAsync(Visit visit)
     {
-        var asked = visit.Configs.ListApplicationsAsync(new(), cancellationToken: visit.Aborted);
+        var listed = await visit.Configs.ListApplicationsAsync(new(), cancellationToken: visit.Aborted);
         var instances = await Shared.ConnectedInstances.ReadAsync(visit);
         var connected = instances.Entries.ToLookup(static one => (one.View.Application, one.View.Environment));
-        var applications = (await asked).Applications;
+        var applications = listed.Applications;
         var words = visit.FilterWords();
         var found = applications
             .SelectMany(static application =>

@@ -48,17 +48,24 @@ internal static class HomePage
     private static async Task ShowAsync(Visit visit)
     {
         var applications = visit.Configs.ListApplicationsAsync(new(), cancellationToken: visit.Aborted);
-        var instances = ConnectedInstances.ReadAsync(visit);
         var releases = visit.Configs.ListReleasesAsync(
             new() { Limit = ReleasesShown },
             cancellationToken: visit.Aborted
         );
-        var services = ServicesAsync(visit);
         var members = new Protocol.V1.Cluster.ClusterClient(visit.Api).ListMembersAsync(
             new(),
             cancellationToken: visit.Aborted
         );
         var alarms = new Maintenance.MaintenanceClient(visit.Api).AlarmAsync(new(), cancellationToken: visit.Aborted);
+
+        // A long list can take all the room for a moment, so the calls that the page needs must have ended before.
+        await Task.WhenAll(
+            applications.ResponseAsync,
+            releases.ResponseAsync,
+            members.ResponseAsync,
+            alarms.ResponseAsync
+        );
+        var (instances, services) = (ConnectedInstances.ReadAsync(visit), ServicesAsync(visit));
         var (connected, known) = (await instances, await services);
         await visit.ShowAsync<Home>(
             new HomeModel(
