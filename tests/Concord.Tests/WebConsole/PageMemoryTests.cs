@@ -187,11 +187,15 @@ public sealed class PageMemoryTests
                 ]
         )
         {
-            Assert.Contains(
-                text,
-                await http.GetStringAsync($"/console/{place}", Cancellation),
-                StringComparison.Ordinal
-            );
+            // The end of the refused call races with the next call of the page, so one try would seldom fail.
+            for (var i = 0; i < 50; i++)
+            {
+                Assert.Contains(
+                    text,
+                    await http.GetStringAsync($"/console/{place}", Cancellation),
+                    StringComparison.Ordinal
+                );
+            }
         }
 
         var (asked, listed) = (new ListInstancesRequest { Limit = 100 }, new List<string>());

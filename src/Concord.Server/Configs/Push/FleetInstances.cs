@@ -201,6 +201,8 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
             bytes += one.AnswerBytes - (kept.Count > page.Needed ? kept.Dequeue().AnswerBytes : 0);
             if (call?.TryHoldList(bytes) == false)
             {
+                // The caller may get the error before this call ends, and its next call needs the room.
+                call.TryHoldList(0);
                 throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
             }
         }
