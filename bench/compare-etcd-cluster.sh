@@ -36,7 +36,7 @@ NAMES=(concord etcd ${OTHER:+other})
 declare -A PORTS_OF=() PEERS_OF=() PIDS_OF=()
 TLS_FLAGS=()
 
-# use_tls: makes one certificate for all members. They check each other's, and the clients check theirs.
+# use_tls: makes one certificate for all members. The members and the clients trust it.
 use_tls() {
   local cert="$WORK/member.crt" key="$WORK/member.key"
   need openssl openssl

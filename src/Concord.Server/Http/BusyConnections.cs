@@ -7,7 +7,7 @@ namespace Concord.Server.Http;
 /// </remarks>
 internal sealed class BusyConnections(TimeProvider time)
 {
-    /// <summary>The reads of one group of requests take less time, and so do a few calls of one client.</summary>
+    /// <summary>This is longer than it takes to read one group of requests.</summary>
     public static readonly TimeSpan AloneAfter = TimeSpan.FromMilliseconds(2);
 
     private int _numbers;
