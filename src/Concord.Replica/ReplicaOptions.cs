@@ -60,6 +60,12 @@ public sealed record ReplicaOptions
     /// </summary>
     internal int SnapshotRestFactor { get; init; } = 20;
 
+    /// <summary>
+    /// A snapshot is due when the entries since the last one took this long to apply, because a restart applies them
+    /// again. Their size does not tell that time: a transaction of a hundred bytes can sort keys for a second.
+    /// </summary>
+    internal TimeSpan ReplayTimeMax { get; init; } = TimeSpan.FromSeconds(3);
+
     /// <summary>Upper bound in bytes for the entries that <see cref="CatchUpEntries"/> keeps in memory.</summary>
     public long CatchUpBytes { get; init; } = 64L << 20;
 

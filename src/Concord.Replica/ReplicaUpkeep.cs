@@ -34,14 +34,8 @@ internal sealed class ReplicaUpkeep(
     private static readonly TimeSpan SnapshotRetry = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// A snapshot is due when the entries since the last one took this long to apply, because a restart applies them
-    /// again. Their size does not tell that time: a transaction of a hundred bytes can sort keys for a second.
-    /// </summary>
-    private static readonly TimeSpan ReplayTimeMax = TimeSpan.FromSeconds(3);
-
-    /// <summary>
-    /// So many bytes of the state add a second to <see cref="ReplayTimeMax"/>. A snapshot is written several times
-    /// faster, so these snapshots cost less than the entries.
+    /// So many bytes of the state add a second to <see cref="ReplicaOptions.ReplayTimeMax"/>. A snapshot is written
+    /// several times faster, so these snapshots cost less than the entries.
     /// </summary>
     private const double StateBytesPerReplaySecond = 32 << 20;
 
@@ -71,7 +65,7 @@ internal sealed class ReplicaUpkeep(
         || (HasSnapshotFailed ? node.SizeBytes < _snapshotFailedBytes / 2 : node.IsSnapshotDue);
 
     private bool IsReplayLong =>
-        (_replayTime - ReplayTimeMax).TotalSeconds * StateBytesPerReplaySecond > node.SizeBytes;
+        (_replayTime - options.ReplayTimeMax).TotalSeconds * StateBytesPerReplaySecond > node.SizeBytes;
 
     /// <summary>Counts the time of a turn that has applied entries.</summary>
     public void Applied(TimeSpan took) => _replayTime += took;

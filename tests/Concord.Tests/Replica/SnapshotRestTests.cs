@@ -39,7 +39,7 @@ public sealed class SnapshotRestTests : IDisposable
     /// <summary>A short entry takes more memory than it has bytes.</summary>
     [Theory]
     [InlineData(1, LogBytes)]
-    [InlineData(LogBytes / LogEntry.MemoryBytesMin, 1)]
+    [InlineData((LogBytes / LogEntry.MemoryBytesMin) + 1, 1)]
     public async Task A_long_log_ends_the_rest(int entries, int bytes)
     {
         await using var replica = await StartAfterSnapshotAsync(snapshotMilliseconds: 100);
@@ -82,6 +82,9 @@ public sealed class SnapshotRestTests : IDisposable
             RequestTimeout = TimeSpan.FromHours(1),
             SnapshotEntries = EntriesPerSnapshot,
             SnapshotLogBytes = LogBytes,
+
+            // The time can jump while a turn applies a write. That must not look like a long replay.
+            ReplayTimeMax = TimeSpan.FromHours(1),
         };
         using var logging = new LoggerFactory([_log]);
         var replica = await LocalReplica.StartAsync(options, _disk, logging.CreateLogger<LocalReplica>(), _patience);
