@@ -208,6 +208,21 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     /// <summary>Sets the size of the list from which an answer is written. False if there is no room for it.</summary>
     public bool TryHoldList(long bytes) => TrySet(ref _list, bytes);
 
+    /// <summary>
+    /// The same for a list that is still being made. Without room, it no longer counts at all and must be dropped. It
+    /// has taken all the room by then, and the client may send its next call before this one has ended.
+    /// </summary>
+    public bool TryGrowList(long bytes)
+    {
+        if (TryHoldList(bytes))
+        {
+            return true;
+        }
+
+        TryHoldList(0);
+        return false;
+    }
+
     /// <summary>Sets how many watches the call has. False if there is no room for so many.</summary>
     /// <param name="rangeBytes">The maximum size of the keys that name the range of a watch.</param>
     public bool TryHoldWatches(int count, int rangeBytes) =>

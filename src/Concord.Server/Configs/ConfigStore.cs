@@ -87,7 +87,7 @@ internal sealed class ConfigStore : CallerStore
         foreach (var item in items)
         {
             sum += bytes(item);
-            yield return Call?.TryHoldList(sum) == false
+            yield return Call?.TryGrowList(sum) == false
                 ? throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message)
                 : item;
         }

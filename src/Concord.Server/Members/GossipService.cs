@@ -210,7 +210,7 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
         {
             var shown = Show(state);
             bytes += MemberBytes + (sizeof(char) * state.Info.Metadata.Length) + (UrlBytes * shown.ClientUrls.Count);
-            yield return bytes > 0 && call?.TryHoldList(bytes) == false
+            yield return bytes > 0 && call?.TryGrowList(bytes) == false
                 ? throw AdministrationErrors.Make(
                     StatusCode.ResourceExhausted,
                     "too_many_requests",

@@ -227,6 +227,19 @@ public sealed class ConfigWorkTests
     }
 
     [Fact]
+    public async Task A_refused_list_gives_its_room_back_before_its_call_ends()
+    {
+        await using var centre = new ConfigCentre();
+        var memory = new CallMemory(1 << 20);
+        using var call = new CallReservation(memory, "here");
+
+        var list = centre.Store.For(null, call).Counted(Enumerable.Range(0, 2000), static _ => 1000);
+
+        Assert.Throws<StoreException>(() => list.ToList());
+        Assert.Equal(CallMemory.BytesPerCall, memory.Taken);
+    }
+
+    [Fact]
     public void An_error_about_an_unknown_name_does_not_keep_all_known_names()
     {
         Assert.Equal("name-100", NearestName.Of("name-10", Names()));

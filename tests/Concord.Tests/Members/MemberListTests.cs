@@ -13,11 +13,13 @@ public sealed class MemberListTests
     public void A_list_of_members_with_many_urls_is_refused_without_room()
     {
         var metadata = new MemberMetadata("other") { Urls = [.. Enumerable.Repeat("a", 100)] }.Encode();
-        using var call = new CallReservation(new(1 << 20), "client");
+        var memory = new CallMemory(1 << 20);
+        using var call = new CallReservation(memory, "client");
 
         var refused = Assert.Throws<RpcException>(() => GossipService.Show(Members(2000, metadata), call).ToList());
 
         Assert.Equal(StatusCode.ResourceExhausted, refused.StatusCode);
+        Assert.Equal(CallMemory.BytesPerCall, memory.Taken);
     }
 
     [Fact]

@@ -199,10 +199,8 @@ internal sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServ
         {
             kept.Enqueue(one, one.Place);
             bytes += one.AnswerBytes - (kept.Count > page.Needed ? kept.Dequeue().AnswerBytes : 0);
-            if (call?.TryHoldList(bytes) == false)
+            if (call?.TryGrowList(bytes) == false)
             {
-                // The caller may get the error before this call ends, and its next call needs the room.
-                call.TryHoldList(0);
                 throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
             }
         }
