@@ -434,7 +434,7 @@ public sealed class NodeCore
             var entries = _rest.IsEmpty ? step.Apply : _rest;
             var applied = Apply(entries.Span, effects);
 
-            // Even an empty slice would keep the array of the log.
+            // Even an empty slice would keep a chunk of the log.
             _rest = applied < entries.Length ? entries[applied..] : default;
         }
         else

@@ -11,8 +11,8 @@ public sealed class SnapshotSchedule
     /// <summary>The bytes that an entry takes besides its data.</summary>
     private const int EntryOverheadBytes = 32;
 
-    /// <summary>The memory of an entry in the log's array. It is largest while that array grows.</summary>
-    private const int PlaceBytes = 120;
+    /// <summary>The memory of an entry in the log, without its data.</summary>
+    private const int PlaceBytes = 40;
 
     private readonly NodeOptions _options;
 

@@ -6,18 +6,15 @@ namespace Concord.Raft;
 /// <code>
 ///   Base ≤ Applied ≤ Applying ≤ min(Committed, Persisted)      Persisted ≤ Written ≤ Last      Committed ≤ Last
 /// </code>
-/// Slices stay valid and never change. An append writes only to unused slots. Truncation and compaction, which are
-/// rare, copy the remaining entries to a new array.
+/// Slices stay valid and never change.
 /// </summary>
 internal sealed class RaftLog
 {
     private const int EntryOverheadBytes = 32;
-    private LogEntry[] _entries;
-    private int _count;
+    private EntryChunks _entries = new();
 
     public RaftLog(SnapshotMetadata snapshot, ReadOnlySpan<LogEntry> entries, LogIndex committed)
     {
-        _entries = [];
         Snapshot = snapshot;
         (Base, BaseTerm) = (snapshot.Index, snapshot.Term);
         Applied = Applying = snapshot.Index;
@@ -46,9 +43,9 @@ internal sealed class RaftLog
 
     public LogIndex FirstIndex => Base.Next;
 
-    public LogIndex LastIndex => Base + _count;
+    public LogIndex LastIndex => Base + _entries.Count;
 
-    public Term LastTerm => _count == 0 ? BaseTerm : _entries[_count - 1].Term;
+    public Term LastTerm => _entries.Count == 0 ? BaseTerm : _entries[^1].Term;
 
     public LogIndex Committed { get; private set; }
 
@@ -112,19 +109,14 @@ internal sealed class RaftLog
             $"entry {entry.Index} does not follow the log's end {LastIndex}"
         );
         Invariant.Check(entry.Term >= LastTerm, $"entry {entry.Index} has term {entry.Term} after term {LastTerm}");
-        if (_count == _entries.Length)
-        {
-            Move(0, _count, Math.Max(64, _count * 2));
-        }
-
-        _entries[_count++] = entry;
+        _entries.Add(entry);
     }
 
     /// <summary>Drops the entries from <paramref name="index"/> on. They no longer count as durable.</summary>
     public void TruncateFrom(LogIndex index)
     {
         Invariant.Check(index > Committed, $"truncation at {index} would drop committed entries (commit {Committed})");
-        Move(0, Slot(index), _entries.Length);
+        _entries.DropFrom(Slot(index));
         Written = Min(Written, LastIndex);
         Persisted = Min(Persisted, LastIndex);
     }
@@ -148,7 +140,7 @@ internal sealed class RaftLog
             next++;
         }
 
-        return _entries.AsMemory(start, next - start);
+        return _entries.Slice(start, next - start);
     }
 
     public void CommitTo(LogIndex index)
@@ -220,8 +212,7 @@ internal sealed class RaftLog
             snapshot.Index > Committed,
             $"a snapshot at {snapshot.Index} would take back the commit of {Committed}"
         );
-        _entries = [];
-        _count = 0;
+        _entries = new();
         Snapshot = snapshot;
         (Base, BaseTerm) = (snapshot.Index, snapshot.Term);
         Committed = Written = Applying = snapshot.Index;
@@ -248,7 +239,7 @@ internal sealed class RaftLog
         var dropped = (int)(dropTo - Base);
         if (dropped > 0)
         {
-            Move(dropped, _count - dropped, Math.Max(64, (_count - dropped) * 2));
+            _entries.DropBefore(dropped);
             (Base, BaseTerm) = (dropTo, term);
         }
     }
@@ -285,13 +276,5 @@ internal sealed class RaftLog
             $"entry {index} is outside the log {FirstIndex}..{LastIndex}"
         );
         return (int)(index - Base) - 1;
-    }
-
-    private void Move(int start, int count, int capacity)
-    {
-        var moved = new LogEntry[capacity];
-        Array.Copy(_entries, start, moved, 0, count);
-        _entries = moved;
-        _count = count;
     }
 }

@@ -114,7 +114,7 @@ public sealed class SnapshotScheduleTests
     public void A_compaction_ends_the_wait_because_only_the_log_keeps_the_old_values_then()
     {
         var node = WithPuts(10);
-        Assert.InRange(node.Core.Snapshots.OwnMemoryBytes, 1000, 2000);
+        Assert.InRange(node.Core.Snapshots.OwnMemoryBytes, 400, 1000);
 
         node.Do(new CompactCommand(node.Core.View.Revision));
 
@@ -123,8 +123,8 @@ public sealed class SnapshotScheduleTests
     }
 
     [Theory]
-    [InlineData(false, 120)]
-    [InlineData(true, 120 + LogEntry.MemoryBytesMin)]
+    [InlineData(false, 40)]
+    [InlineData(true, 40 + LogEntry.MemoryBytesMin)]
     public void A_snapshot_leaves_the_memory_of_the_later_entries(bool compacts, long expected)
     {
         var node = WithPuts(10);
