@@ -636,5 +636,5 @@ public sealed class NodeCore
     }
 
     private SortedSet<LeaseId> RevokedUnderWay() =>
-        _options.Broken.HasFlag(BrokenNodeRules.ExpiresRevoked) ? [] : RevokedLeases.In(_raft.Unapplied.Span);
+        _options.Broken.HasFlag(BrokenNodeRules.ExpiresRevoked) ? [] : RevokedLeases.In(_raft.Unapplied);
 }

@@ -7,10 +7,10 @@ namespace Concord.Node;
 internal static class RevokedLeases
 {
     /// <summary>The set is sorted, because clients can choose ids with equal hashes.</summary>
-    public static SortedSet<LeaseId> In(ReadOnlySpan<LogEntry> entries)
+    public static SortedSet<LeaseId> In(IEnumerable<LogEntry> entries)
     {
         var revoked = new SortedSet<LeaseId>();
-        foreach (ref readonly var entry in entries)
+        foreach (var entry in entries)
         {
             if (entry.Kind == EntryKind.Command && CommandCodec.RevokedLease(entry.Data) is { IsNone: false } lease)
             {

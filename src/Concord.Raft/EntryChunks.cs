@@ -6,7 +6,7 @@ namespace Concord.Raft;
 /// </summary>
 internal sealed class EntryChunks
 {
-    /// <summary>Most slices lie within one such chunk, and a copy of it is still cheap.</summary>
+    /// <summary>Most slices fit into one chunk of this size, and the chunk is still cheap to copy.</summary>
     public const int ChunkSize = 256;
 
     private readonly List<LogEntry[]> _chunks = [];
@@ -37,7 +37,7 @@ internal sealed class EntryChunks
         Count++;
     }
 
-    /// <summary>Returns at least one entry. They are copied only if they lie in several chunks.</summary>
+    /// <summary>The entries are copied only if they lie in several chunks. The count must be at least 1.</summary>
     public ReadOnlyMemory<LogEntry> Slice(int start, int count)
     {
         var (chunk, slot) = Locate(start);
@@ -66,7 +66,7 @@ internal sealed class EntryChunks
         Count = position;
     }
 
-    /// <summary>Drops the entries before this position. The others move to the front.</summary>
+    /// <summary>Drops the entries before this position. Positions then count from the first one that is left.</summary>
     public void DropBefore(int position)
     {
         (var chunk, _dropped) = Locate(position);

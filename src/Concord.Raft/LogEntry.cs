@@ -16,8 +16,8 @@ public enum EntryKind : byte
 public readonly record struct LogEntry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Data)
 {
     /// <summary>
-    /// What a short entry counts towards a limit of memory. Its data is an object of its own, and its place in the
-    /// log takes 40 bytes. The rest is for the garbage that the collector has not freed yet.
+    /// What a short entry counts towards a limit of memory. Its data is an object of its own, its place in the
+    /// log takes 40 bytes, and the garbage collector needs room too.
     /// </summary>
     public const int MemoryBytesMin = 192;
 }

@@ -62,9 +62,18 @@ public sealed class RaftCore
 
     public LogIndex AppliedIndex => _state.Log.Applied;
 
-    /// <summary>The entries after <see cref="AppliedIndex"/>, committed or not.</summary>
-    public ReadOnlyMemory<LogEntry> Unapplied =>
-        _state.Log.Slice(RaftLog.Max(_state.Log.Applied, _state.Log.Base).Next, _state.Log.LastIndex, long.MaxValue);
+    /// <summary>The entries after <see cref="AppliedIndex"/>, committed or not. A slice would copy them.</summary>
+    public IEnumerable<LogEntry> Unapplied
+    {
+        get
+        {
+            var log = _state.Log;
+            for (var index = RaftLog.Max(log.Applied, log.Base).Next; index <= log.LastIndex; index = index.Next)
+            {
+                yield return log[index];
+            }
+        }
+    }
 
     /// <summary>The newest snapshot that this member has, or is about to write.</summary>
     public SnapshotMetadata Snapshot => _state.Log.Snapshot;
