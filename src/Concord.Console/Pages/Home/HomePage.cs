@@ -58,15 +58,15 @@ internal static class HomePage
         );
         var alarms = new Maintenance.MaintenanceClient(visit.Api).AlarmAsync(new(), cancellationToken: visit.Aborted);
 
-        // A long list can take all the room for a moment, so the calls that the page needs must have ended before.
+        // A long list can take all the room for a moment, so the other calls of the page must end first.
         await Task.WhenAll(
             applications.ResponseAsync,
             releases.ResponseAsync,
             members.ResponseAsync,
             alarms.ResponseAsync
         );
-        var (instances, services) = (ConnectedInstances.ReadAsync(visit), ServicesAsync(visit));
-        var (connected, known) = (await instances, await services);
+        var known = await ServicesAsync(visit);
+        var connected = await ConnectedInstances.ReadAsync(visit);
         await visit.ShowAsync<Home>(
             new HomeModel(
                 [
