@@ -26,6 +26,7 @@ internal sealed class CountedAnswer(
     private long _unflushed;
     private long _flushed;
     private bool _isRefused;
+    private bool _hasServiceEnded;
 
     /// <summary>The bytes that were counted for the next flush.</summary>
     private long _held;
@@ -60,8 +61,11 @@ internal sealed class CountedAnswer(
     /// Call this when the service has finished the call. Otherwise the rest of the answer would wait without being
     /// counted.
     /// </summary>
-    public ValueTask EndAsync() =>
-        _unflushed > LeanCall.SmallBytes || _rest is not null ? new(FlushAsync().AsTask()) : default;
+    public ValueTask EndAsync()
+    {
+        _hasServiceEnded = true;
+        return _unflushed > LeanCall.SmallBytes || _rest is not null ? new(FlushAsync().AsTask()) : default;
+    }
 
     public override void Advance(int bytes)
     {
@@ -184,6 +188,12 @@ internal sealed class CountedAnswer(
         {
             _isRefused = true;
             refused();
+            if (_hasServiceEnded)
+            {
+                // Nothing uses the list any more, and the client's next call may need its room at once.
+                share.TryHoldList(0);
+            }
+
             http.Abort();
             return new(isCanceled: false, isCompleted: true);
         }

@@ -70,6 +70,22 @@ public sealed class CountedAnswerTests : IDisposable
         Assert.Equal(bytes, read.Buffer.ToArray());
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 400_000)]
+    public async Task The_list_of_a_refused_answer_counts_only_while_its_service_runs(bool hasEnded, long listBytes)
+    {
+        Assert.True(_call.TryHoldList(400_000));
+        Write(new byte[Room], isOnePiece: true);
+
+        await (
+            hasEnded ? _answer.EndAsync().AsTask() : _answer.FlushAsync(TestContext.Current.CancellationToken).AsTask()
+        );
+
+        Assert.True(_isRefused);
+        Assert.Equal(CallMemory.BytesPerCall + listBytes, _memory.Taken);
+    }
+
     [Fact]
     public async Task An_answer_in_many_writes_has_as_much_room_as_one_in_a_single_write()
     {

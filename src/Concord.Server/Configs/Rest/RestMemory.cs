@@ -27,7 +27,7 @@ internal sealed class RestMemory(ConfigCallLimiter turns, IOptions<JsonOptions> 
             answer is not IValueHttpResult { Value: { } body }
             || answer.GetType().GenericTypeArguments is not [var declared]
             || JsonBytes(body, declared) is not (> LeanCall.SmallBytes and var bytes)
-            || http.Features.Get<CallReservation>()?.TryHoldList(Copies * bytes) != false
+            || http.Features.Get<CallReservation>()?.TryGrowList(Copies * bytes) != false
         )
         {
             return result;

@@ -364,7 +364,7 @@ internal sealed class ConfigsService(
         var bytes = paths.Where(static path => path.IsOverlay).Sum(static path => (long)path.AnswerBytes);
         if (
             bytes > LeanCall.SmallBytes
-            && context.GetHttpContext().Features.Get<CallReservation>()?.TryHoldList(bytes) == false
+            && context.GetHttpContext().Features.Get<CallReservation>()?.TryGrowList(bytes) == false
         )
         {
             throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
