@@ -255,6 +255,9 @@ public sealed class NodeCore
     /// <inheritdoc cref="RaftCore.ReportAwaited"/>
     public void ReportAwaited(MemberId member, LogIndex index) => _raft.ReportAwaited(member, index);
 
+    /// <inheritdoc cref="RaftCore.ReportGathering"/>
+    public void ReportGathering(bool isGathering) => _raft.ReportGathering(isGathering);
+
     /// <summary>
     /// The leader of <paramref name="term"/> has appended a command of this member at <paramref name="index"/>. The
     /// answer comes when the entry at that index is applied here.

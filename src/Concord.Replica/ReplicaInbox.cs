@@ -18,6 +18,9 @@ internal sealed class ReplicaTurn
     public List<(Action Call, Action? Ended)> Calls { get; set; } = [];
 
     public bool IsStopping { get; set; }
+
+    /// <summary>Commands are held (<see cref="CommandGathering"/>), so another turn with them follows soon.</summary>
+    public bool IsGathering { get; set; }
 }
 
 /// <summary>
@@ -254,7 +257,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
             }
 
             _isWaitShort = _gathering.IsHolding;
-            timeLimit = _isWaitShort && options.GatheringTime < timeLimit ? options.GatheringTime : timeLimit;
+            timeLimit = _isWaitShort && _gathering.TimeLeft is var left && left < timeLimit ? left : timeLimit;
             timeLimit = _isStopping && StoppingWait < timeLimit ? StoppingWait : timeLimit;
             _loop.Prepare();
         }
@@ -294,7 +297,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
             }
 
             (turn.Persisted, _persisted) = (_persisted, 0);
-            turn.IsStopping = _isStopping;
+            (turn.IsStopping, turn.IsGathering) = (_isStopping, _gathering.IsHolding);
         }
     }
 

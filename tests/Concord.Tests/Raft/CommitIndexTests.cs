@@ -32,6 +32,18 @@ public sealed class CommitIndexTests
     }
 
     [Fact]
+    public void It_waits_for_the_commands_that_the_host_gathers_but_only_as_long_as_there_are_some()
+    {
+        var group = Propose(Group);
+        _leader.Core.ReportGathering(true);
+        Assert.Empty(Acknowledge(group));
+
+        _leader.Core.ReportGathering(false);
+
+        Assert.Equal([2UL, 3UL], Told(_leader.Run(), group));
+    }
+
+    [Fact]
     public void The_wait_ends_at_the_next_tick_and_a_later_group_waits_again()
     {
         var group = CommitGroupBeforeAnotherEntry();

@@ -121,16 +121,49 @@ public sealed class CommandGatheringTests
         Assert.False(_gathering.IsHolding);
     }
 
-    [Fact]
-    public void After_a_useless_wait_there_is_a_pause()
+    [Theory]
+    [InlineData(100, 1_000)]
+    [InlineData(1_000, 2_000)]
+    [InlineData(50_000, 3_000)]
+    public void A_wait_lasts_two_rounds_within_its_limits(int roundMicroseconds, int waitMicroseconds)
     {
-        Answer(20);
-        Send(1);
+        var wait = TimeSpan.FromMicroseconds(waitMicroseconds);
+        Answer(20, TimeSpan.FromMicroseconds(roundMicroseconds));
+        _time.Advance(wait - Moment);
+
+        Assert.Equal([0], Send(1));
+        Assert.Equal(wait, _gathering.TimeLeft);
+    }
+
+    [Fact]
+    public void A_round_ends_with_the_answers_of_its_own_commands_and_a_fast_one_shortens_the_wait_again()
+    {
+        Send(21);
         _time.Advance(Wait);
+        _gathering.Answered(20);
+        Assert.Equal([0], Send(1));
+        Assert.Equal(2 * Wait, _gathering.TimeLeft);
+
+        Assert.Equal(1, _gathering.Release(_ready));
+        _gathering.Answered(1);
+        Assert.Equal(2 * Wait, _gathering.TimeLeft);
+
+        _gathering.Answered(1);
+        Assert.Equal(Wait, _gathering.TimeLeft);
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(10, CommandGathering.WaitMaxFactor)]
+    public void After_a_useless_wait_there_is_a_pause_that_grows_with_it(int roundMilliseconds, int factor)
+    {
+        Answer(20, TimeSpan.FromMilliseconds(roundMilliseconds));
+        Send(1);
+        _time.Advance(factor * Wait);
         _gathering.ReleaseIfDue(_ready);
         _gathering.Answered(1);
 
-        _time.Advance((CommandGathering.PauseFactor * Wait) - Moment);
+        _time.Advance((CommandGathering.PauseFactor * factor * Wait) - Moment);
         Answer(20);
         Assert.Equal([1], Send(1));
 
@@ -182,9 +215,14 @@ public sealed class CommandGatheringTests
         Add(9);
         Assert.Equal((1, 0), (wakes, turns));
         Assert.False(inbox.HasWork);
+        var turn = new ReplicaTurn();
+        inbox.Take(turn);
+        Assert.True(turn.IsGathering);
 
         Add(1);
         Assert.Equal((1, 1), (wakes, turns));
+        inbox.Take(turn);
+        Assert.False(turn.IsGathering);
 
         void Add(int commands) => Assert.True(Enumerable.Range(0, commands).All(_ => inbox.TryAdd(Command())));
     }
@@ -251,9 +289,10 @@ public sealed class CommandGatheringTests
     private int[] Send(int commands, int bytes = 10) =>
         [.. Enumerable.Range(0, commands).Select(_ => _gathering.Add(Command(bytes), _ready))];
 
-    private void Answer(int callers)
+    private void Answer(int callers, TimeSpan round = default)
     {
         Send(callers);
+        _time.Advance(round);
         _gathering.Answered(callers);
         _ready.Clear();
     }
