@@ -255,8 +255,8 @@ public sealed class NodeCore
     /// <inheritdoc cref="RaftCore.ReportAwaited"/>
     public void ReportAwaited(MemberId member, LogIndex index) => _raft.ReportAwaited(member, index);
 
-    /// <inheritdoc cref="RaftCore.ReportGathering"/>
-    public void ReportGathering(bool isGathering) => _raft.ReportGathering(isGathering);
+    /// <inheritdoc cref="RaftCore.ExpectCommands"/>
+    public void ExpectCommands(bool areExpected) => _raft.ExpectCommands(areExpected);
 
     /// <summary>
     /// The leader of <paramref name="term"/> has appended a command of this member at <paramref name="index"/>. The

@@ -171,9 +171,9 @@ public sealed class RaftCore
     public void ReportAwaited(MemberId member, LogIndex index) => _roles.Replication.Find(member)?.Await(index);
 
     /// <summary>
-    /// Tells whether the host holds commands that it will propose in a moment. The commit index may wait for them.
+    /// Tells whether the host expects to propose commands in a moment. The commit index may wait for them.
     /// </summary>
-    public void ReportGathering(bool isGathering) => _roles.Replication.IsHostGathering = isGathering;
+    public void ExpectCommands(bool areExpected) => _roles.Replication.AreCommandsExpected = areExpected;
 
     /// <summary>What commands count towards <see cref="RaftOptions.MaxUncommittedBytes"/>.</summary>
     public static long Weigh(ReadOnlySpan<ReadOnlyMemory<byte>> commands)

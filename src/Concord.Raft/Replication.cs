@@ -26,8 +26,8 @@ internal sealed class Replication
     /// <summary>All members but the leader, by id.</summary>
     public IReadOnlyList<Progress> Followers => _followers;
 
-    /// <summary>The host holds commands that it will propose in a moment.</summary>
-    public bool IsHostGathering { get; set; }
+    /// <summary>The host expects to propose commands in a moment.</summary>
+    public bool AreCommandsExpected { get; set; }
 
     public Progress? Find(MemberId member)
     {
@@ -355,11 +355,11 @@ internal sealed class Replication
 
     /// <summary>
     /// Under heavy load, the commit index waits for the next entries. This saves both members a message and its
-    /// system calls. The wait also ends when no further entries are in sight, or at the next tick.
+    /// system calls. The wait also ends when no further entries are expected, or at the next tick.
     /// </summary>
     private bool MayCommitWait(Progress follower, LogIndex commit) =>
         commit - follower.SentCommit >= _state.Options.HeavyLoadEntries
-        && (_state.Log.LastIndex > _state.Log.Committed || IsHostGathering)
+        && (_state.Log.LastIndex > _state.Log.Committed || AreCommandsExpected)
         && !_hasTicked
         && !follower.Id.IsStore
         && follower.SentCommit >= RaftLog.Max(follower.Awaited, _state.Memberships.Newest.Index);

@@ -45,8 +45,11 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
 
     public bool IsHolding => _held.Count > 0;
 
-    /// <summary>The time until the held commands are due.</summary>
-    public TimeSpan TimeLeft => WaitTime - time.GetElapsedTime(_heldSince);
+    /// <summary>Commands are held, or callers of a recent group have not come back yet.</summary>
+    public bool ExpectsCommands => IsHolding || (_expected > 0 && TimeLeft > TimeSpan.Zero);
+
+    /// <summary>The time until the held commands are due, or else until no caller is expected any more.</summary>
+    public TimeSpan TimeLeft => WaitTime - time.GetElapsedTime(IsHolding ? _heldSince : _answeredAt);
 
     /// <summary>How long a command is held, and how long an answered caller is expected to come back.</summary>
     /// <remarks>

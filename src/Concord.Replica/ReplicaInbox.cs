@@ -19,8 +19,8 @@ internal sealed class ReplicaTurn
 
     public bool IsStopping { get; set; }
 
-    /// <summary>Commands are held (<see cref="CommandGathering"/>), so another turn with them follows soon.</summary>
-    public bool IsGathering { get; set; }
+    /// <summary>See <see cref="CommandGathering.ExpectsCommands"/>. Another turn follows when that ends.</summary>
+    public bool ExpectsCommands { get; set; }
 }
 
 /// <summary>
@@ -60,6 +60,9 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
 
     /// <summary>The loop's thread returns in time for the held commands, so it need not be woken for them.</summary>
     private bool _isWaitShort;
+
+    /// <summary>What the last turn was told. The loop's thread must make a turn if the commands do not come.</summary>
+    private bool _expectsCommands;
     private bool _isTurnForced;
     private bool _isFlushing;
 
@@ -87,8 +90,8 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
         }
     }
 
-    /// <summary>True if a turn is needed after <see cref="ReplicaOptions.GatheringTime"/>. For the simulator.</summary>
-    internal bool IsGathering => _gathering.IsHolding;
+    /// <summary>True if a turn is needed when the time of the gathering is over.</summary>
+    internal bool IsGathering => _gathering.IsHolding || _expectsCommands;
 
     private bool HasWorkNow => _requests.Count > 0 || _calls.Count > 0 || _messages.Count > 0 || _persisted != 0;
 
@@ -256,7 +259,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
                 return;
             }
 
-            _isWaitShort = _gathering.IsHolding;
+            _isWaitShort = IsGathering;
             timeLimit = _isWaitShort && _gathering.TimeLeft is var left && left < timeLimit ? left : timeLimit;
             timeLimit = _isStopping && StoppingWait < timeLimit ? StoppingWait : timeLimit;
             _loop.Prepare();
@@ -276,6 +279,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
         turn.Requests.Clear();
         turn.Calls.Clear();
         turn.Messages.Clear();
+        bool needsTimer;
         lock (_lock)
         {
             if (_isStopping)
@@ -297,7 +301,14 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
             }
 
             (turn.Persisted, _persisted) = (_persisted, 0);
-            (turn.IsStopping, turn.IsGathering) = (_isStopping, _gathering.IsHolding);
+            (turn.IsStopping, turn.ExpectsCommands) = (_isStopping, _gathering.ExpectsCommands);
+            needsTimer = turn.ExpectsCommands && !IsGathering && !_isWaitShort;
+            _expectsCommands = turn.ExpectsCommands;
+        }
+
+        if (needsTimer)
+        {
+            Wake();
         }
     }
 

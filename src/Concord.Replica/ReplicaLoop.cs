@@ -450,7 +450,7 @@ internal sealed class ReplicaLoop
         // A late tick represents time that has passed already. It must not shorten a lease that is renewed in this
         // turn.
         Tick(_calls.TurnBegan);
-        _node.ReportGathering(_turn.IsGathering);
+        _node.ExpectCommands(_turn.ExpectsCommands);
         if (_turn.Persisted != 0)
         {
             _persisted = _turn.Persisted;

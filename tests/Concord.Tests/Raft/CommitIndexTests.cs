@@ -32,13 +32,13 @@ public sealed class CommitIndexTests
     }
 
     [Fact]
-    public void It_waits_for_the_commands_that_the_host_gathers_but_only_as_long_as_there_are_some()
+    public void It_waits_as_long_as_the_host_expects_commands()
     {
         var group = Propose(Group);
-        _leader.Core.ReportGathering(true);
+        _leader.Core.ExpectCommands(true);
         Assert.Empty(Acknowledge(group));
 
-        _leader.Core.ReportGathering(false);
+        _leader.Core.ExpectCommands(false);
 
         Assert.Equal([2UL, 3UL], Told(_leader.Run(), group));
     }

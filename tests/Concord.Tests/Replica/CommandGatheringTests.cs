@@ -217,14 +217,32 @@ public sealed class CommandGatheringTests
         Assert.False(inbox.HasWork);
         var turn = new ReplicaTurn();
         inbox.Take(turn);
-        Assert.True(turn.IsGathering);
+        Assert.True(turn.ExpectsCommands);
 
         Add(1);
         Assert.Equal((1, 1), (wakes, turns));
-        inbox.Take(turn);
-        Assert.False(turn.IsGathering);
 
         void Add(int commands) => Assert.True(Enumerable.Range(0, commands).All(_ => inbox.TryAdd(Command())));
+    }
+
+    [Fact]
+    public async Task A_turn_that_expects_commands_is_followed_by_one_that_knows_that_they_did_not_come()
+    {
+        var (wakes, turn) = (0, new ReplicaTurn());
+        var inbox = new ReplicaInbox(0, Options) { Woken = () => wakes++ };
+        Assert.True(Enumerable.Range(0, 20).All(_ => inbox.TryAdd(Command())));
+        inbox.Take(turn);
+        Assert.False(turn.ExpectsCommands);
+
+        inbox.Answered(20);
+        inbox.Take(turn);
+        inbox.Take(turn);
+        Assert.Equal((true, 1), (turn.ExpectsCommands, wakes));
+
+        _time.Advance(Wait);
+        await Task.Run(() => inbox.Wait(TimeSpan.FromHours(1))).WaitAsync(Patience);
+        inbox.Take(turn);
+        Assert.False(turn.ExpectsCommands || inbox.IsGathering);
     }
 
     [Fact]
