@@ -17,7 +17,7 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
     internal const int BytesMax = 128 << 10;
 
     /// <summary>
-    /// After a useless wait, no command is held for its time multiplied by this factor. So a program that often
+    /// After a useless wait, gathering pauses for the time limit multiplied by this factor. So a program that often
     /// writes many keys and then a single one loses only a small part of its time.
     /// </summary>
     internal const int PauseFactor = 10;
@@ -37,11 +37,17 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
     private long _answeredAt;
     private (long At, TimeSpan Pause) _gaveUp;
 
-    /// <summary>When the commands of the measured round went on, and how many answers it still needs.</summary>
-    private (long Began, int Answers) _round;
+    /// <summary>When the last wait began that was ended by further commands.</summary>
+    private long? _succeededAt;
 
-    /// <summary>The last measured time from the release of commands to their answers.</summary>
+    /// <summary>How long a command is held, and how long an answered caller is expected to come back.</summary>
+    private TimeSpan _wait;
+
+    /// <summary>The last measured round, which is the time from the release of commands to their answers.</summary>
     private TimeSpan _roundTime;
+
+    /// <summary>When the round began that is being measured, and how many answers it still needs.</summary>
+    private (long Began, int Answers) _round;
 
     public bool IsHolding => _held.Count > 0;
 
@@ -49,13 +55,7 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
     public bool ExpectsCommands => IsHolding || (_expected > 0 && TimeLeft > TimeSpan.Zero);
 
     /// <summary>The time until the held commands are due, or else until no caller is expected any more.</summary>
-    public TimeSpan TimeLeft => WaitTime - time.GetElapsedTime(IsHolding ? _heldSince : _answeredAt);
-
-    /// <summary>How long a command is held, and how long an answered caller is expected to come back.</summary>
-    /// <remarks>
-    /// Callers need about one round to come back. On a busy machine, a fixed limit would end many waits too early.
-    /// </remarks>
-    private TimeSpan WaitTime => new(Math.Clamp(2 * _roundTime.Ticks, waitMin.Ticks, WaitMaxFactor * waitMin.Ticks));
+    public TimeSpan TimeLeft => _wait - time.GetElapsedTime(IsHolding ? _heldSince : _answeredAt);
 
     /// <summary>
     /// Holds a command, or adds it to <paramref name="ready"/> after those that were held. Returns how many it added.
@@ -66,7 +66,13 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
         _heldBytes += command.Command.Length;
         _expected = Math.Max(0, _expected - 1);
         var isWorthWaiting = _expected > 0 && _held.Count < _inProgress + _expected && _heldBytes < BytesMax;
-        return isWorthWaiting && (_held.Count > 1 || TryBeginWait()) ? 0 : Release(ready);
+        if (isWorthWaiting && (_held.Count > 1 || TryBeginWait()))
+        {
+            return 0;
+        }
+
+        _succeededAt = _held.Count > 1 ? _heldSince : _succeededAt;
+        return Release(ready);
     }
 
     /// <summary>Call this before the callers of so many commands get their answers.</summary>
@@ -81,8 +87,8 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
         if (commands >= groupMin)
         {
             var now = time.GetTimestamp();
-            _expected = commands + (time.GetElapsedTime(_answeredAt, now) < WaitTime ? _expected : 0);
-            _answeredAt = now;
+            _expected = commands + (time.GetElapsedTime(_answeredAt, now) < _wait ? _expected : 0);
+            (_answeredAt, _wait) = (now, TimeLimit(now));
         }
     }
 
@@ -91,7 +97,7 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
     {
         if (IsHolding && TimeLeft <= TimeSpan.Zero)
         {
-            (_expected, _gaveUp) = (0, (time.GetTimestamp(), PauseFactor * WaitTime));
+            (_expected, _gaveUp) = (0, (time.GetTimestamp(), PauseFactor * _wait));
             Release(ready);
         }
     }
@@ -111,6 +117,18 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
         return count;
     }
 
+    /// <summary>
+    /// Callers need about one round to come back, so on a busy machine the shortest limit would end many waits too
+    /// early. The limit grows only while waits succeed. So a single write after one burst does not wait longer.
+    /// </summary>
+    private TimeSpan TimeLimit(long now)
+    {
+        var waitMax = WaitMaxFactor * waitMin;
+        return _succeededAt is { } at && time.GetElapsedTime(at, now) < PauseFactor * waitMax
+            ? new(Math.Clamp(2 * _roundTime.Ticks, waitMin.Ticks, waitMax.Ticks))
+            : waitMin;
+    }
+
     private bool TryBeginWait()
     {
         if (_held.Count + _expected < groupMin)
@@ -119,7 +137,7 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
         }
 
         _heldSince = time.GetTimestamp();
-        return time.GetElapsedTime(_answeredAt, _heldSince) < WaitTime
+        return time.GetElapsedTime(_answeredAt, _heldSince) < _wait
             && time.GetElapsedTime(_gaveUp.At, _heldSince) >= _gaveUp.Pause;
     }
 }

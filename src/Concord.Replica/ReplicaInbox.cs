@@ -58,10 +58,10 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     private bool _isStopping;
     private bool _isClosed;
 
-    /// <summary>The loop's thread returns in time for the held commands, so it need not be woken for them.</summary>
+    /// <summary>The loop's thread returns in time for the end of the gathering, so it need not be woken.</summary>
     private bool _isWaitShort;
 
-    /// <summary>What the last turn was told. The loop's thread must make a turn if the commands do not come.</summary>
+    /// <summary>The last turn has expected commands. If they do not come, another turn must learn that.</summary>
     private bool _expectsCommands;
     private bool _isTurnForced;
     private bool _isFlushing;
@@ -77,6 +77,9 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     /// one that waits for their answers. Each answer starts a turn, so a slow disk here does not hold the others back.
     /// </summary>
     public bool MayBatch { get; set; }
+
+    /// <summary>Only a leader with followers needs <see cref="ReplicaTurn.ExpectsCommands"/> and its timer.</summary>
+    public bool LeadsOthers { get; set; }
 
     /// <summary>True if there is input for a turn.</summary>
     public bool HasWork
@@ -301,7 +304,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
             }
 
             (turn.Persisted, _persisted) = (_persisted, 0);
-            (turn.IsStopping, turn.ExpectsCommands) = (_isStopping, _gathering.ExpectsCommands);
+            (turn.IsStopping, turn.ExpectsCommands) = (_isStopping, LeadsOthers && _gathering.ExpectsCommands);
             needsTimer = turn.ExpectsCommands && !IsGathering && !_isWaitShort;
             _expectsCommands = turn.ExpectsCommands;
         }

@@ -549,6 +549,7 @@ internal sealed class ReplicaLoop
 
         _network?.Flush();
         _shared.Inbox.MayBatch = LeadsAlone || (_node.IsLeading && _node.LastIndex > _node.CommitIndex);
+        _shared.Inbox.LeadsOthers = _node.IsLeading && !LeadsAlone;
         _quota.Update(_node.SizeBytes, _node.View);
         _shared.IsOverQuota = _quota.IsOver;
         _shared.Publish(_node);

@@ -124,10 +124,11 @@ public sealed class CommandGatheringTests
     [Theory]
     [InlineData(100, 1_000)]
     [InlineData(1_000, 2_000)]
-    [InlineData(50_000, 3_000)]
+    [InlineData(10_000, 3_000)]
     public void A_wait_lasts_two_rounds_within_its_limits(int roundMicroseconds, int waitMicroseconds)
     {
         var wait = TimeSpan.FromMicroseconds(waitMicroseconds);
+        Succeed();
         Answer(20, TimeSpan.FromMicroseconds(roundMicroseconds));
         _time.Advance(wait - Moment);
 
@@ -135,20 +136,37 @@ public sealed class CommandGatheringTests
         Assert.Equal(wait, _gathering.TimeLeft);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_write_after_one_slow_burst_has_the_shortest_wait(bool hasSucceededLongAgo)
+    {
+        if (hasSucceededLongAgo)
+        {
+            Succeed();
+            _time.Advance(CommandGathering.PauseFactor * CommandGathering.WaitMaxFactor * Wait);
+        }
+
+        Answer(20, 10 * Wait);
+
+        Assert.Equal([0], Send(1));
+        Assert.Equal(Wait, _gathering.TimeLeft);
+    }
+
     [Fact]
     public void A_round_ends_with_the_answers_of_its_own_commands_and_a_fast_one_shortens_the_wait_again()
     {
-        Send(21);
+        Succeed();
+        Send(15);
         _time.Advance(Wait);
-        _gathering.Answered(20);
-        Assert.Equal([0], Send(1));
+        _gathering.Answered(5);
         Assert.Equal(2 * Wait, _gathering.TimeLeft);
 
-        Assert.Equal(1, _gathering.Release(_ready));
-        _gathering.Answered(1);
+        Send(5);
+        _gathering.Answered(10);
         Assert.Equal(2 * Wait, _gathering.TimeLeft);
 
-        _gathering.Answered(1);
+        _gathering.Answered(5);
         Assert.Equal(Wait, _gathering.TimeLeft);
     }
 
@@ -157,6 +175,7 @@ public sealed class CommandGatheringTests
     [InlineData(10, CommandGathering.WaitMaxFactor)]
     public void After_a_useless_wait_there_is_a_pause_that_grows_with_it(int roundMilliseconds, int factor)
     {
+        Succeed();
         Answer(20, TimeSpan.FromMilliseconds(roundMilliseconds));
         Send(1);
         _time.Advance(factor * Wait);
@@ -215,9 +234,6 @@ public sealed class CommandGatheringTests
         Add(9);
         Assert.Equal((1, 0), (wakes, turns));
         Assert.False(inbox.HasWork);
-        var turn = new ReplicaTurn();
-        inbox.Take(turn);
-        Assert.True(turn.ExpectsCommands);
 
         Add(1);
         Assert.Equal((1, 1), (wakes, turns));
@@ -235,6 +251,10 @@ public sealed class CommandGatheringTests
         Assert.False(turn.ExpectsCommands);
 
         inbox.Answered(20);
+        inbox.Take(turn);
+        Assert.Equal((false, 0), (turn.ExpectsCommands, wakes));
+
+        inbox.LeadsOthers = true;
         inbox.Take(turn);
         inbox.Take(turn);
         Assert.Equal((true, 1), (turn.ExpectsCommands, wakes));
@@ -306,6 +326,17 @@ public sealed class CommandGatheringTests
 
     private int[] Send(int commands, int bytes = 10) =>
         [.. Enumerable.Range(0, commands).Select(_ => _gathering.Add(Command(bytes), _ready))];
+
+    /// <summary>A group of callers comes back in time, and then stops.</summary>
+    private void Succeed()
+    {
+        Answer(10);
+        Assert.Equal([0, 0, 0, 0, 5, 0, 0, 0, 0, 5], Send(10));
+
+        // Such small groups are not expected again.
+        Array.ForEach([4, 4, 2], _gathering.Answered);
+        _ready.Clear();
+    }
 
     private void Answer(int callers, TimeSpan round = default)
     {
