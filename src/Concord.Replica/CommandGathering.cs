@@ -37,7 +37,7 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
     private long _answeredAt;
     private (long At, TimeSpan Pause) _gaveUp;
 
-    /// <summary>When the last wait began that was ended by further commands.</summary>
+    /// <summary>The start of the last successful wait. A wait succeeds if enough commands arrive in time.</summary>
     private long? _succeededAt;
 
     /// <summary>How long a command is held, and how long an answered caller is expected to come back.</summary>
@@ -46,7 +46,7 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
     /// <summary>The last measured round, which is the time from the release of commands to their answers.</summary>
     private TimeSpan _roundTime;
 
-    /// <summary>When the round began that is being measured, and how many answers it still needs.</summary>
+    /// <summary>The start of the current round, and the number of answers that it still needs.</summary>
     private (long Began, int Answers) _round;
 
     public bool IsHolding => _held.Count > 0;
@@ -119,7 +119,7 @@ internal sealed class CommandGathering(TimeProvider time, TimeSpan waitMin, int 
 
     /// <summary>
     /// Callers need about one round to come back, so on a busy machine the shortest limit would end many waits too
-    /// early. The limit grows only while waits succeed. So a single write after one burst does not wait longer.
+    /// early. The limit grows only while waits succeed. So a burst seldom delays the next write for longer.
     /// </summary>
     private TimeSpan TimeLimit(long now)
     {

@@ -19,7 +19,7 @@ internal sealed class ReplicaTurn
 
     public bool IsStopping { get; set; }
 
-    /// <summary>See <see cref="CommandGathering.ExpectsCommands"/>. Another turn follows when that ends.</summary>
+    /// <summary>More commands should arrive in a moment. If they do not, another turn follows anyway.</summary>
     public bool ExpectsCommands { get; set; }
 }
 
@@ -61,7 +61,7 @@ internal sealed class ReplicaInbox(long messageBytesMax, ReplicaOptions options)
     /// <summary>The loop's thread returns in time for the end of the gathering, so it need not be woken.</summary>
     private bool _isWaitShort;
 
-    /// <summary>The last turn has expected commands. If they do not come, another turn must learn that.</summary>
+    /// <summary>Commands were expected in the last turn. If they do not come, another turn must tell Raft.</summary>
     private bool _expectsCommands;
     private bool _isTurnForced;
     private bool _isFlushing;

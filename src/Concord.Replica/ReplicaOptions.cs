@@ -95,8 +95,8 @@ public sealed record ReplicaOptions
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
     /// <summary>
-    /// How long a command may wait for others if writes are fast (<see cref="CommandGathering"/>). On Windows, a thread
-    /// would wait for 15 milliseconds instead of one, so commands are not gathered there.
+    /// How long a command may wait for others. Under steady load, <see cref="CommandGathering"/> may raise this limit.
+    /// On Windows, a thread would wait for 15 milliseconds instead of one, so commands are not gathered there.
     /// </summary>
     internal TimeSpan GatheringTime { get; init; } = TimeSpan.FromMilliseconds(OperatingSystem.IsWindows() ? 0 : 1);
 

@@ -209,8 +209,8 @@ internal sealed class CallReservation(CallMemory memory, string address, bool is
     public bool TryHoldList(long bytes) => TrySet(ref _list, bytes);
 
     /// <summary>
-    /// The same for a list that is still being made. If there is no room, the list stops counting and the caller must
-    /// drop it. The client's next call may need that room before this call has ended.
+    /// The same for a list that the caller drops if there is no room. The list then stops counting at once.
+    /// The client's next call may need that room before this call has ended.
     /// </summary>
     public bool TryGrowList(long bytes)
     {
