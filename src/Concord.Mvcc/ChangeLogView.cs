@@ -24,10 +24,19 @@ internal readonly struct ChangeLogView(KeyVersion?[][] chunks, long origin, long
     }
 
     /// <summary>The position of the first change at or after a revision.</summary>
+    /// <remarks>
+    /// Each write asks for one of the newest revisions. Their changes are still in the cache of the processor, so the
+    /// search begins at the end, with growing steps.
+    /// </remarks>
     public long Find(long revision)
     {
-        var low = start;
-        var high = end;
+        var (high, step) = (end, 1L);
+        while (high - step >= start && this[high - step].ModRevision >= revision)
+        {
+            (high, step) = (high - step, step * 8);
+        }
+
+        var low = Math.Max(start, high - step + 1);
         while (low < high)
         {
             var middle = low + ((high - low) / 2);

@@ -8,26 +8,19 @@ namespace Concord.Mvcc;
 /// </summary>
 internal static class History
 {
-    /// <summary>Appends the versions, newest first.</summary>
-    public static void Collect(KeyVersion newest, long compactedRevision, List<KeyVersion> versions)
-    {
-        var changedAtCompaction = false;
-        for (var version = newest; version is not null; version = version.Previous)
-        {
-            if (version.ModRevision < compactedRevision)
-            {
-                if (!changedAtCompaction && !version.IsTombstone)
-                {
-                    versions.Add(version);
-                }
+    /// <summary>False if no version of the key is selected.</summary>
+    public static bool Has(KeyVersion newest, long compactedRevision) =>
+        newest.ModRevision >= compactedRevision || !newest.IsTombstone;
 
-                return;
-            }
-
-            changedAtCompaction |= version.ModRevision == compactedRevision;
-            versions.Add(version);
-        }
-    }
+    /// <summary>The selected version before one that is selected itself, or null.</summary>
+    public static KeyVersion? Before(KeyVersion version, long compactedRevision) =>
+        version.Previous is { } previous
+        && (
+            previous.ModRevision >= compactedRevision
+            || (version.ModRevision > compactedRevision && !previous.IsTombstone)
+        )
+            ? previous
+            : null;
 
     /// <summary>The version from before the compaction that is still part of the state, or null.</summary>
     public static KeyVersion? InForceFromBefore(KeyVersion newest, long compactedRevision)

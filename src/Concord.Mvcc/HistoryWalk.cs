@@ -3,68 +3,114 @@ using Concord.Mvcc.Tree;
 
 namespace Concord.Mvcc;
 
-/// <summary>Visits all keys for a reader of their whole history.</summary>
+/// <summary>Visits the versions of the <see cref="History"/> in key order, the oldest of each key first.</summary>
 /// <remarks>
 /// The versions of a key lie far apart in memory, and each tells where the next one is. A reader of one key would wait
-/// for the memory at each version. So the versions of several keys are loaded in turns first, and these waits overlap.
+/// for the memory several times at each version. So the links of several keys are followed in turns, and the values of
+/// several versions are loaded together. These waits then overlap.
 /// </remarks>
-internal static class HistoryWalk
+internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
 {
     /// <summary>A processor can load about 16 places of the memory at the same time.</summary>
     private const int KeysAtOnce = 16;
 
     /// <summary>More versions would push the first ones out of the cache before they are read.</summary>
-    private const int DepthMax = 32;
+    private const int VersionsAtOnce = 32;
 
     private const int CacheLineBytes = 64;
 
     /// <summary>The processor loads the rest of a longer value by itself while it is copied.</summary>
     private const int LoadedBytesMax = 512;
 
-    /// <summary>The newest version of each key, in key order.</summary>
-    public static IEnumerable<KeyVersion> NewestVersions(KeyTree tree)
-    {
-        var cursor = new KeyTreeCursor(tree, KeyRange.All);
-        var (keys, walks) = (new KeyVersion[KeysAtOnce], new KeyVersion[KeysAtOnce]);
-        int count;
-        do
-        {
-            for (count = 0; count < KeysAtOnce && cursor.Next() is { } newest; count++)
-            {
-                keys[count] = walks[count] = newest;
-            }
+    /// <summary>The versions of the present keys that were not visited yet. The oldest one is on top.</summary>
+    private readonly Stack<KeyVersion>[] _keys =
+    [
+        .. Enumerable.Range(0, KeysAtOnce).Select(static _ => new Stack<KeyVersion>()),
+    ];
+    private readonly (KeyVersion Version, bool IsOldest)[] _visits = new (KeyVersion, bool)[VersionsAtOnce];
+    private readonly (KeyVersion Version, int Key)[] _walks = new (KeyVersion, int)[KeysAtOnce];
+    private KeyTreeCursor _cursor = new(tree, KeyRange.All);
+    private int _keyCount;
+    private int _key;
+    private bool _isOldest = true;
 
-            _ = Load(walks.AsSpan(0, count));
-            for (var i = 0; i < count; i++)
-            {
-                yield return keys[i];
-            }
-        } while (count == KeysAtOnce);
+    /// <summary>The next few versions, or none at the end. They are valid until the next call.</summary>
+    public ArraySegment<(KeyVersion Version, bool IsOldest)> Next()
+    {
+        var count = 0;
+        while (count < VersionsAtOnce && (_key < _keyCount || CollectNextKeys()))
+        {
+            _visits[count++] = (_keys[_key].Pop(), _isOldest);
+            _isOldest = _keys[_key].Count == 0;
+            _key += _isOldest ? 1 : 0;
+        }
+
+        _ = Load(_visits.AsSpan(0, count));
+        return new(_visits, 0, count);
     }
 
-    /// <returns>A number without meaning. The compiler would drop reads whose result is not used.</returns>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static int Load(Span<KeyVersion> walks)
+    private bool CollectNextKeys()
     {
-        var sum = 0;
-        for (var depth = 0; depth < DepthMax && !walks.IsEmpty; depth++)
+        (_key, _keyCount) = (0, 0);
+        while (_keyCount < KeysAtOnce && _cursor.Next() is { } newest)
+        {
+            if (History.Has(newest, compactedRevision))
+            {
+                _walks[_keyCount] = (newest, _keyCount);
+                _keyCount++;
+            }
+        }
+
+        for (var walks = _walks.AsSpan(0, _keyCount); !walks.IsEmpty; )
         {
             var left = 0;
-            foreach (var version in walks)
+            _ = LoadPrevious(walks);
+            foreach (var (version, key) in walks)
             {
-                var data = version.Stored.Data;
-                for (var at = 0; at < Math.Min(data.Length, LoadedBytesMax); at += CacheLineBytes)
+                _keys[key].Push(version);
+                if (History.Before(version, compactedRevision) is { } previous)
                 {
-                    sum += data[at];
-                }
-
-                if (version.Previous is { } previous)
-                {
-                    walks[left++] = previous;
+                    walks[left++] = (previous, key);
                 }
             }
 
             walks = walks[..left];
+        }
+
+        return _keyCount > 0;
+    }
+
+    /// <inheritdoc cref="Load"/>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static long LoadPrevious(ReadOnlySpan<(KeyVersion Version, int Key)> walks)
+    {
+        var sum = 0L;
+        foreach (var (version, _) in walks)
+        {
+            sum += version.Previous?.ModRevision ?? 0;
+        }
+
+        return sum;
+    }
+
+    /// <remarks>The loops are short, because a processor looks only a few hundred instructions ahead.</remarks>
+    /// <returns>A number without meaning. The compiler would drop reads whose result is not used.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static long Load(ReadOnlySpan<(KeyVersion Version, bool IsOldest)> visits)
+    {
+        var sum = 0L;
+        foreach (var (version, _) in visits)
+        {
+            sum += version.KeyLength + version.Stored.Data.Length;
+        }
+
+        foreach (var (version, _) in visits)
+        {
+            var data = version.Stored.Data;
+            for (var at = Math.Min(data.Length, LoadedBytesMax) - 1; at >= 0; at -= CacheLineBytes)
+            {
+                sum += data[at];
+            }
         }
 
         return sum;

@@ -236,12 +236,10 @@ public sealed class KeySpaceView
         }
 
         var last = revision <= 0 ? Revision : revision;
-        var versions = new List<KeyVersion>();
-        foreach (var newest in HistoryWalk.NewestVersions(_state.Tree))
+        var walk = new HistoryWalk(_state.Tree, CompactedRevision);
+        while (walk.Next() is { Count: > 0 } versions)
         {
-            versions.Clear();
-            History.Collect(newest, CompactedRevision, versions);
-            foreach (var version in versions)
+            foreach (var (version, _) in versions)
             {
                 hash += version.ModRevision <= last ? VersionHash.Of(version) : 0;
             }

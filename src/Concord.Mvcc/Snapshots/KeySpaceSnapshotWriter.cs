@@ -81,16 +81,14 @@ public sealed class KeySpaceSnapshotWriter
 
         var count = 0UL;
         var hash = auth.Length == 0 ? 0 : AuthStateCodec.Hash(auth);
-        var versions = new List<KeyVersion>();
-        foreach (var newest in HistoryWalk.NewestVersions(_view.State.Tree))
+        var walk = new HistoryWalk(_view.State.Tree, _view.CompactedRevision);
+        while (walk.Next() is { Count: > 0 } versions)
         {
-            versions.Clear();
-            History.Collect(newest, _view.CompactedRevision, versions);
-            for (var i = versions.Count - 1; i >= 0; i--)
+            foreach (var (version, isOldest) in versions)
             {
-                Add(versions[i], isOldest: i == versions.Count - 1);
+                Add(version, isOldest);
                 count++;
-                hash += VersionHash.Of(versions[i]);
+                hash += VersionHash.Of(version);
                 if (_block.WrittenCount >= SnapshotFormat.BlockBytes)
                 {
                     yield return BlockHead();
@@ -116,15 +114,25 @@ public sealed class KeySpaceSnapshotWriter
             isOldest ? VersionStart.Key
             : _block.WrittenCount == 0 ? VersionStart.Continued
             : VersionStart.Same;
-        _block.Write([(byte)start]);
+        var value = version.ValueSpan;
+        var room = _block.GetSpan((2 * SnapshotFormat.NumbersBytesMax) + version.Length);
+        var length = 0;
+        room[length++] = (byte)start;
         if (start != VersionStart.Same)
         {
-            _block.Write(Numbers([], (ulong)version.KeyLength).Span);
-            _block.Write(version.KeySpan);
+            length += Varint.Write(room[length..], (ulong)version.KeyLength);
+            version.KeySpan.CopyTo(room[length..]);
+            length += version.KeyLength;
         }
 
-        _block.Write(VersionNumbers(version).Span);
-        _block.Write(version.ValueSpan);
+        length += Varint.Write(room[length..], (ulong)version.ModRevision);
+        length += Varint.Write(room[length..], (ulong)version.SubRevision);
+        length += Varint.Write(room[length..], (ulong)version.CreateRevision);
+        length += Varint.Write(room[length..], (ulong)version.Version);
+        length += Varint.Write(room[length..], Varint.Fold(version.Lease.Value));
+        length += Varint.Write(room[length..], (ulong)value.Length);
+        value.CopyTo(room[length..]);
+        _block.Advance(length + value.Length);
     }
 
     private ReadOnlyMemory<byte> BlockHead() => Numbers([SnapshotFormat.BlockTag], (ulong)_block.WrittenCount);
@@ -140,17 +148,6 @@ public sealed class KeySpaceSnapshotWriter
             ? Numbers([SnapshotFormat.WithoutUsers], revision, compacted, leases)
             : Numbers([SnapshotFormat.WithUsers], revision, compacted, leases, (ulong)authBytes);
     }
-
-    private ReadOnlyMemory<byte> VersionNumbers(KeyVersion version) =>
-        Numbers(
-            [],
-            (ulong)version.ModRevision,
-            (ulong)version.SubRevision,
-            (ulong)version.CreateRevision,
-            (ulong)version.Version,
-            Varint.Fold(version.Lease.Value),
-            (ulong)version.Value.Length
-        );
 
     private ReadOnlyMemory<byte> Numbers(ReadOnlySpan<byte> tag, params ReadOnlySpan<ulong> values)
     {
