@@ -23,8 +23,6 @@ RESULTS="$WORK/results.jsonl"
 NAMES=(concord etcd ${OTHER:+other})
 declare -A PORTS PEERS PIDS
 
-other_line() { CONCORD="$OTHER" concord_line "$@"; }
-
 # add_user PORT: switches access control on. The user "bench" may read and write the keys of the workloads.
 add_user() {
   local command

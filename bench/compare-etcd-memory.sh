@@ -17,8 +17,6 @@ OUT="${OUT:-$ROOT/bench/results/compare-etcd-memory}"
 NAMES=(concord etcd ${OTHER:+other})
 declare -A PORTS PIDS
 
-other_line() { CONCORD="$OTHER" concord_line "$@"; }
-
 # row TEXT: adds the resident memory of each server to the table.
 row() {
   local name sizes=()

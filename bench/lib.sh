@@ -63,6 +63,8 @@ concord_line() {
   printf '%s\n' "$CONCORD" --data-dir "$1" --listen-client-urls "http://127.0.0.1:$2" --listen-peer-urls "http://127.0.0.1:$3" --log-level warn
 }
 
+other_line() { CONCORD="$OTHER" concord_line "$@"; }
+
 etcd_line() {
   printf '%s\n' etcd --data-dir "$1" --listen-client-urls "http://127.0.0.1:$2" --advertise-client-urls "http://127.0.0.1:$2" \
     --listen-peer-urls "http://127.0.0.1:$3" --initial-advertise-peer-urls "http://127.0.0.1:$3" \
