@@ -106,7 +106,7 @@ public sealed class ReplicaStorage : IDisposable
 
         if (Adopted().Count >= SnapshotsKept)
         {
-            RemoveOld(SnapshotsKept);
+            RemoveOld(SnapshotsKept, _disk.DeleteGradually);
         }
     }
 
@@ -135,7 +135,7 @@ public sealed class ReplicaStorage : IDisposable
         }
 
         // The log before this snapshot does not lead to it, so there is nothing to fall back to.
-        RemoveOld(kept: 1);
+        RemoveOld(kept: 1, _disk.Delete);
     }
 
     /// <summary>
@@ -160,7 +160,7 @@ public sealed class ReplicaStorage : IDisposable
         }
 
         Log.Flush();
-        return RemoveOld(kept: 1);
+        return RemoveOld(kept: 1, _disk.Delete);
     }
 
     public void Dispose()
@@ -173,7 +173,7 @@ public sealed class ReplicaStorage : IDisposable
     private List<LogPosition> Adopted() =>
         [.. Snapshots.List().Where(position => position.Index <= Log.Snapshot.Index)];
 
-    private int RemoveOld(int kept)
+    private int RemoveOld(int kept, Action<string> delete)
     {
         List<LogPosition> adopted = Adopted();
         kept = Math.Min(kept, adopted.Count);
@@ -182,7 +182,7 @@ public sealed class ReplicaStorage : IDisposable
             return 0;
         }
 
-        int removed = Log.DropBefore(adopted[kept - 1].Index.Next);
+        int removed = Log.DropBefore(adopted[kept - 1].Index.Next, delete);
         if (adopted.Count == kept)
         {
             return removed;
@@ -190,7 +190,7 @@ public sealed class ReplicaStorage : IDisposable
 
         foreach (LogPosition position in adopted[kept..])
         {
-            Snapshots.Remove(position);
+            delete(SnapshotName.Path(position));
         }
 
         _disk.FlushDirectory(SnapshotName.Directory);

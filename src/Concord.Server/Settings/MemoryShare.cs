@@ -25,9 +25,10 @@ internal static class MemoryShare
 
     /// <summary>
     /// File descriptors for the files of the program (about 330), for its log and its connections to members and a
-    /// collector (about 50), for 128 health checks, and for 32 connections to the addresses of metrics.
+    /// collector (about 50), for 16 deleted files, for 128 health checks, and for 32 connections to the addresses of
+    /// metrics.
     /// </summary>
-    private const long OwnDescriptors = 544;
+    private const long OwnDescriptors = 560;
 
     /// <summary>
     /// With a lower limit, even a small fleet would be refused. Then it is better to run out of descriptors.

@@ -5,9 +5,15 @@ namespace Concord.Storage;
 /// <summary>A data directory on a file system.</summary>
 public sealed class FileDisk : IDisk
 {
+    private readonly DeletedFiles _deleted;
+
     /// <summary>Creates the directory when it does not exist, readable by this user only.</summary>
     public FileDisk(string root)
+        : this(root, deleted: null) { }
+
+    internal FileDisk(string root, DeletedFiles? deleted)
     {
+        _deleted = deleted ?? new(() => FreeBytes, DeletedFiles.StartThread);
         Root = Path.GetFullPath(root);
         Guard("create directory", Root, () => CreateFlushed(Root));
     }
@@ -38,7 +44,10 @@ public sealed class FileDisk : IDisk
         return Guard("create", Full(path), () =>
         {
             var stream = new FileStream(Full(path), options);
-            return new FileDiskFile(path, stream.SafeFileHandle, stream);
+            return new FileDiskFile(path, stream.SafeFileHandle, stream)
+            {
+                HasWriteback = Posix.IsAvailable && Posix.StartWriteback(stream.SafeFileHandle, 0) == 0,
+            };
         });
     }
 
@@ -72,9 +81,26 @@ public sealed class FileDisk : IDisk
     public void Rename(string from, string to) =>
         Guard("rename", Full(from), () => File.Move(Full(from), Full(to), overwrite: true));
 
-    public void Delete(string path) => Guard("delete", Full(path), () => File.Delete(Full(path)));
+    public void Delete(string path)
+    {
+        _deleted.FreeAll();
+        Guard("delete", Full(path), () => File.Delete(Full(path)));
+    }
 
-    public void FlushDirectory(string directory) => FlushFullDirectory(Full(directory));
+    public void DeleteGradually(string path)
+    {
+        if (Posix.IsAvailable)
+        {
+            Guard("delete", Full(path), () => _deleted.Delete(Full(path)));
+        }
+        else
+        {
+            Delete(path);
+        }
+    }
+
+    public void FlushDirectory(string directory) =>
+        _deleted.Flush(Path.TrimEndingDirectorySeparator(Full(directory)), FlushFullDirectory);
 
     public IDisposable Lock(string path)
     {
@@ -161,6 +187,12 @@ public sealed class FileDisk : IDisk
     {
         public string Path => path;
 
+        /// <summary>
+        /// Some sandboxes refuse the system call. That is tested while the file is empty, because no later error may be
+        /// ignored: the system reports a failed write only once, so the flush would succeed.
+        /// </summary>
+        public bool HasWriteback { get; init; }
+
         public long Length
         {
             get
@@ -233,6 +265,16 @@ public sealed class FileDisk : IDisk
             catch (IOException error)
             {
                 throw DiskErrors.From("allocate room for", path, error);
+            }
+        }
+
+        public void StartWriteback(long end)
+        {
+            // The last page is not complete. Its next write might have to wait for the disk.
+            end -= end % Environment.SystemPageSize;
+            if (HasWriteback && Posix.StartWriteback(handle, end) is var number and not 0)
+            {
+                throw DiskErrors.FailedFlush("write", path, number);
             }
         }
 

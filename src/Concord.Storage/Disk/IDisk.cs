@@ -31,7 +31,14 @@ public interface IDisk
     /// <summary>Renames a file within its directory in one step, replacing what had the new name.</summary>
     void Rename(string from, string to);
 
+    /// <summary>Deletes a file and frees its room. It also frees what <see cref="DeleteGradually"/> has left.</summary>
     void Delete(string path);
+
+    /// <summary>
+    /// Deletes a file whose room is not needed now. The room may become free in small steps after
+    /// <see cref="FlushDirectory"/>, so that the flushes of other files do not wait for it.
+    /// </summary>
+    void DeleteGradually(string path) => Delete(path);
 
     /// <summary>
     /// Makes the names in a directory durable; "" is the data directory itself. Errors mean the same as those of

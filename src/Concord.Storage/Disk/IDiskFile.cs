@@ -28,6 +28,13 @@ public interface IDiskFile : IDisposable
     void Preallocate(long length);
 
     /// <summary>
+    /// Waits until the disk has taken the bytes of the previous call, and begins to send the others before
+    /// <paramref name="end"/>. This makes nothing durable, and some systems do nothing. Errors mean the same as those
+    /// of <see cref="Flush"/>.
+    /// </summary>
+    void StartWriteback(long end) { }
+
+    /// <summary>
     /// Makes the content and the length durable. After an error it is unknown what has happened to the writes since the
     /// last success. A later success proves nothing about them, because the system may have dropped them. This is also
     /// true on a full disk, so a flush never throws <see cref="DiskFullException"/>.

@@ -15,6 +15,14 @@ internal static partial class Posix
     private const int ReadOnlyDirectoryCloseOnExec = 0x80000;
     private const int SeekData = 3;
     private const int SeekHole = 4;
+    private const uint WaitBeforeAndWrite = 1 | 2;
+    private const int SetSignal = 10;
+    private const int SetLease = 1024;
+    private const int WriteLease = 1;
+    private const int NoLease = 2;
+    private const int SignalUrgent = 23;
+    private const int EmptyPath = 0x1000;
+    private const uint LinkCountField = 4;
 
     public static bool IsAvailable { get; } = OperatingSystem.IsLinux();
 
@@ -84,6 +92,51 @@ internal static partial class Posix
         return Marshal.GetLastPInvokeError() == NoMoreData ? end : null;
     }
 
+    /// <summary>Returns 0 or the error number. A length of 0 means the whole file.</summary>
+    public static int StartWriteback(SafeFileHandle file, long length) =>
+        sync_file_range(file, 0, length, WaitBeforeAndWrite) == 0 ? 0 : Marshal.GetLastPInvokeError();
+
+    /// <summary>False if it has failed.</summary>
+    public static bool Truncate(SafeFileHandle file, long length) => ftruncate(file, (nint)length) == 0;
+
+    /// <summary>True if no directory has a link to the file. False also if the system cannot tell.</summary>
+    public static bool HasNoName(SafeFileHandle file)
+    {
+        try
+        {
+            return statx(file, "", EmptyPath, LinkCountField, out FileStatus status) == 0
+                && (status.Fields & LinkCountField) != 0
+                && status.LinkCount == 0;
+        }
+        catch (EntryPointNotFoundException)
+        {
+            // Older C libraries lack statx.
+            return false;
+        }
+    }
+
+    /// <summary>True if no process has another handle of the file. False also if the system cannot tell.</summary>
+    /// <remarks>
+    /// Linux grants a write lease only in that case. If somebody opens the file during the lease, this process gets a
+    /// signal. The default signal would end it, so SIGURG is used, which is ignored.
+    /// </remarks>
+    public static bool IsOpenOnlyHere(SafeFileHandle file) =>
+        fcntl(file, SetSignal, SignalUrgent) == 0
+        && fcntl(file, SetLease, WriteLease) == 0
+        && fcntl(file, SetLease, NoLease) == 0;
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int sync_file_range(SafeFileHandle file, long offset, long length, uint flags);
+
+    [LibraryImport("libc")]
+    private static partial int ftruncate(SafeFileHandle file, nint length);
+
+    [LibraryImport("libc")]
+    private static partial int fcntl(SafeFileHandle file, int command, nint argument);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int statx(SafeFileHandle file, string path, int flags, uint fields, out FileStatus status);
+
     [LibraryImport("libc", SetLastError = true)]
     private static partial nint lseek(SafeFileHandle file, nint offset, int whence);
 
@@ -98,4 +151,15 @@ internal static partial class Posix
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int open(string path, int flags);
+
+    /// <summary>struct statx. Unlike struct stat, it is the same on all processors.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private struct FileStatus
+    {
+        [FieldOffset(0)]
+        public uint Fields;
+
+        [FieldOffset(16)]
+        public uint LinkCount;
+    }
 }

@@ -111,7 +111,7 @@ public sealed class LogStore : IDisposable
 
     /// <summary>
     /// Records that the snapshot of an entry in this log is durable in its file. Call <see cref="Flush"/> before
-    /// <see cref="DropBefore"/>, which drops entries that only the snapshot still has.
+    /// <see cref="DropBefore(LogIndex)"/>, which drops entries that only the snapshot still has.
     /// </summary>
     public void RecordSnapshot(LogPosition snapshot)
     {
@@ -187,7 +187,11 @@ public sealed class LogStore : IDisposable
     /// Removes the segments that hold only entries before <paramref name="index"/> and returns their number. The
     /// adopted snapshot must cover these entries, and its record must be flushed.
     /// </summary>
-    public int DropBefore(LogIndex index)
+    public int DropBefore(LogIndex index) => DropBefore(index, _disk.Delete);
+
+    /// <inheritdoc cref="DropBefore(LogIndex)"/>
+    /// <param name="delete">Gets the path of each segment.</param>
+    internal int DropBefore(LogIndex index, Action<string> delete)
     {
         ThrowIfFailed();
         if (index > Snapshot.Index.Next || HasUnflushed)
@@ -202,7 +206,7 @@ public sealed class LogStore : IDisposable
         int dropped = 0;
         while (_sealed.Count > 0 && (_sealed.Count > 1 ? _sealed[1] : _segment.Name).FirstIndex <= index)
         {
-            _disk.Delete(_sealed[0].Path);
+            delete(_sealed[0].Path);
             _sealed.RemoveAt(0);
             dropped++;
         }

@@ -75,6 +75,4 @@ public sealed class SnapshotStore
 
         return reader.Metadata;
     }
-
-    internal void Remove(LogPosition position) => _disk.Delete(SnapshotName.Path(position));
 }

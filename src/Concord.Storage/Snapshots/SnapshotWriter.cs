@@ -16,6 +16,9 @@ public sealed class SnapshotWriter : IDisposable
     /// </summary>
     private const int FlushBytes = 8 << 20;
 
+    /// <summary>The bytes that go to the disk at a time. A flush of the log waits behind them.</summary>
+    private const int WritebackBytes = 1 << 20;
+
     private readonly IDisk _disk;
     private readonly IDiskFile _file;
     private readonly string _directory;
@@ -137,6 +140,10 @@ public sealed class SnapshotWriter : IDisposable
         {
             _file.Flush();
             _unflushed = 0;
+        }
+        else if (_unflushed % WritebackBytes < chunk.Length)
+        {
+            _file.StartWriteback(_position);
         }
     }
 

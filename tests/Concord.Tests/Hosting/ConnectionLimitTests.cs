@@ -222,7 +222,7 @@ public sealed class ConnectionLimitTests
     }
 
     [Theory]
-    [InlineData(16L << 30, 1024L, 480)]
+    [InlineData(16L << 30, 1024L, 464)]
     [InlineData(16L << 30, 100L, 64)]
     [InlineData(192L << 20, 1_048_576L, 768)]
     [InlineData(64L << 30, null, 262_144)]

@@ -19,6 +19,9 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IDisk
     /// <summary>Gets the path before a file is created. It may block.</summary>
     public Action<string>? Creating { get; set; }
 
+    /// <summary>Gets the end of each writeback. It may throw.</summary>
+    public Action<long>? WritingBack { get; set; }
+
     public bool RefusesDeletes { get; set; }
 
     /// <summary>
@@ -101,6 +104,8 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IDisk
                 file.Preallocate(length);
             }
         }
+
+        public void StartWriteback(long end) => owner.WritingBack?.Invoke(end);
 
         public void Flush()
         {

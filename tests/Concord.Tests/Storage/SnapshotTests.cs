@@ -9,6 +9,24 @@ public sealed class SnapshotTests
 {
     private readonly SimulatedDisk _disk = new(seed: 1);
 
+    [Fact]
+    public void A_snapshot_goes_to_the_disk_in_pieces_and_fails_if_one_of_them_fails()
+    {
+        var ends = new List<long>();
+        var disk = new SharedDisk(_disk) { WritingBack = end => ends.Add(end >> 20) };
+        using var storage = ReplicaStorage.Open(disk, Sample.Identity, new() { SegmentBytes = 1 << 20 }, out _);
+
+        LogPosition written = Sample.WriteSnapshot(storage, 1, bytes: 10 << 20);
+
+        // The eighth piece ends with a flush.
+        Assert.Equal([1, 2, 3, 4, 5, 6, 7, 9, 10], ends);
+
+        disk.WritingBack = _ => throw new DiskException("The disk has refused a piece.");
+        Assert.Throws<DiskException>(() => Sample.WriteSnapshot(storage, 2, bytes: 2 << 20));
+        Assert.Equal([written], storage.Snapshots.List());
+        Assert.Single(disk.List("snapshots"));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

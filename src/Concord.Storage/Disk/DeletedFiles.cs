@@ -1,0 +1,213 @@
+using System.Diagnostics;
+using Microsoft.Win32.SafeHandles;
+
+namespace Concord.Storage;
+
+/// <summary>
+/// Frees the room of deleted files in small steps, on Linux. A disk can need a second to free a gigabyte, and flushes
+/// of the log wait meanwhile. A file keeps its room while it is open, so this class keeps it open and shortens it.
+/// </summary>
+/// <remarks>After any problem, the file is closed. That frees the rest at once, as a usual deletion does.</remarks>
+/// <param name="freeBytes">Returns the free room of the disk.</param>
+/// <param name="start">Runs the steps on another thread.</param>
+internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
+{
+    /// <summary>A disk frees this much in a few milliseconds.</summary>
+    public const int StepBytes = 4 << 20;
+
+    /// <summary>Each file needs a descriptor. A snapshot replaces one snapshot and about ten segments.</summary>
+    public const int FilesMax = 16;
+
+    /// <summary>The disk must have this much free room, plus the size of the files for a new snapshot.</summary>
+    public const long FreeBytesMin = 1L << 30;
+
+    /// <summary>The pause after a step is so many times as long as the step, so the log has most of the time.</summary>
+    private const int PauseFactor = 3;
+
+    private readonly Lock _lock = new();
+    private readonly List<DeletedFile> _files = [];
+    private bool _isRunning;
+
+    /// <summary>The room that is not free yet.</summary>
+    public long Bytes
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _files.Sum(static file => file.Length);
+            }
+        }
+    }
+
+    public static void StartThread(Action steps) =>
+        new Thread(steps.Invoke) { IsBackground = true, Name = "concord delete" }.Start();
+
+    /// <summary>Deletes the name of a file. Its content stays until <see cref="Flush"/> of its directory.</summary>
+    public void Delete(string fullPath)
+    {
+        DeletedFile? file = TryKeep(fullPath);
+        try
+        {
+            File.Delete(fullPath);
+        }
+        catch
+        {
+            file?.Handle.Dispose();
+            throw;
+        }
+
+        if (file is null)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            _files.Add(file);
+            if (!HasRoom())
+            {
+                FreeAll();
+            }
+            else if (_files.Count > FilesMax)
+            {
+                Close(_files[0]);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Flushes a directory, and then begins to shorten its deleted files. Before the flush, a power loss could bring a
+    /// name back, and recovery would find a damaged file.
+    /// </summary>
+    public void Flush(string directory, Action<string> flush)
+    {
+        List<DeletedFile> deleted;
+        lock (_lock)
+        {
+            deleted = _files.FindAll(file => file.Directory == directory);
+        }
+
+        flush(directory);
+        lock (_lock)
+        {
+            deleted.ForEach(static file => file.MayShorten = true);
+            if (deleted.Count == 0 || _isRunning)
+            {
+                return;
+            }
+
+            try
+            {
+                start(Run);
+                _isRunning = true;
+            }
+            catch (Exception error) when (error is OutOfMemoryException or ThreadStartException)
+            {
+                FreeAll();
+            }
+        }
+    }
+
+    /// <summary>Frees all room now.</summary>
+    public void FreeAll()
+    {
+        lock (_lock)
+        {
+            while (_files.Count > 0)
+            {
+                Close(_files[^1]);
+            }
+        }
+    }
+
+    /// <summary>Frees one piece. False if there was nothing to do.</summary>
+    internal bool Step()
+    {
+        lock (_lock)
+        {
+            if (_files.Find(static file => file.MayShorten) is not { } file)
+            {
+                return _isRunning = false;
+            }
+
+            if (!HasRoom())
+            {
+                FreeAll();
+            }
+            else if (!TryShorten(file))
+            {
+                Close(file);
+            }
+
+            return true;
+        }
+    }
+
+    private void Run()
+    {
+        for (long began = Stopwatch.GetTimestamp(); Step(); began = Stopwatch.GetTimestamp())
+        {
+            Thread.Sleep(PauseFactor * Stopwatch.GetElapsedTime(began));
+        }
+    }
+
+    private static DeletedFile? TryKeep(string fullPath)
+    {
+        try
+        {
+            return new FileInfo(fullPath).Length is > StepBytes and var length
+                ? new(
+                    Path.GetDirectoryName(fullPath)!,
+                    File.OpenHandle(fullPath, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete),
+                    length
+                )
+                : null;
+        }
+        catch (Exception error) when (DiskErrors.IsEnvironmental(error))
+        {
+            // Deleting needs neither a descriptor nor the right to write, so it may still succeed.
+            return null;
+        }
+    }
+
+    /// <remarks>
+    /// A backup may have a hard link to the file or be copying it, and a member may be receiving it. They must get the
+    /// whole file. The flush is needed because a journal would collect the steps and free them together.
+    /// </remarks>
+    private static bool TryShorten(DeletedFile file) =>
+        file.Length > StepBytes
+        && Posix.HasNoName(file.Handle)
+        && Posix.IsOpenOnlyHere(file.Handle)
+        && Posix.Truncate(file.Handle, file.Length -= StepBytes)
+        && Posix.FlushData(file.Handle) == 0;
+
+    private bool HasRoom()
+    {
+        try
+        {
+            return freeBytes() >= FreeBytesMin + Bytes;
+        }
+        catch (Exception error) when (error is DiskException or OutOfMemoryException)
+        {
+            return false;
+        }
+    }
+
+    private void Close(DeletedFile file)
+    {
+        _files.Remove(file);
+        file.Handle.Dispose();
+    }
+
+    private sealed class DeletedFile(string directory, SafeFileHandle handle, long length)
+    {
+        public string Directory => directory;
+
+        public SafeFileHandle Handle => handle;
+
+        public long Length { get; set; } = length;
+
+        public bool MayShorten { get; set; }
+    }
+}
