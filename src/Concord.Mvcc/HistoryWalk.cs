@@ -14,6 +14,9 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
     /// <summary>A processor can load about 16 places of the memory at the same time.</summary>
     private const int KeysAtOnce = 16;
 
+    /// <summary>Older versions are listed for one key at a time, because the quota does not count the lists.</summary>
+    internal const int DepthMax = 8192;
+
     /// <summary>More versions would push the first ones out of the cache before they are read.</summary>
     private const int VersionsAtOnce = 32;
 
@@ -27,6 +30,9 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
     [
         .. Enumerable.Range(0, KeysAtOnce).Select(static _ => new Stack<KeyVersion>()),
     ];
+
+    /// <summary>The versions of the present key beyond <see cref="DepthMax"/>.</summary>
+    private readonly Stack<KeyVersion> _older = new();
     private readonly (KeyVersion Version, bool IsOldest)[] _visits = new (KeyVersion, bool)[VersionsAtOnce];
     private readonly (KeyVersion Version, int Key)[] _walks = new (KeyVersion, int)[KeysAtOnce];
     private KeyTreeCursor _cursor = new(tree, KeyRange.All);
@@ -40,8 +46,14 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
         var count = 0;
         while (count < VersionsAtOnce && (_key < _keyCount || CollectNextKeys()))
         {
-            _visits[count++] = (_keys[_key].Pop(), _isOldest);
-            _isOldest = _keys[_key].Count == 0;
+            var versions = _keys[_key];
+            if (_isOldest && versions.Count == DepthMax)
+            {
+                CollectBefore(versions.Peek());
+            }
+
+            _visits[count++] = (_older.TryPop(out var older) ? older : versions.Pop(), _isOldest);
+            _isOldest = versions.Count == 0;
             _key += _isOldest ? 1 : 0;
         }
 
@@ -61,7 +73,8 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
             }
         }
 
-        for (var walks = _walks.AsSpan(0, _keyCount); !walks.IsEmpty; )
+        var walks = _walks.AsSpan(0, _keyCount);
+        for (var depth = 0; depth < DepthMax && !walks.IsEmpty; depth++)
         {
             var left = 0;
             _ = LoadPrevious(walks);
@@ -78,6 +91,14 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
         }
 
         return _keyCount > 0;
+    }
+
+    private void CollectBefore(KeyVersion version)
+    {
+        while (History.Before(version, compactedRevision) is { } previous)
+        {
+            _older.Push(version = previous);
+        }
     }
 
     /// <inheritdoc cref="Load"/>

@@ -54,6 +54,24 @@ public sealed class LongHistoryTests
         }
     }
 
+    [Fact]
+    public void The_walk_has_all_versions_of_keys_with_very_many()
+    {
+        var expected = Walk();
+        byte[] key = [250];
+        foreach (var more in new[] { 100, 0, -1, 1 })
+        {
+            key[0]++;
+            for (var i = 0; i < HistoryWalk.DepthMax + more; i++)
+            {
+                _space.Apply(new WriteCommand(new PutOperation(key, default)));
+                expected.Add((_space.Publish().Get(key)!, i == 0));
+            }
+        }
+
+        Assert.True(expected.SequenceEqual(Walk()));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1500)]
