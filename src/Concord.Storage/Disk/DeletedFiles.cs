@@ -15,6 +15,9 @@ internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
     /// <summary>A disk frees this much in a few milliseconds.</summary>
     public const int StepBytes = 4 << 20;
 
+    /// <summary>Steps of this size free room faster than a member can fill it.</summary>
+    public const int LongStepBytes = 4 * StepBytes;
+
     /// <summary>Each file needs a descriptor. A snapshot replaces one snapshot and about ten segments.</summary>
     public const int FilesMax = 16;
 
@@ -24,9 +27,15 @@ internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
     /// <summary>The pause after a step is so many times as long as the step, so the log has most of the time.</summary>
     private const int PauseFactor = 3;
 
+    /// <summary>The free room is checked at least this often.</summary>
+    private const int PauseMillisecondsMax = 100;
+
     private readonly Lock _lock = new();
     private readonly List<DeletedFile> _files = [];
     private bool _isRunning;
+
+    /// <summary>Files are deleted faster than they are freed. So steps are long, and pauses are short.</summary>
+    private volatile bool _isBehind;
 
     /// <summary>The room that is not free yet.</summary>
     public long Bytes
@@ -64,6 +73,7 @@ internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
 
         lock (_lock)
         {
+            _isBehind |= _files.Exists(earlier => earlier.MayShorten && earlier.Directory == file.Directory);
             _files.Add(file);
             if (!HasRoom())
             {
@@ -128,14 +138,15 @@ internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
         {
             if (_files.Find(static file => file.MayShorten) is not { } file)
             {
-                return _isRunning = false;
+                _isRunning = _isBehind = false;
+                return false;
             }
 
             if (!HasRoom())
             {
                 FreeAll();
             }
-            else if (!TryShorten(file))
+            else if (!TryShorten(file, _isBehind ? LongStepBytes : StepBytes))
             {
                 Close(file);
             }
@@ -148,7 +159,9 @@ internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
     {
         for (long began = Stopwatch.GetTimestamp(); Step(); began = Stopwatch.GetTimestamp())
         {
-            Thread.Sleep(PauseFactor * Stopwatch.GetElapsedTime(began));
+            // Without any pause, the log writer would wait long for the lock.
+            double pause = _isBehind ? 0 : PauseFactor * Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+            Thread.Sleep((int)Math.Clamp(pause, 1, PauseMillisecondsMax));
         }
     }
 
@@ -156,7 +169,7 @@ internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
     {
         try
         {
-            return new FileInfo(fullPath).Length is > StepBytes and var length
+            return Posix.KnowsAllReaders(fullPath) && new FileInfo(fullPath).Length is > StepBytes and var length
                 ? new(
                     Path.GetDirectoryName(fullPath)!,
                     File.OpenHandle(fullPath, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete),
@@ -175,11 +188,11 @@ internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
     /// A backup may have a hard link to the file or be copying it, and a member may be receiving it. They must get the
     /// whole file. The flush is needed because a journal would collect the steps and free them together.
     /// </remarks>
-    private static bool TryShorten(DeletedFile file) =>
-        file.Length > StepBytes
+    private static bool TryShorten(DeletedFile file, int bytes) =>
+        file.Length > bytes
         && Posix.HasNoName(file.Handle)
         && Posix.IsOpenOnlyHere(file.Handle)
-        && Posix.Truncate(file.Handle, file.Length -= StepBytes)
+        && Posix.Truncate(file.Handle, file.Length -= bytes)
         && Posix.FlushData(file.Handle) == 0;
 
     private bool HasRoom()

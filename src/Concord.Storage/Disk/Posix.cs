@@ -23,6 +23,9 @@ internal static partial class Posix
     private const int SignalUrgent = 23;
     private const int EmptyPath = 0x1000;
     private const uint LinkCountField = 4;
+    private const uint Ext4 = 0xEF53;
+    private const uint Xfs = 0x58465342;
+    private const uint Btrfs = 0x9123683E;
 
     public static bool IsAvailable { get; } = OperatingSystem.IsLinux();
 
@@ -99,6 +102,17 @@ internal static partial class Posix
     /// <summary>False if it has failed.</summary>
     public static bool Truncate(SafeFileHandle file, long length) => ftruncate(file, (nint)length) == 0;
 
+    /// <summary>
+    /// True for ext4, XFS and Btrfs. On an overlay or a shared file system, a file can have readers that
+    /// <see cref="IsOpenOnlyHere"/> does not see.
+    /// </summary>
+    public static bool KnowsAllReaders(string fullPath)
+    {
+        // struct statfs has 120 bytes and begins with the type.
+        Span<uint> status = stackalloc uint[64];
+        return statfs(fullPath, status) == 0 && status[0] is Ext4 or Xfs or Btrfs;
+    }
+
     /// <summary>True if no directory has a link to the file. False also if the system cannot tell.</summary>
     public static bool HasNoName(SafeFileHandle file)
     {
@@ -127,6 +141,9 @@ internal static partial class Posix
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int sync_file_range(SafeFileHandle file, long offset, long length, uint flags);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int statfs(string path, Span<uint> status);
 
     [LibraryImport("libc")]
     private static partial int ftruncate(SafeFileHandle file, nint length);

@@ -20,7 +20,10 @@ public sealed class DeletedFilesTests : IDisposable
 
     public DeletedFilesTests()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems free a file at once.");
+        Assert.SkipUnless(
+            OperatingSystem.IsLinux() && new DriveInfo(Path.GetTempPath()).DriveFormat is "ext4" or "xfs" or "btrfs",
+            "Other file systems free a file at once."
+        );
         _deleted = new(() => _freeBytes, _ => _threads++);
         _disk = new(_root, _deleted);
     }
@@ -94,6 +97,38 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.Empty(OpenDeletedLengths());
 
         Delete(Create("second"));
+        Assert.Empty(OpenDeletedLengths());
+    }
+
+    [Fact]
+    public void The_steps_are_long_while_files_are_deleted_faster_than_they_are_freed()
+    {
+        Delete(Create("first", 10 * Step));
+        Delete(Create("second"));
+        _deleted.Step();
+        Assert.Equal([3 * Step, 6 * Step], OpenDeletedLengths());
+
+        while (_deleted.Step()) { }
+
+        _disk.DeleteGradually(Create("third", 10 * Step));
+        Delete(Create("fourth"));
+        _deleted.Step();
+        Assert.Equal([3 * Step, 9 * Step], OpenDeletedLengths());
+    }
+
+    [Fact]
+    public void A_file_on_another_file_system_is_freed_at_once()
+    {
+        Assert.SkipUnless(
+            Directory.Exists("/dev/shm") && new DriveInfo("/dev/shm").DriveFormat == "tmpfs",
+            "needs a file system in memory"
+        );
+        var path = Path.Combine("/dev/shm", Path.GetFileName(_root));
+        File.WriteAllBytes(path, new byte[Step + 1]);
+
+        _deleted.Delete(path);
+
+        Assert.False(File.Exists(path));
         Assert.Empty(OpenDeletedLengths());
     }
 
