@@ -7,7 +7,7 @@ namespace Concord.Storage;
 /// Frees the room of deleted files in small steps, on Linux. A disk can need a second to free a gigabyte, and flushes
 /// of the log wait meanwhile. A file keeps its room while it is open, so this class keeps it open and shortens it.
 /// </summary>
-/// <remarks>After any problem, the file is closed. That frees the rest at once, as a usual deletion does.</remarks>
+/// <remarks>After a disk error, the file is closed. That frees the rest at once, as a usual deletion does.</remarks>
 /// <param name="freeBytes">Returns the free room of the disk.</param>
 /// <param name="start">Runs the steps on another thread.</param>
 internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
@@ -99,10 +99,15 @@ internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
         }
 
         flush(directory);
+        if (deleted.Count == 0)
+        {
+            return;
+        }
+
         lock (_lock)
         {
             deleted.ForEach(static file => file.MayShorten = true);
-            if (deleted.Count == 0 || _isRunning)
+            if (_isRunning)
             {
                 return;
             }
@@ -157,8 +162,22 @@ internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
 
     private void Run()
     {
-        for (long began = Stopwatch.GetTimestamp(); Step(); began = Stopwatch.GetTimestamp())
+        while (true)
         {
+            long began = Stopwatch.GetTimestamp();
+            try
+            {
+                if (!Step())
+                {
+                    return;
+                }
+            }
+            catch (OutOfMemoryException)
+            {
+                // The server frees memory by closing clients. This thread must not end the process meanwhile.
+                Thread.Sleep(PauseMillisecondsMax);
+            }
+
             // Without any pause, the log writer would wait long for the lock.
             double pause = _isBehind ? 0 : PauseFactor * Stopwatch.GetElapsedTime(began).TotalMilliseconds;
             Thread.Sleep((int)Math.Clamp(pause, 1, PauseMillisecondsMax));

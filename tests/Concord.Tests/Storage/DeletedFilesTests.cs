@@ -170,6 +170,23 @@ public sealed class DeletedFilesTests : IDisposable
         await Wait.UntilAsync(() => deleted.Bytes == 0, "the room is free");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_room_is_freed_at_once_without_a_thread_or_if_the_free_room_is_unknown(bool lacksThread)
+    {
+        var deleted = lacksThread
+            ? new DeletedFiles(() => _freeBytes, _ => throw new InsufficientMemoryException())
+            : new DeletedFiles(() => throw new DiskException("The disk does not answer."), _ => _threads++);
+        var disk = new FileDisk(_root, deleted);
+
+        disk.DeleteGradually(Create("old"));
+        disk.FlushDirectory("");
+
+        Assert.Empty(disk.List(""));
+        Assert.Empty(OpenDeletedLengths());
+    }
+
     [Fact]
     public void A_new_snapshot_frees_old_files_in_steps_and_a_full_disk_frees_them_at_once()
     {
