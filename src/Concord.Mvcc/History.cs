@@ -12,7 +12,7 @@ internal static class History
     public static bool Has(KeyVersion newest, long compactedRevision) =>
         newest.ModRevision >= compactedRevision || !newest.IsTombstone;
 
-    /// <summary>The selected version before one that is selected itself, or null.</summary>
+    /// <summary>The previous version if it is selected, or null. The given version must be selected.</summary>
     public static KeyVersion? Before(KeyVersion version, long compactedRevision) =>
         version.Previous is { } previous
         && (

@@ -21,10 +21,10 @@ internal sealed class DeletedFiles(Func<long> freeBytes, Action<Action> start)
     /// <summary>Each file needs a descriptor. A snapshot replaces one snapshot and about ten segments.</summary>
     public const int FilesMax = 16;
 
-    /// <summary>The disk must have this much free room, plus the size of the files for a new snapshot.</summary>
+    /// <summary>The disk needs this much free room plus the size of the files, so that a new snapshot fits.</summary>
     public const long FreeBytesMin = 1L << 30;
 
-    /// <summary>The pause after a step is so many times as long as the step, so the log has most of the time.</summary>
+    /// <summary>A pause takes the time of its step times this factor. The log uses the disk meanwhile.</summary>
     private const int PauseFactor = 3;
 
     /// <summary>The free room is checked at least this often.</summary>
