@@ -61,11 +61,15 @@ public static class RevisionHash
     {
         if (revision == view.Revision)
         {
-            return view.Get(version.KeySpan) == version;
+            return IsSame(view.Get(version.KeySpan), version);
         }
 
         // An error can be ignored: it means that the view's history was compacted, and then the hash is not used.
         _ = view.Range(new(KeyRange.Single(version.Key)) { Revision = revision }, out var found);
-        return found?.Items is [var item] && item == version;
+        return found?.Items is [var item] && IsSame(item, version);
     }
+
+    /// <summary>A version that is read from the disk can be another object each time.</summary>
+    private static bool IsSame(KeyVersion? one, KeyVersion other) =>
+        one?.ModRevision == other.ModRevision && one.SubRevision == other.SubRevision;
 }

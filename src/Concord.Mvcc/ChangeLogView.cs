@@ -1,26 +1,42 @@
+using Concord.Mvcc.Spilling;
+
 namespace Concord.Mvcc;
 
 /// <summary>
 /// The part of the change log that a view can read: the positions from <see cref="Start"/> up to <see cref="End"/>.
 /// </summary>
-internal readonly struct ChangeLogView(KeyVersion?[][] chunks, long origin, long start, long end)
+internal readonly struct ChangeLogView(ChangeChunk[] chunks, long origin, long start, long end, SpilledHistory spilled)
 {
-    /// <summary>
-    /// Changes per chunk. These are 8 KiB of references, which is little to copy when the oldest chunk is shortened.
-    /// </summary>
-    public const int ChunkSize = 1024;
-
     public long Start => start;
 
     public long End => end;
 
-    public KeyVersion this[long position]
+    /// <summary>
+    /// Changes up to this revision may be missing, and a search for them may go wrong. Check it after reading.
+    /// </summary>
+    public long FreedRevision => spilled.FreedRevision;
+
+    public VersionRef this[long position]
     {
         get
         {
-            var (chunk, slot) = Math.DivRem((int)(position - origin), ChunkSize);
-            return chunks[chunk][slot] ?? throw new InvalidOperationException("The change log has a hole.");
+            var (chunk, slot) = Math.DivRem((int)(position - origin), ChangeChunk.Size);
+            return chunks[chunk].Get(slot, spilled);
         }
+    }
+
+    /// <summary>The position of a change in memory, or -1 if it is older than the log.</summary>
+    public long PositionOf(KeyVersion change)
+    {
+        var (low, high) = (0, (int)((end - origin + ChangeChunk.Size - 1) / ChangeChunk.Size));
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = chunks[middle].BeginsAfter(change) ? (low, middle) : (middle + 1, high);
+        }
+
+        var slot = low == 0 ? -1 : chunks[low - 1].SlotOf(change);
+        return slot < 0 ? -1 : origin + ((low - 1L) * ChangeChunk.Size) + slot;
     }
 
     /// <summary>The position of the first change at or after a revision.</summary>

@@ -12,25 +12,17 @@ internal static class History
     public static bool Has(KeyVersion newest, long compactedRevision) =>
         newest.ModRevision >= compactedRevision || !newest.IsTombstone;
 
-    /// <summary>The previous version if it is selected, or null. The given version must be selected.</summary>
-    public static KeyVersion? Before(KeyVersion version, long compactedRevision) =>
-        version.Previous is { } previous
-        && (
-            previous.ModRevision >= compactedRevision
-            || (version.ModRevision > compactedRevision && !previous.IsTombstone)
-        )
+    /// <summary>The previous version if it is selected, or none. The given version must be selected.</summary>
+    public static VersionRef Before(VersionRef version, long compactedRevision) =>
+        version.Previous is { Exists: true } previous
+        && (previous.ModRevision >= compactedRevision || (version.ModRevision > compactedRevision && previous.IsLive))
             ? previous
-            : null;
+            : default;
 
     /// <summary>The version from before the compaction that is still part of the state, or null.</summary>
     public static KeyVersion? InForceFromBefore(KeyVersion newest, long compactedRevision)
     {
-        var version = newest;
-        while (version is not null && version.ModRevision > compactedRevision)
-        {
-            version = version.Previous;
-        }
-
-        return version is { IsTombstone: false } && version.ModRevision < compactedRevision ? version : null;
+        var version = newest.AsOf(compactedRevision);
+        return version.IsLive && version.ModRevision < compactedRevision ? version.Load() : null;
     }
 }

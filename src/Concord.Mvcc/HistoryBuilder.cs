@@ -15,6 +15,7 @@ public sealed class HistoryBuilder
     private readonly long _compactedRevision;
     private (long Revision, int SubRevision) _last;
     private long _sizeBytes;
+    private long _replacedBytes;
 
     /// <param name="compactedRevision">Zero if there was no compaction.</param>
     public HistoryBuilder(long compactedRevision)
@@ -119,6 +120,7 @@ public sealed class HistoryBuilder
         {
             CompactedRevision = markCompacted ? revision : _compactedRevision,
             SizeBytes = _sizeBytes,
+            ReplacedBytes = _replacedBytes,
         };
         return new(editor);
     }
@@ -163,6 +165,7 @@ public sealed class HistoryBuilder
 
         _tree.Put(version);
         _sizeBytes += version.SizeBytes;
+        _replacedBytes += version.Previous?.SizeBytes ?? 0;
         if (version.ModRevision >= _compactedRevision)
         {
             _log.Append(version);

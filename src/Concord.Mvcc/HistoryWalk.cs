@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Concord.Mvcc.Spilling;
 using Concord.Mvcc.Tree;
 
 namespace Concord.Mvcc;
@@ -17,24 +18,23 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
     /// <summary>Older versions are listed for one key at a time, because the quota does not count the lists.</summary>
     internal const int DepthMax = 8192;
 
-    /// <summary>More versions would push the first ones out of the cache before they are read.</summary>
-    private const int VersionsAtOnce = 32;
+    private const int VersionsAtOnce = Prefetch.VersionsAtOnce;
 
-    private const int CacheLineBytes = 64;
-
-    /// <summary>The processor loads the rest of a longer value by itself while it is copied.</summary>
-    private const int LoadedBytesMax = 512;
+    /// <summary>Spilled versions are copies, and their values may be long.</summary>
+    private const int SpilledBytesAtOnce = 64 << 10;
 
     /// <summary>The versions of the present keys that were not visited yet. The oldest one is on top.</summary>
-    private readonly Stack<KeyVersion>[] _keys =
+    private readonly Stack<VersionRef>[] _keys =
     [
-        .. Enumerable.Range(0, KeysAtOnce).Select(static _ => new Stack<KeyVersion>()),
+        .. Enumerable.Range(0, KeysAtOnce).Select(static _ => new Stack<VersionRef>()),
     ];
 
     /// <summary>The versions of the present key beyond <see cref="DepthMax"/>.</summary>
-    private readonly Stack<KeyVersion> _older = new();
+    private readonly Stack<VersionRef> _older = new();
     private readonly (KeyVersion Version, bool IsOldest)[] _visits = new (KeyVersion, bool)[VersionsAtOnce];
-    private readonly (KeyVersion Version, int Key)[] _walks = new (KeyVersion, int)[KeysAtOnce];
+    private readonly (VersionRef Version, int Key)[] _walks = new (VersionRef, int)[KeysAtOnce];
+    private readonly KeyVersion[] _visited = new KeyVersion[VersionsAtOnce];
+    private readonly Dictionary<SpillRun, RunReader> _readers = [];
     private KeyTreeCursor _cursor = new(tree, KeyRange.All);
     private int _keyCount;
     private int _key;
@@ -43,8 +43,8 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
     /// <summary>The next few versions, or none at the end. They are valid until the next call.</summary>
     public ArraySegment<(KeyVersion Version, bool IsOldest)> Next()
     {
-        var count = 0;
-        while (count < VersionsAtOnce && (_key < _keyCount || CollectNextKeys()))
+        var (count, spilledBytes) = (0, 0);
+        while (count < VersionsAtOnce && spilledBytes < SpilledBytesAtOnce && (_key < _keyCount || CollectNextKeys()))
         {
             var versions = _keys[_key];
             if (_isOldest && versions.Count == DepthMax)
@@ -52,14 +52,25 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
                 CollectBefore(versions.Peek());
             }
 
-            _visits[count++] = (_older.TryPop(out var older) ? older : versions.Pop(), _isOldest);
+            // If a trim has freed the version, the caller sees that by the horizon.
+            var next = _older.TryPop(out var older) ? older : versions.Pop();
+            if ((next.InMemory ?? ReaderOf(next.Run!).Read(next.Index)) is { } version)
+            {
+                _visited[count] = version;
+                _visits[count++] = (version, _isOldest);
+                spilledBytes += next.InMemory is null ? version.Length : 0;
+            }
+
             _isOldest = versions.Count == 0;
             _key += _isOldest ? 1 : 0;
         }
 
-        _ = Load(_visits.AsSpan(0, count));
+        _ = Prefetch.Load(_visited.AsSpan(0, count));
         return new(_visits, 0, count);
     }
+
+    private RunReader ReaderOf(SpillRun run) =>
+        _readers.TryGetValue(run, out var reader) ? reader : _readers[run] = new(run);
 
     private bool CollectNextKeys()
     {
@@ -81,7 +92,7 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
             foreach (var (version, key) in walks)
             {
                 _keys[key].Push(version);
-                if (History.Before(version, compactedRevision) is { } previous)
+                if (History.Before(version, compactedRevision) is { Exists: true } previous)
                 {
                     walks[left++] = (previous, key);
                 }
@@ -93,45 +104,22 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
         return _keyCount > 0;
     }
 
-    private void CollectBefore(KeyVersion version)
+    private void CollectBefore(VersionRef version)
     {
-        while (History.Before(version, compactedRevision) is { } previous)
+        while (History.Before(version, compactedRevision) is { Exists: true } previous)
         {
             _older.Push(version = previous);
         }
     }
 
-    /// <inheritdoc cref="Load"/>
+    /// <inheritdoc cref="Prefetch.Load"/>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static long LoadPrevious(ReadOnlySpan<(KeyVersion Version, int Key)> walks)
+    private static long LoadPrevious(ReadOnlySpan<(VersionRef Version, int Key)> walks)
     {
         var sum = 0L;
         foreach (var (version, _) in walks)
         {
-            sum += version.Previous?.ModRevision ?? 0;
-        }
-
-        return sum;
-    }
-
-    /// <remarks>The loops are short, because a processor looks only a few hundred instructions ahead.</remarks>
-    /// <returns>A number without meaning. The compiler would drop reads whose result is not used.</returns>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static long Load(ReadOnlySpan<(KeyVersion Version, bool IsOldest)> visits)
-    {
-        var sum = 0L;
-        foreach (var (version, _) in visits)
-        {
-            sum += version.KeyLength + version.Stored.Data.Length;
-        }
-
-        foreach (var (version, _) in visits)
-        {
-            var data = version.Stored.Data;
-            for (var at = Math.Min(data.Length, LoadedBytesMax) - 1; at >= 0; at -= CacheLineBytes)
-            {
-                sum += data[at];
-            }
+            sum += version.Previous.ModRevision;
         }
 
         return sum;

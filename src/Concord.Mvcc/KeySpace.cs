@@ -1,4 +1,5 @@
 using Concord.Mvcc.Auth;
+using Concord.Mvcc.Spilling;
 using Concord.Mvcc.Tree;
 
 namespace Concord.Mvcc;
@@ -54,9 +55,15 @@ public sealed class KeySpace
     /// </summary>
     public long SizeBytes => _editor.SizeBytes + _editor.Leases.SizeBytes;
 
+    /// <summary>The part of <see cref="SizeBytes"/> for versions that were replaced and are still in memory.</summary>
+    public long ReplacedBytes => _editor.ReplacedBytes;
+
+    /// <summary>The part of <see cref="SizeBytes"/> that was spilled (<see cref="BeginSpill"/>).</summary>
+    public long SpilledBytes => _editor.SpilledBytes;
+
     /// <summary>
     /// True if a version has kept the bytes of the last command (<see cref="ApplyShared"/>). It keeps them at least
-    /// until the next compaction.
+    /// until the next compaction or spill.
     /// </summary>
     public bool KeepsLastCommand => _editor.HasShared;
 
@@ -101,6 +108,15 @@ public sealed class KeySpace
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(versionsMax, 1);
         _trimmer.Run(versionsMax);
+    }
+
+    /// <summary>Begins to move old versions out of the memory. Null if no change is left to examine.</summary>
+    /// <param name="revision">Versions that were replaced after this revision stay.</param>
+    /// <param name="bytes">The spill ends with the version that reaches this size.</param>
+    public Spill? BeginSpill(long revision, int bytes)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(bytes, 1);
+        return Spill.Begin(_editor, revision, bytes);
     }
 
     private CommandResult Run(Command command, bool sharesBytes)

@@ -39,6 +39,15 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
 
     public long SizeBytes { get; set; }
 
+    /// <inheritdoc cref="KeySpace.ReplacedBytes"/>
+    public long ReplacedBytes { get; set; }
+
+    /// <inheritdoc cref="KeySpace.SpilledBytes"/>
+    public long SpilledBytes { get; set; }
+
+    /// <summary>The changes before this position have no previous version in memory.</summary>
+    public long SpilledTo { get; set; }
+
     public AuthState Auth { get; set; } = AuthState.Initial;
 
     public TrimHorizon Horizon { get; } = new();
@@ -145,6 +154,25 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
         leases.Remove(id);
     }
 
+    /// <summary>Drops all earlier versions of a key.</summary>
+    public void DropBefore(VersionRef change)
+    {
+        for (var version = change.Previous; version.Exists; version = version.Previous)
+        {
+            SizeBytes -= version.SizeBytes;
+            if (version.InMemory is null)
+            {
+                SpilledBytes -= version.SizeBytes;
+            }
+            else
+            {
+                ReplacedBytes -= version.SizeBytes;
+            }
+        }
+
+        change.CutPrevious();
+    }
+
     private static byte[] Join(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var data = GC.AllocateUninitializedArray<byte>(key.Length + value.Length);
@@ -194,6 +222,7 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
         tree.Put(version);
         log.Append(version);
         SizeBytes += version.SizeBytes;
+        ReplacedBytes += version.Previous?.SizeBytes ?? 0;
         _changes++;
     }
 }

@@ -14,6 +14,9 @@ public sealed class KeySpaceView
     /// <summary>A read passes over so many deleted keys in about the time that it needs for an existing one.</summary>
     private const int DeletedPerKey = 8;
 
+    /// <summary>In that time, it gets about so many bytes of a long version that was spilled.</summary>
+    private const int SpilledBytesPerKey = 4096;
+
     private readonly ReadState _state;
     private readonly ChangeLogView _log;
     private readonly ImmutableSortedDictionary<LeaseId, Lease> _leases;
@@ -127,15 +130,25 @@ public sealed class KeySpaceView
                 / DeletedPerKey;
         }
 
-        var examined = 0L;
+        var (examined, listed) = (0L, new RangeOrder(range).ItemsMax);
         var cursor = new KeyTreeCursor(_state.Tree, range.Range);
-        while (examined <= most && cursor.Next() is { } version)
+        while (examined <= most && cursor.Next() is { } newest)
         {
             examined++;
-            while (examined <= most && version.ModRevision > range.Revision && version.Previous is { } previous)
+            VersionRef version = newest;
+            while (
+                examined <= most
+                && version.ModRevision > range.Revision
+                && version.Previous is { Exists: true } previous
+            )
             {
                 examined++;
                 version = previous;
+            }
+
+            if (version.IsLive && version.ModRevision <= range.Revision && listed-- > 0 && version.InMemory is null)
+            {
+                examined += version.Length / SpilledBytesPerKey;
             }
         }
 
@@ -151,7 +164,7 @@ public sealed class KeySpaceView
         var bytes = 0L;
         for (var position = _log.Find(Revision); position < _log.End; position++)
         {
-            bytes += _log[position] is { IsTombstone: true } tombstone ? tombstone.SizeBytes : 0;
+            bytes += _log[position] is { IsLive: false } tombstone ? tombstone.SizeBytes : 0;
         }
 
         return bytes;
@@ -170,7 +183,7 @@ public sealed class KeySpaceView
     /// <paramref name="changes"/>, in order. It stops after the revision that reaches <paramref name="changesMax"/> or
     /// <paramref name="bytesMax"/>, or at the end of the view. A revision is never split. Returns the next revision to
     /// read (Revision + 1 at the end), or 0 if <paramref name="fromRevision"/> is below the compaction of this view. It
-    /// works also while the key space drops these changes.
+    /// works also while the key space drops these changes, unless they were spilled. It then returns 0 too.
     /// </summary>
     /// <param name="bytesMax">Counts the keys and values of the changes and of the versions before them.</param>
     /// <param name="examinedMax">It also stops after the revision that reaches so many changes of any keys.</param>
@@ -189,7 +202,8 @@ public sealed class KeySpaceView
             return 0;
         }
 
-        var full = changes.Count + changesMax;
+        var (before, next) = (changes.Count, Math.Max(fromRevision, Revision + 1));
+        var full = before + changesMax;
         var revision = fromRevision;
         var bytes = 0L;
         for (var position = _log.Find(fromRevision); position < _log.End; position++, examinedMax--)
@@ -197,30 +211,42 @@ public sealed class KeySpaceView
             var change = _log[position];
             if (change.ModRevision != revision && (changes.Count >= full || bytes >= bytesMax || examinedMax <= 0))
             {
-                return change.ModRevision;
+                next = change.ModRevision;
+                break;
             }
 
             revision = change.ModRevision;
-            if (range.Contains(change.KeySpan))
+            if (change.Run?.MayBeIn(change.Index, range) == false || change.Load() is not { } loaded)
             {
-                changes.Add(change);
-                bytes += bytesMax == long.MaxValue ? 0 : change.Length + (Before(change)?.Length ?? 0);
+                continue;
+            }
+
+            if (range.Contains(loaded.KeySpan))
+            {
+                changes.Add(loaded);
+                bytes += bytesMax == long.MaxValue ? 0 : loaded.Length + LiveBefore(loaded, CompactedRevision).Length;
+            }
+            else if (change.InMemory is null)
+            {
+                examinedMax -= loaded.Length / SpilledBytesPerKey;
             }
         }
 
-        return Math.Max(fromRevision, Revision + 1);
+        if (fromRevision <= _log.FreedRevision)
+        {
+            changes.RemoveRange(before, changes.Count - before);
+            return 0;
+        }
+
+        return next;
     }
 
     /// <summary>The previous version of a changed key, or null if there was none or it was compacted.</summary>
     public KeyVersion? Before(KeyVersion change) => Before(change, CompactedRevision);
 
     /// <summary>The same for a view with this <see cref="CompactedRevision"/>.</summary>
-    public static KeyVersion? Before(KeyVersion change, long compactedRevision)
-    {
-        // At or below the compaction, the link may already be cut. The answer must not depend on that.
-        var previous = change.ModRevision > compactedRevision ? change.Previous : null;
-        return previous is { IsTombstone: false } ? previous : null;
-    }
+    public static KeyVersion? Before(KeyVersion change, long compactedRevision) =>
+        LiveBefore(change, compactedRevision).Load();
 
     /// <summary>
     /// The hash of all versions in the history up to a revision (≤ 0 means the newest). It is equal on all replicas
@@ -284,4 +310,8 @@ public sealed class KeySpaceView
 
         return keys;
     }
+
+    /// <summary>At or below the compaction, the link may already be cut. The answer must not depend on that.</summary>
+    private static VersionRef LiveBefore(KeyVersion change, long compactedRevision) =>
+        change.ModRevision > compactedRevision && change.PreviousRef is { IsLive: true } previous ? previous : default;
 }

@@ -1,3 +1,5 @@
+using Concord.Mvcc.Spilling;
+
 namespace Concord.Mvcc;
 
 /// <summary>
@@ -7,7 +9,9 @@ namespace Concord.Mvcc;
 public sealed class KeyVersion
 {
     // Volatile, because readers can follow it while a trim cuts it. TrimHorizon explains why that is safe.
-    private volatile KeyVersion? _previous;
+    // It is the version itself, or the ISpilledVersions in which the address finds it.
+    private volatile object? _previous;
+    private uint _previousAddress;
 
     /// <summary>
     /// Key and value are in one array, so that a version has two objects instead of three. A tombstone uses the array
@@ -68,7 +72,17 @@ public sealed class KeyVersion
 
     internal int KeyLength { get; }
 
-    internal KeyVersion? Previous => _previous;
+    internal KeyVersion? Previous => PreviousRef.Load();
+
+    internal VersionRef PreviousRef =>
+        _previous switch
+        {
+            null => default,
+            KeyVersion version => version,
+            var spilled => ((ISpilledVersions)spilled).Find(_previousAddress, ModRevision),
+        };
+
+    internal uint PreviousAddress => _previous is null ? SpilledHistory.NoAddress : _previousAddress;
 
     /// <summary>What this version adds to <see cref="KeySpace.SizeBytes"/>.</summary>
     internal long SizeBytes => KeySpace.VersionOverheadBytes + Length;
@@ -83,14 +97,14 @@ public sealed class KeyVersion
         new([.. KeySpan, .. value], KeyLength, CreateRevision, ModRevision, SubRevision, Version, Lease, previous);
 
     /// <summary>
-    /// The version that was current at a revision: this one, an earlier one, or null if there was none.
+    /// The version that was current at a revision: this one, an earlier one, or none.
     /// </summary>
-    internal KeyVersion? AsOf(long revision)
+    internal VersionRef AsOf(long revision)
     {
-        var version = this;
-        while (version is not null && version.ModRevision > revision)
+        VersionRef version = this;
+        while (version.ModRevision > revision)
         {
-            version = version._previous;
+            version = version.Previous;
         }
 
         return version;
@@ -115,12 +129,23 @@ public sealed class KeyVersion
         }
     }
 
+    internal void LinkSpilled(ISpilledVersions spilled, uint address)
+    {
+        _previousAddress = address;
+        _previous = spilled;
+        DropDeletedValue();
+    }
+
     internal void CutPrevious()
     {
         _previous = null;
+        DropDeletedValue();
+    }
+
+    private void DropDeletedValue()
+    {
         if (IsTombstone && _data.Length > ValueStart + _padding.After)
         {
-            // The deleted value no longer counts, so it must not stay in memory.
             _data = _data.AsSpan(0, ValueStart).ToArray();
         }
     }

@@ -127,12 +127,12 @@ internal readonly struct ReadState(KeyTree tree, long revision, long compactedRe
         var cursor = new KeyTreeCursor(tree, range);
         while (cursor.Next() is { } newest)
         {
-            if (newest.AsOf(at) is { IsTombstone: false } version)
+            if (newest.AsOf(at) is { IsLive: true } version)
             {
                 count++;
-                if (items.Count < itemsMax)
+                if (items.Count < itemsMax && version.Load() is { } loaded)
                 {
-                    items.Add(version);
+                    items.Add(loaded);
                 }
             }
         }

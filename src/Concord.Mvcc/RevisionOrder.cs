@@ -36,7 +36,10 @@ public sealed class RevisionOrder
         var log = _view.Log;
         for (var position = log.Find(_view.CompactedRevision); position < log.End; position++)
         {
-            yield return log[position];
+            if (log[position].Load() is { } change)
+            {
+                yield return change;
+            }
         }
     }
 

@@ -11,7 +11,7 @@ namespace Concord.Mvcc;
 /// horizon to C and then cuts links, both with volatile writes, which keep this order. A reader follows links with
 /// volatile reads and checks the horizon last. If it has seen a cut link, it also sees a horizon above its revision and
 /// answers "compacted". A read at the revision of its own view always succeeds, because it follows no links and the
-/// view's tree is immutable.
+/// view's tree is immutable. A spilled version that was freed is treated like a cut link.
 /// </para>
 /// </summary>
 internal sealed class TrimHorizon

@@ -58,13 +58,13 @@ internal sealed class Trimmer(KeySpaceEditor space)
         space.Log.DropBefore(Math.Min(_position, keptFrom));
     }
 
-    private void Trim(KeyVersion change)
+    private void Trim(VersionRef change)
     {
         if (
             LosesTombstones
-            && change is { IsTombstone: true, Previous: { } hidden }
+            && change.InMemory is { IsTombstone: true, Previous: { } hidden } lost
             && change.ModRevision < _target
-            && space.Tree.Seek(change.KeySpan) == change
+            && space.Tree.Seek(lost.KeySpan) == lost
         )
         {
             space.Tree.Put(hidden);
@@ -73,16 +73,17 @@ internal sealed class Trimmer(KeySpaceEditor space)
         }
 
         // If revision C has several changes of a key, all of them stay.
-        if (change.Previous is { } previous && previous.ModRevision < _target)
+        if (change.Previous is { Exists: true } previous && previous.ModRevision < _target)
         {
-            change.CutPrevious();
-            for (var version = previous; version is not null; version = version.Previous)
-            {
-                space.SizeBytes -= version.SizeBytes;
-            }
+            space.DropBefore(change);
         }
 
-        if (change.IsTombstone && change.ModRevision < _target && space.Tree.Seek(change.KeySpan) == change)
+        // The newest version of a key is never spilled.
+        if (
+            change.InMemory is { IsTombstone: true } tombstone
+            && change.ModRevision < _target
+            && space.Tree.Seek(tombstone.KeySpan) == tombstone
+        )
         {
             space.Tree.Remove();
             space.SizeBytes -= change.SizeBytes;

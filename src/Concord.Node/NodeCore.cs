@@ -1,4 +1,5 @@
 using Concord.Mvcc;
+using Concord.Mvcc.Spilling;
 using Concord.Node.State;
 using Concord.Raft;
 
@@ -131,6 +132,14 @@ public sealed class NodeCore
 
     public long SizeBytes => _state.SizeBytes;
 
+    /// <inheritdoc cref="KeySpace.ReplacedBytes"/>
+    public long ReplacedBytes => Space.ReplacedBytes;
+
+    /// <inheritdoc cref="KeySpace.SpilledBytes"/>
+    public long SpilledBytes => Space.SpilledBytes;
+
+    public LogUnloading Unloading => _raft.Unloading;
+
     /// <summary>
     /// True while a snapshot or an export keeps the state far beyond its quota. The other members have room and accept
     /// further writes. So this replica takes and applies no commands until it can drop its compacted versions.
@@ -152,7 +161,6 @@ public sealed class NodeCore
     /// <summary>For the simulator, which counts how often its runs get there.</summary>
     internal (bool IsWaiting, long TrimsAtOnce) Limits => (_wait.IsWaiting, _state.TrimsAtOnce);
 
-    /// <summary>For the deliberate bugs that test the simulator.</summary>
     internal KeySpace Space => _state.Space;
 
     /// <summary>The view published last.</summary>
@@ -508,6 +516,9 @@ public sealed class NodeCore
 
     /// <inheritdoc cref="StateMachine.Trim"/>
     public bool Trim(int versionsMax) => _state.Trim(versionsMax, _next);
+
+    /// <inheritdoc cref="KeySpace.BeginSpill"/>
+    public Spill? BeginSpill(long revision, int bytes) => Space.BeginSpill(revision, bytes);
 
     /// <summary>Returns how many of the entries were applied.</summary>
     private int Apply(ReadOnlySpan<LogEntry> entries, NodeEffects effects)

@@ -33,7 +33,19 @@ internal sealed class Progress(MemberId id, LogIndex next)
 
     public LogIndex Match { get; private set; }
 
-    public LogIndex Next { get; private set; } = next;
+    public LogIndex Next
+    {
+        get;
+        private set
+        {
+            var passed = value - field;
+            Loaded = passed >= 0 && passed < Loaded.Length ? Loaded[(int)passed..] : default;
+            field = value;
+        }
+    } = next;
+
+    /// <summary>Entries from <see cref="Next"/> on that the host has read (see <see cref="LogUnloading"/>).</summary>
+    public ReadOnlyMemory<LogEntry> Loaded { get; set; }
 
     /// <summary>The highest commit index that was sent.</summary>
     public LogIndex SentCommit { get; private set; }
@@ -182,6 +194,7 @@ internal sealed class Progress(MemberId id, LogIndex next)
     private void Enter(ReplicationMode mode)
     {
         Mode = mode;
+        Loaded = default;
         ProbeSent = _isProbeRecent = false;
         PendingSnapshot = LogIndex.Zero;
         _inflight.Clear();

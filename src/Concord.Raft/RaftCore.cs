@@ -31,10 +31,13 @@ public sealed class RaftCore
         _state = new MemberState(options, recovered);
         _roles = new Roles(_state);
         _effects = new EffectsBuilder(_state);
+        Unloading = new(_state, _roles.Replication);
         _roles.Start();
     }
 
     public MemberId Id => _state.Id;
+
+    public LogUnloading Unloading { get; }
 
     public RaftRole Role => _state.Role;
 
@@ -50,7 +53,7 @@ public sealed class RaftCore
     public bool HearsLeader =>
         _state.IsLeader || (!_state.Leader.IsNone && _state.ElectionElapsed < _state.Options.ElectionTicks);
 
-    /// <summary>The first entry still in memory; one past <see cref="LastIndex"/> if there is none.</summary>
+    /// <summary>The first entry of the log; one past <see cref="LastIndex"/> if there is none.</summary>
     public LogIndex FirstIndex => _state.Log.FirstIndex;
 
     public LogIndex LastIndex => _state.Log.LastIndex;

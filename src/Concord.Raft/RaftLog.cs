@@ -1,17 +1,20 @@
 namespace Concord.Raft;
 
 /// <summary>
-/// The log in memory, from the entry after <see cref="Base"/> on, and how far writing, committing and applying have
-/// come:
+/// The log from the entry after <see cref="Base"/> on, and how far writing, committing and applying have come:
 /// <code>
-///   Base ≤ Applied ≤ Applying ≤ min(Committed, Persisted)      Persisted ≤ Written ≤ Last      Committed ≤ Last
+///   Base ≤ Unloaded ≤ Applied ≤ Applying ≤ min(Committed, Persisted)    Persisted ≤ Written ≤ Last    Committed ≤ Last
 /// </code>
 /// Slices stay valid and never change.
 /// </summary>
 internal sealed class RaftLog
 {
     private const int EntryOverheadBytes = 32;
+    private UnloadedEntries _unloaded = new();
     private EntryChunks _entries = new();
+
+    /// <summary>The weight of the applied entries that are not unloaded.</summary>
+    private long _appliedBytes;
 
     public RaftLog(SnapshotMetadata snapshot, ReadOnlySpan<LogEntry> entries, LogIndex committed)
     {
@@ -31,7 +34,7 @@ internal sealed class RaftLog
         Written = Persisted = LastIndex;
     }
 
-    /// <summary>The last entry that is no longer in memory.</summary>
+    /// <summary>The last entry that is no longer in the log.</summary>
     public LogIndex Base { get; private set; }
 
     public Term BaseTerm { get; private set; }
@@ -43,9 +46,12 @@ internal sealed class RaftLog
 
     public LogIndex FirstIndex => Base.Next;
 
-    public LogIndex LastIndex => Base + _entries.Count;
+    /// <summary>The last entry whose data is not in memory. Slices must begin after it.</summary>
+    public LogIndex Unloaded => Base + _unloaded.Count;
 
-    public Term LastTerm => _entries.Count == 0 ? BaseTerm : _entries[^1].Term;
+    public LogIndex LastIndex => Unloaded + _entries.Count;
+
+    public Term LastTerm => _entries.Count == 0 ? TermAt(Unloaded)!.Value : _entries[^1].Term;
 
     public LogIndex Committed { get; private set; }
 
@@ -75,7 +81,9 @@ internal sealed class RaftLog
             return null;
         }
 
-        return index == Base ? BaseTerm : _entries[Slot(index)].Term;
+        return index == Base ? BaseTerm
+            : index <= Unloaded ? _unloaded.TermAt((int)(index - FirstIndex))
+            : _entries[Slot(index)].Term;
     }
 
     public bool Holds(LogIndex index, Term term) => TermAt(index) == term;
@@ -196,7 +204,9 @@ internal sealed class RaftLog
         );
         for (var i = Max(Applied, Base).Next; i <= index; i = i.Next)
         {
-            ApplyingBytes -= Weigh(_entries[Slot(i)]);
+            var weight = Weigh(_entries[Slot(i)]);
+            ApplyingBytes -= weight;
+            _appliedBytes += weight;
         }
 
         Applied = index;
@@ -212,7 +222,7 @@ internal sealed class RaftLog
             snapshot.Index > Committed,
             $"a snapshot at {snapshot.Index} would take back the commit of {Committed}"
         );
-        _entries = new();
+        (_unloaded, _entries, _appliedBytes) = (new(), new(), 0);
         Snapshot = snapshot;
         (Base, BaseTerm) = (snapshot.Index, snapshot.Term);
         Committed = Written = Applying = snapshot.Index;
@@ -239,8 +249,32 @@ internal sealed class RaftLog
         var dropped = (int)(dropTo - Base);
         if (dropped > 0)
         {
-            _entries.DropBefore(dropped);
+            var loaded = Math.Max(0, dropped - _unloaded.Count);
+            for (var slot = 0; slot < loaded; slot++)
+            {
+                _appliedBytes -= Weigh(_entries[slot]);
+            }
+
+            _entries.DropBefore(loaded);
+            _unloaded.DropBefore(dropped - loaded);
             (Base, BaseTerm) = (dropTo, term);
+        }
+    }
+
+    /// <summary>Drops the data of the oldest applied entries, until the others are within both limits.</summary>
+    /// <param name="last">Later entries stay.</param>
+    public void Unload(LogIndex last, int keptEntries, long keptBytes)
+    {
+        var count = 0;
+        for (; Unloaded < last && (Applied - Unloaded > keptEntries || _appliedBytes > keptBytes); count++)
+        {
+            _appliedBytes -= Weigh(_entries[count]);
+            _unloaded.Add(_entries[count]);
+        }
+
+        if (count > 0)
+        {
+            _entries.DropBefore(count);
         }
     }
 
@@ -253,7 +287,7 @@ internal sealed class RaftLog
         var index = snapshot;
         for (long bytes = 0; index > Base && snapshot - index < maxEntries; index = index.Previous)
         {
-            bytes += Weigh(_entries[Slot(index)]);
+            bytes += index <= Unloaded ? _unloaded.WeightAt((int)(index - FirstIndex)) : Weigh(this[index]);
             if (bytes > maxBytes)
             {
                 break;
@@ -272,9 +306,9 @@ internal sealed class RaftLog
     private int Slot(LogIndex index)
     {
         Invariant.Check(
-            index > Base && index <= LastIndex,
-            $"entry {index} is outside the log {FirstIndex}..{LastIndex}"
+            index > Unloaded && index <= LastIndex,
+            $"entry {index} is outside the log in memory {Unloaded.Next}..{LastIndex}"
         );
-        return (int)(index - Base) - 1;
+        return (int)(index - Unloaded) - 1;
     }
 }

@@ -328,18 +328,19 @@ internal sealed class Replication
         var last = LastFor(follower.Id);
         if (follower.Mode == ReplicationMode.Probe)
         {
-            SendAppend(follower, log.Slice(follower.Next, last, _state.Options.MaxMessageBytes));
+            SendAppend(follower, NextEntries(follower, last, _state.Options.MaxMessageBytes, int.MaxValue));
             return false;
         }
 
-        if (follower.Next <= last && !follower.IsFull(_state.Options))
+        var isInMemory = follower.Next > log.Unloaded || !follower.Loaded.IsEmpty;
+        if (follower.Next <= last && isInMemory && !follower.IsFull(_state.Options))
         {
             long bytes = Math.Min(
                 _state.Options.MaxMessageBytes,
                 _state.Options.MaxInflightBytes - follower.InflightBytes
             );
             long entries = _state.Options.MaxInflightEntries - follower.InflightEntries;
-            SendAppend(follower, log.Slice(follower.Next, last, bytes, entries));
+            SendAppend(follower, NextEntries(follower, last, bytes, entries));
             return true;
         }
 
@@ -351,6 +352,29 @@ internal sealed class Replication
         }
 
         return false;
+    }
+
+    /// <summary>Like <see cref="RaftLog.Slice"/>. Empty if the host must read them. A probe needs none.</summary>
+    private ReadOnlyMemory<LogEntry> NextEntries(Progress follower, LogIndex last, long maxBytes, long maxEntries)
+    {
+        if (follower.Next > _state.Log.Unloaded)
+        {
+            return _state.Log.Slice(follower.Next, last, maxBytes, maxEntries);
+        }
+
+        var count = 0;
+        foreach (ref readonly var entry in follower.Loaded.Span)
+        {
+            maxBytes -= RaftLog.Weigh(entry);
+            if (entry.Index > last || (count > 0 && (maxBytes < 0 || count >= maxEntries)))
+            {
+                break;
+            }
+
+            count++;
+        }
+
+        return follower.Loaded[..count];
     }
 
     /// <summary>

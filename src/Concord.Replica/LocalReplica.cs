@@ -188,8 +188,14 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     /// </summary>
     public bool IsDiskFull => _engine.IsDiskShort;
 
-    /// <summary>The memory that the log since the last snapshot takes besides the state.</summary>
+    /// <summary>The memory that the log since the last snapshot takes besides the state, at most.</summary>
     public long LogMemoryBytes => _shared.LogMemoryBytes;
+
+    /// <summary>The part of the size of the key space that was moved to the disk.</summary>
+    public long SpilledBytes => _shared.SpilledBytes;
+
+    /// <summary>The room that the file for old versions takes on the disk.</summary>
+    public long SpillFileBytes => _engine.Spiller.FileBytes;
 
     public bool RefusesGrowth
     {

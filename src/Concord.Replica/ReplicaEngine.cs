@@ -3,6 +3,7 @@ using Concord.Mvcc;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica.Peers;
+using Concord.Replica.Spilling;
 using Concord.Replica.Stores;
 using Concord.Storage;
 using Concord.Store;
@@ -18,6 +19,8 @@ namespace Concord.Replica;
 internal sealed record ReplicaParts(
     LogWriter Writer,
     SnapshotWorker Snapshots,
+    HistorySpiller Spiller,
+    LogUnloader Unloader,
     IPeerNetwork? Network,
     Action<RaftMessage.InstallSnapshot>? SendSnapshot,
     Func<SnapshotMetadata, KeySpace> LoadSnapshot,
@@ -109,9 +112,13 @@ internal sealed class ReplicaEngine : IDisposable
 
         _writer = new(storage, events, options, Send, Shared.Inbox, Shared.Fail);
         _snapshots = new(storage.Snapshots, _writer, options, events);
+        Spiller = new(node, Shared, storage.Disk, _writer, options, events);
+        Unloader = new(node, storage.Log.Written, Shared.Inbox, options, events);
         var parts = new ReplicaParts(
             _writer,
             _snapshots,
+            Spiller,
+            Unloader,
             _others,
             _outgoing is null ? null : _outgoing.Send,
             snapshot =>
@@ -156,6 +163,10 @@ internal sealed class ReplicaEngine : IDisposable
     internal ReplicaLoop Loop => _loop;
 
     internal LogWriter Writer => _writer;
+
+    internal HistorySpiller Spiller { get; }
+
+    internal LogUnloader Unloader { get; }
 
     public static ReplicaEngine Start(
         ReplicaOptions options,
@@ -247,6 +258,8 @@ internal sealed class ReplicaEngine : IDisposable
         Shared.Inbox.Stop();
         _loop.Join();
         _snapshots.Stop();
+        Spiller.Stop();
+        Unloader.Stop();
         _copies?.Stop();
         _writer.Stop();
         _outgoing?.Dispose();

@@ -135,6 +135,29 @@ internal sealed partial class ReplicaLog(ILogger logger)
     [LoggerMessage(1052, LogLevel.Warning, "A snapshot could not be copied to or from the store: {Reason}")]
     public partial void StoreSnapshotFailed(string reason);
 
+    [LoggerMessage(
+        1060,
+        LogLevel.Warning,
+        "The temporary file for old versions of keys could not be changed. Further versions stay in memory, "
+            + "and the member tries again later. {Reason}"
+    )]
+    public partial void SpillFailed(string reason);
+
+    [LoggerMessage(
+        1061,
+        LogLevel.Warning,
+        "The disk has little room, so old versions of keys return to the memory. This frees {Bytes} bytes"
+    )]
+    public partial void HistoryReturns(long bytes);
+
+    [LoggerMessage(
+        1062,
+        LogLevel.Error,
+        "Could not read the log from entry {Index} on for a member that is behind. "
+            + "That member gets a snapshot instead. Check the disk. {Reason}"
+    )]
+    public partial void LogUnreadable(long index, string reason);
+
     [LoggerMessage(1040, LogLevel.Critical, "The replica stops: {Reason}")]
     public partial void Failed(Exception error, string reason);
 

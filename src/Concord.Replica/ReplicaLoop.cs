@@ -10,7 +10,8 @@ namespace Concord.Replica;
 
 /// <summary>
 /// The replica's loop. In one turn, it takes all waiting input, gives it to the node, and performs the effects. A turn
-/// never waits for a disk, a client, a watcher or another member.
+/// never waits for a disk, a client, a watcher or another member. The one exception is a transaction that writes and
+/// also reads spilled history.
 /// </summary>
 /// <remarks>
 /// There is one turn at a time, and only the thread that has the turn may use the node. Usually that is the thread that
@@ -423,6 +424,7 @@ internal sealed class ReplicaLoop
         }
 
         _peerMessages?.DropReceivedIfOld();
+        _parts.Unloader.ReadIfWanted();
         return _upkeep.Run(isIdle: _turn.Requests.Count == 0, storeWantsSnapshot: _store?.WantsSnapshot == true);
     }
 
@@ -513,6 +515,8 @@ internal sealed class ReplicaLoop
             _node.Membership
         );
         _fullDisks.Tick();
+        _parts.Spiller.Tick();
+        _parts.Unloader.Tick();
         _parts.DropOvertaken?.Invoke();
         _calls.TimeOut(now, () =>
             _writer.IsDiskFull || !_node.Leader.IsNone

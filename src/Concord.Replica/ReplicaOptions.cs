@@ -9,6 +9,9 @@ namespace Concord.Replica;
 /// <summary>The options of a <see cref="LocalReplica"/>. The comment on each limit gives its reason.</summary>
 public sealed record ReplicaOptions
 {
+    /// <summary>These are about 20,000 short versions. A store with few writes never has more.</summary>
+    public const long UsualHistoryMemoryBytes = 8 << 20;
+
     public required MemberIdentity Identity { get; init; }
 
     /// <summary>
@@ -74,6 +77,20 @@ public sealed record ReplicaOptions
 
     /// <summary>Above this size of the key space, writes that add data are refused.</summary>
     public long QuotaBytes { get; init; } = 8L << 30;
+
+    /// <summary>
+    /// Old versions of keys may take this much memory. Those that were replaced first are then spilled to the disk.
+    /// With the highest number, nothing is spilled, and the log since the last snapshot stays in memory too.
+    /// </summary>
+    public long HistoryMemoryBytes { get; init; } = UsualHistoryMemoryBytes;
+
+    internal bool MaySpill => HistoryMemoryBytes != long.MaxValue;
+
+    /// <summary>So many bytes are spilled together. A turn drops them from the memory in about a millisecond.</summary>
+    internal int SpillRunBytes { get; init; } = 4 << 20;
+
+    /// <summary>Spilling leaves this much room on the disk for the log, besides the room for snapshots.</summary>
+    internal long SpillFreeBytes { get; init; } = 2L << 30;
 
     /// <summary>The largest encoded command.</summary>
     public int RequestBytesMax { get; init; } = 1_572_864;

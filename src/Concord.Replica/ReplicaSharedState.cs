@@ -59,6 +59,13 @@ internal sealed class ReplicaSharedState(
         private set => Volatile.Write(ref field, value);
     }
 
+    /// <inheritdoc cref="LocalReplica.SpilledBytes"/>
+    public long SpilledBytes
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public bool HasFailed => _failure is not null;
 
     /// <summary>Completes with the reason when the replica cannot continue.</summary>
@@ -124,6 +131,7 @@ internal sealed class ReplicaSharedState(
     public void Publish(NodeCore node)
     {
         LogMemoryBytes = node.Snapshots.OwnMemoryBytes;
+        SpilledBytes = node.SpilledBytes;
         _facts = new(
             node.Leader.Value,
             node.Term.Value,

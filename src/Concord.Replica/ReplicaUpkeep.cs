@@ -86,6 +86,7 @@ internal sealed class ReplicaUpkeep(
         _lastOutcome = SnapshotOutcome.Adopted;
         _replayTime = _replayTimeAtBegin = TimeSpan.Zero;
         parts.Snapshots.Cancel();
+        parts.Spiller.StateReplaced();
     }
 
     /// <summary>Does the work of one turn. True if there is more to drop at once.</summary>
@@ -103,7 +104,7 @@ internal sealed class ReplicaUpkeep(
             (
                 (node.IsSnapshotDue && !IsResting)
                 || node.NeedsSnapshot
-                || ((IsReplayLong || HasSnapshotFailed) && node.CanSnapshot)
+                || ((IsReplayLong || HasSnapshotFailed || parts.Unloader.WantsSnapshot) && node.CanSnapshot)
                 || (_isSnapshotUnreadable && node.CanSnapshotAgain)
                 || ((parts.Writer.IsDiskShort || fullDisks.IsSnapshotWanted || storeWantsSnapshot) && node.CanSnapshot)
             )

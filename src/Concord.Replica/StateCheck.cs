@@ -1,6 +1,7 @@
 using Concord.Mvcc;
 using Concord.Raft;
 using Concord.Replica.Peers;
+using Concord.Storage;
 
 namespace Concord.Replica;
 
@@ -124,7 +125,17 @@ internal sealed class StateCheck(
             round = _round;
         }
 
-        _thread.Do(() => HashNow(view, applied, round));
+        _thread.Do(() =>
+        {
+            try
+            {
+                HashNow(view, applied, round);
+            }
+            catch (DiskException error)
+            {
+                shared.Fail(error);
+            }
+        });
     }
 
     private void HashNow(KeySpaceView view, LogIndex applied, (long Revision, long Compacted, long AuthChanges) round)

@@ -31,6 +31,8 @@ public sealed class ReplicaStorage : IDisposable
     /// <summary>See <see cref="StorageOptions.StoresCommitBeyondSnapshot"/>.</summary>
     internal bool StoresCommitBeyondSnapshot { get; init; }
 
+    public IDisk Disk => _disk;
+
     public LogStore Log { get; }
 
     public SnapshotStore Snapshots { get; }
@@ -106,7 +108,7 @@ public sealed class ReplicaStorage : IDisposable
 
         if (Adopted().Count >= SnapshotsKept)
         {
-            RemoveOld(SnapshotsKept, _disk.DeleteGradually);
+            RemoveOld(SnapshotsKept, _disk.DeleteGradually, Log.Written.KeptFrom);
         }
     }
 
@@ -173,7 +175,7 @@ public sealed class ReplicaStorage : IDisposable
     private List<LogPosition> Adopted() =>
         [.. Snapshots.List().Where(position => position.Index <= Log.Snapshot.Index)];
 
-    private int RemoveOld(int kept, Action<string> delete)
+    private int RemoveOld(int kept, Action<string> delete, LogIndex? neededFrom = null)
     {
         List<LogPosition> adopted = Adopted();
         kept = Math.Min(kept, adopted.Count);
@@ -182,7 +184,8 @@ public sealed class ReplicaStorage : IDisposable
             return 0;
         }
 
-        int removed = Log.DropBefore(adopted[kept - 1].Index.Next, delete);
+        LogIndex first = adopted[kept - 1].Index.Next;
+        int removed = Log.DropBefore(neededFrom < first ? neededFrom.Value : first, delete);
         if (adopted.Count == kept)
         {
             return removed;

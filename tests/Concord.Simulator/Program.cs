@@ -52,7 +52,8 @@ string nodes =
     (arguments.Nodes is { } count ? $" --nodes {count}" : "")
     + (arguments.HasStore ? " --store" : "")
     + (arguments.HasUpgrades ? " --upgrades" : "")
-    + (arguments.IsBusy ? " --busy" : "");
+    + (arguments.IsBusy ? " --busy" : "")
+    + (arguments.Spills ? " --spill" : "");
 var series = new RunSeries(
     new()
     {
@@ -60,6 +61,7 @@ var series = new RunSeries(
         HasStore = arguments.HasStore || canary is { HasStore: true },
         HasUpgrades = arguments.HasUpgrades || canary is { HasUpgrades: true },
         IsBusy = arguments.IsBusy,
+        Spills = arguments.Spills,
         Trace = arguments.IsTraced ? Console.Out : null,
         Rules = canary?.Rules ?? (static () => new()),
     },

@@ -21,6 +21,7 @@ internal sealed record SimulatorArguments
           --store           a store outside of the cluster has the only vote
           --upgrades        operators update the members one by one in every run (default: in one of four)
           --busy            members act as under heavy load: commands wait for others, and snapshots come later
+          --spill           members move nearly all history and applied entries out of the memory
           --canary NAME     breaks a rule on purpose; the run must fail (without NAME: lists them)
           --trace           writes everything that happens, for one seed
           --verbose         a line per run, not only for those that fail
@@ -50,6 +51,8 @@ internal sealed record SimulatorArguments
 
     public bool IsBusy { get; init; }
 
+    public bool Spills { get; init; }
+
     public bool IsHelp { get; init; }
 
     public string? Error { get; init; }
@@ -63,7 +66,8 @@ internal sealed record SimulatorArguments
             string? value =
                 i + 1 < args.Length && !args[i + 1].StartsWith("--", StringComparison.Ordinal) ? args[i + 1] : null;
             i +=
-                option is "--trace" or "--verbose" or "--help" or "--store" or "--upgrades" or "--busy" || value is null
+                option is "--trace" or "--verbose" or "--help" or "--store" or "--upgrades" or "--busy" or "--spill"
+                || value is null
                     ? 0
                     : 1;
             result = option switch
@@ -94,6 +98,7 @@ internal sealed record SimulatorArguments
                 "--store" => result with { HasStore = true },
                 "--upgrades" => result with { HasUpgrades = true },
                 "--busy" => result with { IsBusy = true },
+                "--spill" => result with { Spills = true },
                 "--help" or "-h" or "-?" => result with { IsHelp = true },
                 _ => result with { Error = $"'{option}' is not an option" },
             };

@@ -15,6 +15,7 @@ internal sealed class SnapshotAssembly
     private long _revision;
     private long _compactedRevision;
     private long _sizeBytes;
+    private long _newestBytes;
     private long _count;
     private uint _hash;
     private AuthState _auth = AuthState.Initial;
@@ -91,6 +92,7 @@ internal sealed class SnapshotAssembly
         {
             CompactedRevision = markCompacted ? revision : _compactedRevision,
             SizeBytes = _sizeBytes,
+            ReplacedBytes = _sizeBytes - _newestBytes,
             Auth = _auth,
         };
         return new(editor);
@@ -106,6 +108,7 @@ internal sealed class SnapshotAssembly
 
         _newest = null;
         _tree.Append(newest);
+        _newestBytes += newest.SizeBytes;
         if (!newest.Lease.IsNone)
         {
             var known = _leases.TryGetValue(newest.Lease, out var lease);

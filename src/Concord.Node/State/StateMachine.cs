@@ -59,7 +59,6 @@ public sealed class StateMachine
     /// <summary>How often <see cref="LimitCompacted"/> has dropped versions.</summary>
     internal long TrimsAtOnce { get; private set; }
 
-    /// <summary>For the deliberate bugs that test the simulator.</summary>
     internal KeySpace Space => _space;
 
     /// <summary>Applies the next command in the agreed order. Its bytes must not change afterwards.</summary>

@@ -216,6 +216,19 @@ internal static class ServerFlags
                 )
         ),
         new(
+            "history-memory-bytes",
+            "BYTES",
+            "The memory for old versions of keys; older ones move to the disk. -1: keep all in memory",
+            o => o.HistoryMemoryBytes == long.MaxValue ? "-1" : FlagValue.Show(o.HistoryMemoryBytes),
+            static (ref o, text) =>
+                FlagValue.Number(text, -1, 1L << 40, ref o, static (o, v) =>
+                    o with
+                    {
+                        HistoryMemoryBytes = v < 0 ? long.MaxValue : v,
+                    }
+                )
+        ),
+        new(
             "auto-compaction-mode",
             "periodic|revision",
             "Whether --auto-compaction-retention is a time or a number of revisions",

@@ -234,6 +234,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             new ShrinkingHeap(),
             () =>
                 Replica.Status.SizeBytes
+                - Replica.SpilledBytes
                 + Replica.LogMemoryBytes
                 + calls.Taken
                 + (connections.Open * MemoryShare.ConnectionBytes),
@@ -318,6 +319,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             ElectionTicks = (int)Math.Ceiling(options.ElectionTimeout / tick),
             QuickElectionTicks = Math.Max(3, 2 * ticksPerHeartbeat),
             SnapshotEntries = options.SnapshotCount,
+            HistoryMemoryBytes = options.HistoryMemoryBytes,
             CatchUpEntries = options.SnapshotCatchUpEntries,
             SnapshotLogBytes = logBytes,
             CatchUpBytes = logBytes,

@@ -124,6 +124,9 @@ internal sealed record ServerOptions
     /// <summary>Log entries kept before a snapshot, so that a member that is a little late needs no snapshot.</summary>
     public int SnapshotCatchUpEntries { get; init; } = 5000;
 
+    /// <inheritdoc cref="Replica.ReplicaOptions.HistoryMemoryBytes"/>
+    public long HistoryMemoryBytes { get; init; } = Replica.ReplicaOptions.UsualHistoryMemoryBytes;
+
     /// <summary>
     /// Size of the key space above which writes that grow it are refused. If the flag is not given, the reader of the
     /// flags limits it to what the memory allows. See <see cref="MemoryShare.QuotaBytes"/>.

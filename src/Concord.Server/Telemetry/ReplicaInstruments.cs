@@ -156,6 +156,9 @@ internal static class ReplicaInstruments
             "Size of the key space that is in use. It always equals the total size.",
             () => MaintenanceService.SizeOf(replica.Status)
         );
+        Gauge(meter, "concord_history_file_bytes", "Size of the temporary file for old versions of keys.", () =>
+            replica.SpillFileBytes
+        );
         Gauge(meter, "etcd_debugging_mvcc_keys_total", "Keys that exist.", () => replica.View.KeyCount);
         Gauge(meter, "etcd_debugging_mvcc_current_revision", "The newest revision on this member.", () =>
             replica.View.Revision

@@ -268,6 +268,8 @@ public sealed class FileDisk : IDisk
             }
         }
 
+        public void Truncate(long length) => Guard("shorten", path, () => RandomAccess.SetLength(handle, length));
+
         public void StartWriteback(long end)
         {
             // The last page is not complete. Its next write might have to wait for the disk.

@@ -27,6 +27,9 @@ public interface IDiskFile : IDisposable
     /// </summary>
     void Preallocate(long length);
 
+    /// <summary>The bytes from here on are no longer needed. A disk that can shorten files frees their room.</summary>
+    void Truncate(long length) { }
+
     /// <summary>
     /// Waits until the disk has taken the bytes of the previous call, and begins to send the others before
     /// <paramref name="end"/>. This makes nothing durable, and some systems do nothing. Errors mean the same as those

@@ -17,6 +17,8 @@ internal sealed class LogSegment(IDiskFile file, SegmentHeader header, uint salt
     private int _dirtyEnd = end;
     private int _writtenEnd = end;
 
+    public SegmentHeader Header => header;
+
     public SegmentName Name => header.Name;
 
     public long Bytes => Sector.Offset(header.CapacitySectors);

@@ -47,7 +47,10 @@ public sealed class LogStore : IDisposable
         LastIndex = tail.LastIndex;
         HardState = tail.HardState;
         Snapshot = tail.Snapshot;
+        Written = new(disk, identity);
     }
+
+    public WrittenEntries Written { get; }
 
     /// <summary>The last entry appended, durable or not.</summary>
     public LogIndex LastIndex { get; private set; }
@@ -101,10 +104,12 @@ public sealed class LogStore : IDisposable
             _batch.Add(entry);
         }
 
+        var (sector, chain) = (_segment.End, _chain);
         Write();
         HardState = hardState ?? HardState;
         if (entries.Length > 0)
         {
+            Written.Appended(entries[0].Index, _segment.Header, sector, chain, replaces: entries[0].Index <= LastIndex);
             LastIndex = entries[^1].Index;
         }
     }
@@ -154,6 +159,7 @@ public sealed class LogStore : IDisposable
         _batch.Add(hardState);
         Write();
         Snapshot = snapshot;
+        Written.Forget(_segment.Name);
         LastIndex = snapshot.Index;
         HardState = hardState;
     }
@@ -206,6 +212,7 @@ public sealed class LogStore : IDisposable
         int dropped = 0;
         while (_sealed.Count > 0 && (_sealed.Count > 1 ? _sealed[1] : _segment.Name).FirstIndex <= index)
         {
+            Written.Forget(_sealed[0]);
             delete(_sealed[0].Path);
             _sealed.RemoveAt(0);
             dropped++;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Concord.Raft;
 
 namespace Concord.Storage;
 
@@ -46,6 +47,26 @@ internal sealed class SegmentScan
             if (scan.TryReadBatch() is { } problem)
             {
                 throw scan.Damaged(scan.End, $"{problem} The next segment says that {end} sectors were written here.");
+            }
+        }
+    }
+
+    /// <summary>Reads durable batches from a sector on, until the replay has an entry.</summary>
+    public static void ReadUpTo(
+        IDiskFile file,
+        SegmentHeader header,
+        uint salt,
+        int sector,
+        LogIndex last,
+        LogReplay replay
+    )
+    {
+        var scan = new SegmentScan(new SectorReader(file), header, salt, replay) { End = sector };
+        while (replay.Last < last)
+        {
+            if (scan.TryReadBatch() is { } problem)
+            {
+                throw scan.Damaged(scan.End, problem);
             }
         }
     }

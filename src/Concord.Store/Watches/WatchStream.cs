@@ -667,12 +667,14 @@ public sealed class WatchStream : IDisposable
                 HistoryBytesMax,
                 ExaminedMax
             );
-            if (next == 0)
+            if (next == 0 && watch.Next < view.CompactedRevision)
             {
                 _hub.CancelCompacted(watch, view);
                 return null;
             }
 
+            // A later compaction may have freed spilled history. The next view tells the revision of that compaction.
+            next = next == 0 ? watch.Next : next;
             _examined += view.CountChanges(watch.Next, next);
             var filter = WatchFilter.Of(watch.Options);
             changes.RemoveAll(change => !filter.Admits(change));

@@ -75,6 +75,7 @@ internal sealed class SimulatedContents(SimulatedDisk disk)
     {
         Array.Resize(ref _cache, (int)length);
         Array.Resize(ref _medium, (int)Math.Min(length, _medium.Length));
+        _dirtySectors.RemoveWhere(sector => sector * SectorSize >= length);
     }
 
     /// <summary>Copies the content. Unflushed data stays unflushed.</summary>

@@ -68,6 +68,13 @@ internal sealed class SimulatedFile(string path, SimulatedContents contents, boo
         contents.Grow((int)length);
     }
 
+    public void Truncate(long length)
+    {
+        ThrowIfReadOnly();
+        contents.Disk.Begin($"shorten '{path}'");
+        contents.Cut(length);
+    }
+
     public void Flush()
     {
         ThrowIfReadOnly();

@@ -37,6 +37,7 @@ internal sealed class HostProcess
     private bool _isStopping;
     private long _lateness;
     private (bool IsWaiting, long TrimsAtOnce) _counted;
+    private (long Spills, long LogReads) _countedWork;
 
     public HostProcess(SimulatedHost host, ReplicaStorage storage, StoredState found, bool isForced)
     {
@@ -395,6 +396,9 @@ internal sealed class HostProcess
         }
 
         _counted = limits;
+        World.Figures.Spills += _engine.Spiller.Spills - _countedWork.Spills;
+        World.Figures.LogReads += _engine.Unloader.Reads - _countedWork.LogReads;
+        _countedWork = (_engine.Spiller.Spills, _engine.Unloader.Reads);
     }
 
     private void WaitFor(Task task, long patience, Action next)

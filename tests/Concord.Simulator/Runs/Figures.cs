@@ -72,6 +72,11 @@ internal sealed class Figures
 
     public long LeaderWaits { get; set; }
 
+    public long Spills { get; set; }
+
+    /// <summary>How often a leader read entries from its disk for another member.</summary>
+    public long LogReads { get; set; }
+
     public long HashesCompared { get; set; }
 
     public long UndecidedHistories { get; set; }
@@ -121,6 +126,8 @@ internal sealed class Figures
         TrimsAtOnce += other.TrimsAtOnce;
         FollowerWaits += other.FollowerWaits;
         LeaderWaits += other.LeaderWaits;
+        Spills += other.Spills;
+        LogReads += other.LogReads;
         HashesCompared += other.HashesCompared;
         MembershipChanges += other.MembershipChanges;
         LocksTaken += other.LocksTaken;
@@ -137,7 +144,7 @@ internal sealed class Figures
             CultureInfo.InvariantCulture,
             $"{Committed} entries, {Leaders} leaders, {Acknowledged} of {Operations} calls acknowledged, "
                 + $"{Forwarded} writes brought to the leader, {ForwardedTogether} messages with several of them, "
-                + $"{Gatherings} waits for more writes, "
+                + $"{Gatherings} waits for more writes, {Spills} spills, {LogReads} reads of the log, "
                 + $"{Crashes} crashes, {SnapshotsReceived} snapshots installed ({SnapshotsWithEntries} with entries "
                 + $"behind them), {SnapshotsContinued} transfers continued, {QueuesFull} messages beyond a queue, "
                 + $"{FramesDamaged} frames damaged, {Upgrades} upgrades, {Rollbacks} rollbacks, "

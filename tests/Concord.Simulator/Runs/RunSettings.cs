@@ -132,6 +132,9 @@ internal sealed record RunSettings
     /// <summary>The members act as under heavy load, which the few clients of a run cannot make.</summary>
     public bool IsBusy { get; init; }
 
+    /// <summary>The members move history and applied entries out of the memory, although they have few.</summary>
+    public bool Spills { get; init; }
+
     /// <summary>It is the mean pause of a client, so only some of the expected clients come in time.</summary>
     public TimeSpan GatheringTime => TimeSpan.FromMicroseconds(IsBusy ? ThinkTime : 0);
 
@@ -175,6 +178,9 @@ internal sealed record RunSettings
             GatheringCallersMin = 1,
             SnapshotRestFactor = IsBusy ? 200 : 0,
             StateCheckInterval = TimeSpan.FromSeconds(2),
+            HistoryMemoryBytes = Spills ? 0 : long.MaxValue,
+            SpillRunBytes = 1024,
+            SpillFreeBytes = 50_000,
             Storage = Storage,
             Metrics = metrics,
             Time = clock,

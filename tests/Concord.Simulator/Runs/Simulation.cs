@@ -26,6 +26,9 @@ internal sealed record SimulationOptions
     /// <inheritdoc cref="RunSettings.IsBusy"/>
     public bool IsBusy { get; init; }
 
+    /// <inheritdoc cref="RunSettings.Spills"/>
+    public bool Spills { get; init; }
+
     public TextWriter? Trace { get; init; }
 
     /// <summary>The rules of the hosts. A canary breaks one of them.</summary>
@@ -54,7 +57,11 @@ internal sealed class Simulation
         _seed = seed;
         _options = options;
         _dice = new Dice(seed);
-        RunSettings = new RunSettings(_dice.Fork(), options.Members) { IsBusy = options.IsBusy };
+        RunSettings = new RunSettings(_dice.Fork(), options.Members)
+        {
+            IsBusy = options.IsBusy,
+            Spills = options.Spills,
+        };
         Rules = options.Rules();
         ClusterId = _dice.Next() | 1;
         Events = new EventQueue();

@@ -1,5 +1,8 @@
 using System.Buffers;
+using Concord.EtcdBackend;
 using Concord.Mvcc;
+using Concord.Mvcc.Spilling;
+using Concord.Mvcc.Tree;
 using Concord.Tests.EtcdBackend;
 using CsCheck;
 
@@ -19,8 +22,20 @@ public sealed class KeySpaceOracleTests
     [Fact]
     public void Many_keys_in_a_deep_tree() => Check(KeySpaceGen.Many, steps: 900, runs: 12 * Effort);
 
-    private static void Check(KeySpaceGen gen, int steps, long runs) =>
-        Steps(gen)
+    [Fact]
+    public void Few_keys_with_spilled_history() =>
+        Check(KeySpaceGen.Few, steps: 160, runs: 2_000 * Effort, spills: true);
+
+    [Fact]
+    public void Many_keys_with_spilled_history() =>
+        Check(KeySpaceGen.Many, steps: 1200, runs: 12 * Effort, spills: true);
+
+    private static void Check(KeySpaceGen gen, int steps, long runs, bool spills = false) =>
+        (
+            spills
+                ? Gen.Frequency((3, Steps(gen)), (1, Gen.Int[0, 16].Select(bits => (IStep)new SpillStep(1 << bits))))
+                : Steps(gen)
+        )
             .Array[1, steps]
             .Sample(
                 sequence =>
@@ -72,6 +87,10 @@ public sealed class KeySpaceOracleTests
         public KeySpace Real { get; set; } = new();
 
         public KeySpace Replica { get; } = new();
+
+        public (Spill? Spill, bool IsWritten) Spilling { get; set; }
+
+        public bool HasSpilled { get; set; }
 
         public NaiveKeySpace Naive { get; } = new();
 
@@ -135,6 +154,28 @@ public sealed class KeySpaceOracleTests
             while (Count == 1 && pair.Replica.HasTrimming)
             {
                 pair.Replica.Trim(3);
+            }
+        }
+    }
+
+    /// <summary>Begins, writes or completes a spill. Any other steps may come in between.</summary>
+    private sealed record SpillStep(int Bytes) : IStep
+    {
+        public void Run(Pair pair)
+        {
+            switch (pair.Spilling)
+            {
+                case (null, _):
+                    pair.Spilling = (pair.Real.BeginSpill(pair.Real.Revision, Bytes), false);
+                    break;
+                case ({ } spill, false):
+                    spill.Write(new SpilledBytes());
+                    pair.Spilling = (spill, true);
+                    break;
+                case ({ } spill, true):
+                    spill.Complete();
+                    (pair.Spilling, pair.HasSpilled) = (default, true);
+                    break;
             }
         }
     }
@@ -224,9 +265,9 @@ public sealed class KeySpaceOracleTests
             {
                 Assert.Equal(expected, actual);
             }
-            else
+            else if (!(pair.HasSpilled && actual == "0: " && From < pair.Real.CompactedRevision))
             {
-                // Previous values may be compacted meanwhile, but the changes themselves must be there.
+                // Previous values may be compacted meanwhile. The changes must be there unless they were spilled.
                 Assert.Equal(WithoutBefore(expected), WithoutBefore(actual));
             }
         }
@@ -256,7 +297,28 @@ public sealed class KeySpaceOracleTests
             var left = pair.Real.Publish().Hash(Revision, out var one);
             var right = pair.Replica.Publish().Hash(Revision, out var other);
             Assert.Equal((left, one), (right, other));
+            var revision = Math.Clamp(Revision, 1, pair.Real.Revision);
+            Assert.Equal(
+                (RevisionHash.Of(pair.Replica.View, revision, out one), one),
+                (RevisionHash.Of(pair.Real.View, revision, out other), other)
+            );
+            CheckOldBytes(pair.Real);
             CheckSize(pair.Real);
+        }
+
+        private static void CheckOldBytes(KeySpace space)
+        {
+            var (inMemory, spilled) = (0L, 0L);
+            var cursor = new KeyTreeCursor(space.View.State.Tree, KeyRange.All);
+            while (cursor.Next() is { } newest)
+            {
+                for (var version = newest.PreviousRef; version.Exists; version = version.Previous)
+                {
+                    (version.InMemory is null ? ref spilled : ref inMemory) += version.SizeBytes;
+                }
+            }
+
+            Assert.Equal((inMemory, spilled), (space.ReplacedBytes, space.SpilledBytes));
         }
 
         /// <summary>

@@ -25,7 +25,7 @@ public sealed class LongHistoryTests
         var log = _space.Publish().Log;
         for (var position = log.Start; position < log.End; position++)
         {
-            _changes.Add(log[position]);
+            _changes.Add(log[position].InMemory!);
         }
     }
 

@@ -22,6 +22,9 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IDisk
     /// <summary>Gets the end of each writeback. It may throw.</summary>
     public Action<long>? WritingBack { get; set; }
 
+    /// <summary>Gets the path before a file is read. It may throw.</summary>
+    public Action<string>? Reading { get; set; }
+
     public bool RefusesDeletes { get; set; }
 
     /// <summary>
@@ -82,6 +85,7 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IDisk
 
         public int Read(Span<byte> buffer, long offset)
         {
+            owner.Reading?.Invoke(Path);
             lock (owner._lock)
             {
                 return file.Read(buffer, offset);
@@ -104,6 +108,8 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IDisk
                 file.Preallocate(length);
             }
         }
+
+        public void Truncate(long length) => owner.Change(_ => file.Truncate(length));
 
         public void StartWriteback(long end) => owner.WritingBack?.Invoke(end);
 

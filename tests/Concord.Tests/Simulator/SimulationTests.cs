@@ -74,6 +74,22 @@ public sealed class SimulationTests
         Assert.True(waits > 100, $"Commands have waited only {waits} times.");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Promises_hold_if_history_and_entries_leave_the_memory(bool hasStore)
+    {
+        var all = new Figures();
+        for (ulong seed = 1; seed <= (Long ? 300UL : 12UL); seed++)
+        {
+            var report = RunReport.Of(seed, new() { Spills = true, HasStore = hasStore });
+            report.ThrowIfFailed();
+            all.Add(report.Run.Figures);
+        }
+
+        Assert.True(all is { Spills: > 1000, LogReads: > 10 }, all.ToString());
+    }
+
     [Fact]
     public void Two_holders_with_one_token_are_noticed()
     {

@@ -1,0 +1,168 @@
+using Concord.Mvcc.Spilling;
+using Concord.Node;
+using Concord.Storage;
+
+namespace Concord.Replica.Spilling;
+
+/// <summary>
+/// Moves old versions of keys to a <see cref="SpillFile"/> while the disk has room to spare. The quota still counts
+/// them, so the memory can take them back. Only the replica's turns call this class. Its own thread uses the disk.
+/// </summary>
+internal sealed class HistorySpiller(
+    NodeCore node,
+    ReplicaSharedState shared,
+    IDisk disk,
+    LogWriter writer,
+    ReplicaOptions options,
+    ReplicaLog events
+)
+{
+    /// <summary>The last block of a run is partly unused, so the blocks are much smaller than a run.</summary>
+    private const int BlocksPerRun = 16;
+
+    /// <summary>How often the free room of the disk is checked while nothing is spilled.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The pause after a failure, or after the file had to be emptied.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(30);
+
+    private readonly DedicatedThread _thread = new(
+        "concord history",
+        ThreadPriority.BelowNormal,
+        options.Steps?.RunOnThread
+    );
+
+    /// <summary>The files of the states that snapshots have replaced. Readers may still use them.</summary>
+    private readonly List<WeakReference> _replaced = [];
+    private SpillFile? _file;
+    private bool _isWorking;
+    private long _spillNotBefore = long.MinValue;
+    private long _checkAt = long.MinValue;
+    private long _collectAt;
+
+    private enum Outcome
+    {
+        Done,
+        NoRoom,
+        Failed,
+    }
+
+    /// <summary>The number of completed spills.</summary>
+    public long Spills { get; private set; }
+
+    /// <summary>The length of the file. Any thread may read it.</summary>
+    public long FileBytes => _file?.Bytes ?? 0;
+
+    private long Now => options.Time.GetTimestamp();
+
+    public void Tick()
+    {
+        CloseReplaced();
+        if (_isWorking)
+        {
+            return;
+        }
+
+        // The hub serves all watches on one thread, so it must never wait for the disk.
+        var spill =
+            node.ReplacedBytes > Math.Max(options.HistoryMemoryBytes, options.SpillRunBytes)
+            && !writer.IsDiskShort
+            && Now >= _spillNotBefore
+                ? node.BeginSpill(shared.Watches.Position, options.SpillRunBytes)
+                : null;
+        if (spill is not null || (FileBytes > 0 && Now >= _checkAt))
+        {
+            Begin(_file ??= new(disk, options.SpillRunBytes / BlocksPerRun, shared.Fail), spill);
+        }
+    }
+
+    public void StateReplaced()
+    {
+        if (_file is not null)
+        {
+            _replaced.Add(new(_file));
+            (_file, _collectAt) = (null, After(CheckInterval));
+        }
+    }
+
+    public void Stop() => _thread.Stop(waits: true);
+
+    private void Begin(SpillFile file, Spill? spill)
+    {
+        _isWorking = true;
+        var stateBytes = node.SizeBytes;
+        _thread.Do(() =>
+        {
+            var outcome = Work(file, spill, stateBytes);
+            shared.Inbox.Call(() => End(spill, outcome));
+        });
+    }
+
+    /// <remarks>The next snapshot needs the size of the state, and so may the file.</remarks>
+    private Outcome Work(SpillFile file, Spill? spill, long stateBytes)
+    {
+        try
+        {
+            var spare = writer.IsDiskShort ? 0 : disk.FreeBytes - stateBytes;
+            if (spare < options.SpillFreeBytes / 2 && file.Bytes > 0)
+            {
+                events.HistoryReturns(file.Bytes);
+                file.Empty();
+                return Outcome.NoRoom;
+            }
+
+            if (spill is null)
+            {
+                file.Shrink();
+                return Outcome.Done;
+            }
+
+            if (spare - stateBytes < options.SpillFreeBytes)
+            {
+                return Outcome.NoRoom;
+            }
+
+            file.Write(spill.Write);
+            return Outcome.Done;
+        }
+        catch (Exception error) when (error is DiskException or OutOfMemoryException)
+        {
+            events.SpillFailed(error.Message);
+            return Outcome.Failed;
+        }
+    }
+
+    private void End(Spill? spill, Outcome outcome)
+    {
+        _isWorking = false;
+        _checkAt = After(outcome == Outcome.Failed && spill is null ? Pause : CheckInterval);
+        if (outcome != Outcome.Done)
+        {
+            _spillNotBefore = After(Pause);
+        }
+        else if (spill is not null)
+        {
+            spill.Complete();
+            Spills++;
+
+            // An idle member has only one tick a second, and a restart may have loaded a long history.
+            Tick();
+        }
+    }
+
+    /// <summary>A quiet process may not collect its garbage for long, and the files would keep their room.</summary>
+    private void CloseReplaced()
+    {
+        if (_replaced.Count > 0 && Now >= _collectAt)
+        {
+            _replaced.RemoveAll(static file => !file.IsAlive);
+            _collectAt = After(Pause);
+            if (_replaced.Count > 0 && options.Steps is null)
+            {
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+            }
+        }
+    }
+
+    private long After(TimeSpan time) => Now + (long)(time.TotalSeconds * options.Time.TimestampFrequency);
+}

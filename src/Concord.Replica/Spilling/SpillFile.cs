@@ -1,0 +1,219 @@
+using Concord.Mvcc.Spilling;
+using Concord.Storage;
+
+namespace Concord.Replica.Spilling;
+
+/// <summary>
+/// The file for the spilled versions of one key space. It has no name, so it ends with the process, and nobody can copy
+/// or delete it. Its blocks are used again, because freeing room on a disk delays the flushes of the log. One thread at
+/// a time may call these methods. Any thread may read and free the parts.
+/// </summary>
+/// <remarks>The garbage collector closes the file, because a view of the key space may be read for any time.</remarks>
+/// <param name="fail">Stops the replica. A restart gets the history from the snapshot and the log again.</param>
+internal sealed class SpillFile(IDisk disk, int blockBytes, Action<Exception> fail)
+{
+    public const string Name = "history.tmp";
+
+    /// <summary>A disk frees this many blocks of the usual size in a few milliseconds.</summary>
+    private const int BlocksPerShrink = 32;
+
+    /// <summary>The lowest block is used first, so that the end of the file becomes free.</summary>
+    private readonly SortedSet<int> _free = [];
+    private readonly List<Part> _parts = [];
+    private readonly byte[] _buffer = new byte[blockBytes];
+    private IDiskFile? _file;
+    private int _blocks;
+
+    public long Bytes => (long)_blocks * blockBytes;
+
+    /// <summary>Stores one part. If this fails, the part is freed.</summary>
+    /// <exception cref="DiskException">The disk has refused the bytes. Earlier parts are not affected.</exception>
+    public void Write(Action<ISpilledBytes> write)
+    {
+        TakeBackFreed();
+        var part = new Part(this, blockBytes);
+        _parts.Add(part);
+        try
+        {
+            write(part);
+            part.WriteBlock();
+
+            // A write that the disk refuses must fail now, while the versions are still in memory.
+            _file?.Flush();
+        }
+        catch
+        {
+            part.Free();
+            throw;
+        }
+    }
+
+    /// <summary>Returns some room to the disk if most of the file is unused.</summary>
+    public void Shrink()
+    {
+        TakeBackFreed();
+        var before = _blocks;
+        while (before - _blocks < BlocksPerShrink && _free.Count > _blocks / 2 && _free.Remove(_blocks - 1))
+        {
+            _blocks--;
+        }
+
+        if (_blocks < before)
+        {
+            _file?.Truncate(Bytes);
+        }
+    }
+
+    /// <summary>Moves all parts into the memory and returns all room to the disk.</summary>
+    public void Empty()
+    {
+        _parts.ForEach(static part => part.MoveToMemory());
+        _file?.Truncate(0);
+        _parts.Clear();
+        _free.Clear();
+        _blocks = 0;
+    }
+
+    private void TakeBackFreed() =>
+        _parts.RemoveAll(part =>
+        {
+            var isFreed = part.IsFreed;
+            if (isFreed)
+            {
+                _free.UnionWith(part.Blocks);
+            }
+
+            return isFreed;
+        });
+
+    private int TakeBlock()
+    {
+        var lowest = _free.Min;
+        return _free.Remove(lowest) ? lowest : _blocks++;
+    }
+
+    private IDiskFile Create()
+    {
+        // A crash may have left the name.
+        if (disk.Exists(Name))
+        {
+            disk.Delete(Name);
+        }
+
+        var file = disk.Create(Name);
+        try
+        {
+            disk.Delete(Name);
+            return file;
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
+    }
+
+    private DiskException Fail(string reason, Exception? inner = null)
+    {
+        var error = new DiskException(
+            $"Could not read old versions of keys from the temporary file in the data directory. {reason} "
+                + "Check the disk and start this member again. The snapshot and the log have the same versions.",
+            inner
+        );
+        fail(error);
+        return error;
+    }
+
+    private sealed class Part(SpillFile owner, int blockBytes) : ISpilledBytes
+    {
+        /// <summary>The blocks, after they were moved into the memory. It is empty after <see cref="Free"/>.</summary>
+        private volatile byte[][]? _copy;
+        private int _length;
+
+        public List<int> Blocks { get; } = [];
+
+        public bool IsFreed => _copy is [];
+
+        public void Append(ReadOnlySpan<byte> bytes)
+        {
+            while (!bytes.IsEmpty)
+            {
+                var room = owner._buffer.AsSpan(_length - (Blocks.Count * blockBytes));
+                var count = Math.Min(bytes.Length, room.Length);
+                bytes[..count].CopyTo(room);
+                bytes = bytes[count..];
+                _length += count;
+                if (count == room.Length)
+                {
+                    WriteBlock();
+                }
+            }
+        }
+
+        public void WriteBlock()
+        {
+            if (_length - (Blocks.Count * blockBytes) is > 0 and var count)
+            {
+                var file = owner._file ??= owner.Create();
+                Blocks.Add(owner.TakeBlock());
+                file.Write(owner._buffer.AsSpan(0, count), (long)Blocks[^1] * blockBytes);
+            }
+        }
+
+        public bool TryRead(Span<byte> buffer, int offset)
+        {
+            while (!buffer.IsEmpty)
+            {
+                var (block, start) = Math.DivRem(offset, blockBytes);
+                var piece = buffer[..Math.Min(buffer.Length, blockBytes - start)];
+                if (_copy is not null || !TryReadFile(piece, ((long)Blocks[block] * blockBytes) + start))
+                {
+                    if (_copy is not { Length: > 0 } copy)
+                    {
+                        return false;
+                    }
+
+                    copy[block].AsSpan(start, piece.Length).CopyTo(piece);
+                }
+
+                buffer = buffer[piece.Length..];
+                offset += piece.Length;
+            }
+
+            return true;
+        }
+
+        public Exception ReportDamage() => owner.Fail("The bytes differ from those that were written.");
+
+        public void Free() => _copy = [];
+
+        public void MoveToMemory()
+        {
+            var copy = new byte[Blocks.Count][];
+            for (var block = 0; block < copy.Length && _copy is null; block++)
+            {
+                copy[block] = new byte[Math.Min(blockBytes, _length - (block * blockBytes))];
+                TryRead(copy[block], block * blockBytes);
+            }
+
+            Interlocked.CompareExchange(ref _copy, copy, null);
+        }
+
+        /// <summary>False if this part has left the file meanwhile. Another one may have its blocks by then.</summary>
+        private bool TryReadFile(Span<byte> buffer, long position)
+        {
+            int count;
+            try
+            {
+                count = owner._file!.Read(buffer, position);
+            }
+            catch (DiskException error)
+            {
+                throw owner.Fail(error.Message, error);
+            }
+
+            Interlocked.MemoryBarrier();
+            return _copy is null && (count == buffer.Length ? true : throw owner.Fail("The file became shorter."));
+        }
+    }
+}

@@ -1,0 +1,141 @@
+using Concord.Mvcc;
+using Concord.Replica;
+using Concord.Replica.Spilling;
+using Concord.Simulator.Disk;
+using Concord.Storage;
+using Concord.Tests.Tls;
+using Microsoft.Extensions.Logging;
+
+namespace Concord.Tests.Replica;
+
+/// <summary>Tests replicas with real threads whose history and log leave the memory.</summary>
+public sealed class SpillingReplicaTests : IDisposable
+{
+    private readonly SharedDisk _disk = new(new SimulatedDisk(1));
+    private readonly RecordedLog _log = new();
+
+    [Fact]
+    public async Task An_unreadable_file_stops_the_member_and_a_restart_has_the_whole_history()
+    {
+        await using (var replica = await StartSpilledAsync())
+        {
+            _disk.Change(static disk => disk.Faults.UnreadableFile = SpillFile.Name);
+
+            var error = Assert.Throws<DiskException>(() => AssertHistory(replica));
+            Assert.Same(error, await replica.Failure.WaitAsync(ReplicaGroup.Patience));
+        }
+
+        _disk.Change(static disk => disk.Faults.UnreadableFile = null);
+        await using var restarted = await StartAsync();
+        await ReplicaGroup.UntilAsync(() => restarted.SpilledBytes > 0);
+        AssertHistory(restarted);
+    }
+
+    [Fact]
+    public async Task History_returns_to_the_memory_before_the_disk_is_full()
+    {
+        await using var replica = await StartSpilledAsync();
+
+        _disk.Change(static disk => disk.CapacityBytes = 500 << 20);
+        await ReplicaGroup.UntilAsync(() => replica.SpillFileBytes == 0);
+        _disk.Change(static disk => disk.Faults.UnreadableFile = SpillFile.Name);
+
+        AssertHistory(replica);
+        Assert.Single(_log.Lines, static line => line.Contains("return to the memory", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task History_stays_in_the_memory_if_the_file_cannot_be_made()
+    {
+        await using var replica = await StartAsync();
+        _disk.Creating = static path => throw new DiskException($"Could not create '{path}'.");
+
+        await PutAsync(replica, 100);
+        await ReplicaGroup.UntilAsync(() =>
+            _log.Lines.Any(static line => line.Contains(SpillFile.Name, StringComparison.Ordinal))
+        );
+
+        Assert.Equal(0, replica.SpilledBytes);
+        AssertHistory(replica);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_late_member_gets_entries_from_the_disk_or_a_snapshot_if_they_are_unreadable(bool isReadable)
+    {
+        await using var group = await ReplicaGroup.StartAsync(3, catchUpEntries: 5, snapshotLogBytes: 1 << 20);
+        var late = (await group.LeaderAsync() + 1) % 3;
+        await group.StopAsync(late);
+        var reads = 0;
+        foreach (var other in new[] { (late + 1) % 3, (late + 2) % 3 })
+        {
+            group.DiskOf(other).Reading = path =>
+            {
+                if (
+                    path.EndsWith(".log", StringComparison.Ordinal)
+                    && Interlocked.Increment(ref reads) > 0
+                    && !isReadable
+                )
+                {
+                    throw new DiskException("Input/output error.");
+                }
+            };
+        }
+
+        // A lease ends only after many ticks, so the members have unloaded the entries by then.
+        var running = group.Running.First();
+        await PutAsync(running, 100);
+        await running.ProposeAsync(new LeaseGrantCommand(new(1), 1), ReplicaGroup.Patience);
+        await ReplicaGroup.UntilAsync(() => !running.View.HasLeases);
+        await group.StartAsync(late);
+        await group.AssertEqualAsync();
+
+        Assert.NotEqual(0, reads);
+        Assert.Equal(isReadable, group.DiskOf(late).List("snapshots").Count == 0);
+    }
+
+    public void Dispose() => _log.Dispose();
+
+    private static async Task PutAsync(LocalReplica replica, int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            var put = new PutOperation("k"u8.ToArray(), Enumerable.Repeat((byte)i, 1000).ToArray());
+            await replica.ProposeAsync(new WriteCommand(put), ReplicaGroup.Patience);
+        }
+    }
+
+    private static void AssertHistory(LocalReplica replica)
+    {
+        var changes = new List<KeyVersion>();
+        replica.View.ReadChanges(KeyRange.All, 1, 1000, changes);
+        Assert.Equal(Enumerable.Range(0, 100), changes.Select(static change => (int)change.ValueSpan[^1]));
+    }
+
+    private async Task<LocalReplica> StartSpilledAsync()
+    {
+        var replica = await StartAsync();
+        await PutAsync(replica, 100);
+        await ReplicaGroup.UntilAsync(() => replica.SpilledBytes > 100_000 && replica.SpillFileBytes > 0);
+        return replica;
+    }
+
+    private async Task<LocalReplica> StartAsync()
+    {
+        var options = new ReplicaOptions
+        {
+            Identity = new(1, 2, "test"),
+            Storage = new() { SegmentBytes = 1 << 20 },
+            HistoryMemoryBytes = 0,
+            SpillRunBytes = 8000,
+        };
+        using var logging = new LoggerFactory([_log]);
+        return await LocalReplica.StartAsync(
+            options,
+            _disk,
+            logging.CreateLogger<LocalReplica>(),
+            ReplicaGroup.Patience
+        );
+    }
+}
