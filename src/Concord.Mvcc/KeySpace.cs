@@ -61,6 +61,8 @@ public sealed class KeySpace
     /// <summary>The part of <see cref="SizeBytes"/> that was spilled (<see cref="BeginSpill"/>).</summary>
     public long SpilledBytes => _editor.SpilledBytes;
 
+    public SpilledHistory Spilled => _editor.Log.Spilled;
+
     /// <summary>
     /// True if a version has kept the bytes of the last command (<see cref="ApplyShared"/>). It keeps them at least
     /// until the next compaction or spill.

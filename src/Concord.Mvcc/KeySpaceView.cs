@@ -248,6 +248,9 @@ public sealed class KeySpaceView
     public static KeyVersion? Before(KeyVersion change, long compactedRevision) =>
         LiveBefore(change, compactedRevision).Load();
 
+    /// <summary>The version that a change has replaced, unless it was spilled or trimmed.</summary>
+    public static KeyVersion? BeforeInMemory(KeyVersion change) => change.PreviousRef.InMemory;
+
     /// <summary>
     /// The hash of all versions in the history up to a revision (≤ 0 means the newest). It is equal on all replicas
     /// with the same compaction, however far each has trimmed. It reads all data.

@@ -36,7 +36,7 @@ public sealed class RevisionOrder
         var log = _view.Log;
         for (var position = log.Find(_view.CompactedRevision); position < log.End; position++)
         {
-            if (log[position].Load() is { } change)
+            if (log[position].Read() is { } change)
             {
                 yield return change;
             }

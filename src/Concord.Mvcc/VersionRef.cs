@@ -4,7 +4,7 @@ using Concord.Mvcc.Spilling;
 namespace Concord.Mvcc;
 
 /// <summary>
-/// Refers to a version in memory, to a spilled one, or to none. Only <see cref="Load"/> may wait for the disk.
+/// Refers to a version in memory, to a spilled one, or to none. Its properties never wait for the disk.
 /// </summary>
 internal readonly struct VersionRef
 {
@@ -44,6 +44,9 @@ internal readonly struct VersionRef
 
     /// <summary>Null if there is no version, or if a trim has dropped it (see <see cref="TrimHorizon"/>).</summary>
     public KeyVersion? Load() => InMemory ?? Run?.Load(Index);
+
+    /// <inheritdoc cref="SpillRun.Read"/>
+    public KeyVersion? Read() => InMemory ?? Run?.Read(Index);
 
     public void CutPrevious()
     {

@@ -138,6 +138,11 @@ public sealed class NodeCore
     /// <inheritdoc cref="KeySpace.SpilledBytes"/>
     public long SpilledBytes => Space.SpilledBytes;
 
+    public SpilledHistory Spilled => Space.Spilled;
+
+    /// <summary>A snapshot or an export reads this state, or one that it has replaced.</summary>
+    public bool HasReaders => _state.HasReaders;
+
     public LogUnloading Unloading => _raft.Unloading;
 
     /// <summary>

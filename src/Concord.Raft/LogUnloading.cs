@@ -19,18 +19,20 @@ public sealed class LogUnloading
     {
         get
         {
-            var followers = _replication.Followers;
+            // The follower that lacks least comes first, because it can soonest help to commit.
+            var (followers, first) = (_replication.Followers, LogIndex.Zero);
             for (var i = 0; i < followers.Count; i++)
             {
-                if (Waits(followers[i]))
-                {
-                    return (followers[i].Next, _state.Log.Unloaded);
-                }
+                first = Waits(followers[i]) ? RaftLog.Max(first, followers[i].Next) : first;
             }
 
-            return null;
+            return first > LogIndex.Zero ? (first, _state.Log.Unloaded) : null;
         }
     }
+
+    /// <summary>The memory of the applied entries that still have their data, at most.</summary>
+    public long AppliedBytes =>
+        _state.Log.AppliedBytes + (Math.Max(0, _state.Log.Applied - _state.Log.Unloaded) * LogEntry.MemoryBytesMin);
 
     /// <summary>Storage should keep the entries from here on, although a snapshot may cover them.</summary>
     public LogIndex? NeededFrom => _replication.Followers.Any(NeedsUnloaded) ? _state.Log.FirstIndex : null;
@@ -43,8 +45,14 @@ public sealed class LogUnloading
         var last = log.Applied;
         foreach (var follower in _replication.Followers)
         {
+            follower.Loaded = NeedsUnloaded(follower) ? follower.Loaded : default;
+
             // A follower that keeps up must not wait for the disk of the leader.
-            if (follower is { Active: true, Mode: ReplicationMode.Replicate } && follower.Match >= log.Unloaded)
+            if (
+                follower.Mode == ReplicationMode.Replicate
+                && follower.Match >= log.Unloaded
+                && log.Applied - follower.Match <= _state.Options.MaxInflightEntries
+            )
             {
                 last = RaftLog.Min(last, follower.Match);
             }
@@ -94,5 +102,6 @@ public sealed class LogUnloading
         follower.Next > _state.Log.Base && follower.Next <= _state.Log.Unloaded;
 
     private bool Waits(Progress follower) =>
-        follower is { Mode: ReplicationMode.Replicate, Loaded.IsEmpty: true } && NeedsUnloaded(follower);
+        follower is { Mode: not ReplicationMode.Snapshot, ProbeSent: false, Loaded.IsEmpty: true }
+        && NeedsUnloaded(follower);
 }

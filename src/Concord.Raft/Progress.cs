@@ -194,7 +194,6 @@ internal sealed class Progress(MemberId id, LogIndex next)
     private void Enter(ReplicationMode mode)
     {
         Mode = mode;
-        Loaded = default;
         ProbeSent = _isProbeRecent = false;
         PendingSnapshot = LogIndex.Zero;
         _inflight.Clear();

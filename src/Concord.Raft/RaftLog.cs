@@ -13,9 +13,6 @@ internal sealed class RaftLog
     private UnloadedEntries _unloaded = new();
     private EntryChunks _entries = new();
 
-    /// <summary>The weight of the applied entries that are not unloaded.</summary>
-    private long _appliedBytes;
-
     public RaftLog(SnapshotMetadata snapshot, ReadOnlySpan<LogEntry> entries, LogIndex committed)
     {
         Snapshot = snapshot;
@@ -65,6 +62,9 @@ internal sealed class RaftLog
     public LogIndex Applying { get; private set; }
 
     public LogIndex Applied { get; private set; }
+
+    /// <summary>The weight of the applied entries that are not unloaded.</summary>
+    public long AppliedBytes { get; private set; }
 
     public long ApplyingBytes { get; private set; }
 
@@ -206,7 +206,7 @@ internal sealed class RaftLog
         {
             var weight = Weigh(_entries[Slot(i)]);
             ApplyingBytes -= weight;
-            _appliedBytes += weight;
+            AppliedBytes += weight;
         }
 
         Applied = index;
@@ -222,7 +222,7 @@ internal sealed class RaftLog
             snapshot.Index > Committed,
             $"a snapshot at {snapshot.Index} would take back the commit of {Committed}"
         );
-        (_unloaded, _entries, _appliedBytes) = (new(), new(), 0);
+        (_unloaded, _entries, AppliedBytes) = (new(), new(), 0);
         Snapshot = snapshot;
         (Base, BaseTerm) = (snapshot.Index, snapshot.Term);
         Committed = Written = Applying = snapshot.Index;
@@ -252,7 +252,7 @@ internal sealed class RaftLog
             var loaded = Math.Max(0, dropped - _unloaded.Count);
             for (var slot = 0; slot < loaded; slot++)
             {
-                _appliedBytes -= Weigh(_entries[slot]);
+                AppliedBytes -= Weigh(_entries[slot]);
             }
 
             _entries.DropBefore(loaded);
@@ -266,9 +266,9 @@ internal sealed class RaftLog
     public void Unload(LogIndex last, int keptEntries, long keptBytes)
     {
         var count = 0;
-        for (; Unloaded < last && (Applied - Unloaded > keptEntries || _appliedBytes > keptBytes); count++)
+        for (; Unloaded < last && (Applied - Unloaded > keptEntries || AppliedBytes > keptBytes); count++)
         {
-            _appliedBytes -= Weigh(_entries[count]);
+            AppliedBytes -= Weigh(_entries[count]);
             _unloaded.Add(_entries[count]);
         }
 

@@ -325,6 +325,12 @@ internal sealed class Replication
             return false;
         }
 
+        // A probe waits for its entries too. A follower without room would accept an empty one again and again.
+        if (follower.Next <= log.Unloaded && follower.Loaded.IsEmpty)
+        {
+            return false;
+        }
+
         var last = LastFor(follower.Id);
         if (follower.Mode == ReplicationMode.Probe)
         {
@@ -332,8 +338,7 @@ internal sealed class Replication
             return false;
         }
 
-        var isInMemory = follower.Next > log.Unloaded || !follower.Loaded.IsEmpty;
-        if (follower.Next <= last && isInMemory && !follower.IsFull(_state.Options))
+        if (follower.Next <= last && !follower.IsFull(_state.Options))
         {
             long bytes = Math.Min(
                 _state.Options.MaxMessageBytes,
@@ -354,7 +359,7 @@ internal sealed class Replication
         return false;
     }
 
-    /// <summary>Like <see cref="RaftLog.Slice"/>. Empty if the host must read them. A probe needs none.</summary>
+    /// <summary>Like <see cref="RaftLog.Slice"/>, also for entries that the host has read.</summary>
     private ReadOnlyMemory<LogEntry> NextEntries(Progress follower, LogIndex last, long maxBytes, long maxEntries)
     {
         if (follower.Next > _state.Log.Unloaded)

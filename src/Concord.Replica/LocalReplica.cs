@@ -191,8 +191,8 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     /// <summary>The memory that the log since the last snapshot takes besides the state, at most.</summary>
     public long LogMemoryBytes => _shared.LogMemoryBytes;
 
-    /// <summary>The part of the size of the key space that was moved to the disk.</summary>
-    public long SpilledBytes => _shared.SpilledBytes;
+    /// <summary>The part of the size of the key space that is only on the disk. It is an estimate.</summary>
+    public long SpilledBytes => Math.Min(_shared.SpilledBytes, SpillFileBytes);
 
     /// <summary>The room that the file for old versions takes on the disk.</summary>
     public long SpillFileBytes => _engine.Spiller.FileBytes;

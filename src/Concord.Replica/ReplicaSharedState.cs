@@ -63,7 +63,7 @@ internal sealed class ReplicaSharedState(
     public long SpilledBytes
     {
         get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
+        private set => Volatile.Write(ref field, value);
     }
 
     public bool HasFailed => _failure is not null;
@@ -130,7 +130,7 @@ internal sealed class ReplicaSharedState(
 
     public void Publish(NodeCore node)
     {
-        LogMemoryBytes = node.Snapshots.OwnMemoryBytes;
+        LogMemoryBytes = Math.Min(node.Snapshots.OwnMemoryBytes, node.Unloading.AppliedBytes);
         SpilledBytes = node.SpilledBytes;
         _facts = new(
             node.Leader.Value,

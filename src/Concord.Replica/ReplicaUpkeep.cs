@@ -99,7 +99,8 @@ internal sealed class ReplicaUpkeep(
         }
 
         // On a full disk, a new snapshot makes room, because the log and the older snapshots that it replaces are
-        // removed. A snapshot that did not fit may fit as soon as much data was deleted.
+        // removed. A snapshot that did not fit may fit as soon as much data was deleted. A new leader with an
+        // unreadable log may need a snapshot before it can commit its first entry.
         var isDue =
             (
                 (node.IsSnapshotDue && !IsResting)
@@ -108,7 +109,7 @@ internal sealed class ReplicaUpkeep(
                 || (_isSnapshotUnreadable && node.CanSnapshotAgain)
                 || ((parts.Writer.IsDiskShort || fullDisks.IsSnapshotWanted || storeWantsSnapshot) && node.CanSnapshot)
             )
-            && (node.IsLeading || node.Role == RaftRole.Follower || node.NeedsSnapshot)
+            && (node.IsLeading || node.Role == RaftRole.Follower || node.NeedsSnapshot || parts.Unloader.WantsSnapshot)
             && IsPauseOver;
 
         // Watchers that have not got a change yet may want the version before it.

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Concord.Mvcc;
 using Concord.Raft;
 using Concord.Storage;
+using Concord.Store;
 using SnapshotWriter = Concord.Storage.SnapshotWriter;
 
 namespace Concord.Replica;
@@ -134,7 +135,7 @@ internal sealed class SnapshotWorker
                     }
                 }
             }
-            catch (Exception error) when (error is DiskException or OutOfMemoryException)
+            catch (Exception error) when (error is DiskException or StoreException or OutOfMemoryException)
             {
                 // The member can continue: nothing depends on a snapshot that was not adopted.
                 _file?.Dispose();

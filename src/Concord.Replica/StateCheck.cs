@@ -1,7 +1,7 @@
 using Concord.Mvcc;
 using Concord.Raft;
 using Concord.Replica.Peers;
-using Concord.Storage;
+using Concord.Store;
 
 namespace Concord.Replica;
 
@@ -125,22 +125,26 @@ internal sealed class StateCheck(
             round = _round;
         }
 
-        _thread.Do(() =>
+        _thread.Do(() => HashNow(view, applied, round));
+    }
+
+    private static uint? HashOf(KeySpaceView view, long revision)
+    {
+        try
         {
-            try
-            {
-                HashNow(view, applied, round);
-            }
-            catch (DiskException error)
-            {
-                shared.Fail(error);
-            }
-        });
+            return view.HashState(revision, out var hash) == StoreError.None ? hash : null;
+        }
+        catch (StoreException)
+        {
+            // Spilled history cannot be read. Either its file has stopped the replica, or the state was replaced.
+            return null;
+        }
     }
 
     private void HashNow(KeySpaceView view, LogIndex applied, (long Revision, long Compacted, long AuthChanges) round)
     {
-        var error = view.HashState(round.Revision, out var hash);
+        var found = HashOf(view, round.Revision);
+        var hash = found ?? 0;
         lock (_lock)
         {
             _isHashing = false;
@@ -151,7 +155,7 @@ internal sealed class StateCheck(
 
             // If the view's history was trimmed meanwhile, there is no hash, and this member skips the round.
             _isHashed = true;
-            if (error != StoreError.None)
+            if (found is null)
             {
                 return;
             }

@@ -72,6 +72,10 @@ internal static class StoreFailures
     public static StoreException BehindClient() =>
         new(StoreFailure.NoLeader, "This member has no leader, and its data is older than yours. Use another member.");
 
+    /// <summary>It says "no leader", because clients then try again.</summary>
+    public static StoreException StateReplaced() =>
+        new(StoreFailure.NoLeader, "A snapshot of the leader has replaced the history that was being read. Try again.");
+
     public static StoreException ViewFailed() =>
         new(
             StoreFailure.ConnectionLost,

@@ -7,6 +7,7 @@ public interface ISpilledBytes
     void Append(ReadOnlySpan<byte> bytes);
 
     /// <summary>Fills the buffer. False after <see cref="Free"/>. Any thread may call it.</summary>
+    /// <remarks>It throws if the host has lost the bytes or has given up the whole key space.</remarks>
     bool TryRead(Span<byte> buffer, int offset);
 
     /// <summary>Reports that a read has returned wrong bytes. Returns the exception that the reader throws.</summary>

@@ -26,7 +26,7 @@ internal sealed class RunReader(SpillRun run)
             (_start, _end) = (offset, offset);
             if (!run.Bytes.TryRead(_window.AsSpan(0, count), offset))
             {
-                return null;
+                return run.Read(index);
             }
 
             _end += count;

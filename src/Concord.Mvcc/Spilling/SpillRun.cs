@@ -12,10 +12,14 @@ internal sealed class SpillRun
 
     private const int GroupSizeMax = 64;
 
+    /// <summary>A group keeps only the beginning of longer keys. Otherwise they would all stay in memory.</summary>
+    private const int BoundBytesMax = 256;
+
     /// <summary>One more than the versions. The last one has only the offset of the end.</summary>
     private readonly Entry[] _entries;
     private readonly Group[] _groups;
     private readonly int _groupSize;
+    private volatile KeyVersion?[]? _kept;
 
     /// <summary>Writes the versions, which must be sorted by key.</summary>
     public SpillRun(SpilledHistory history, ReadOnlySpan<KeyVersion> versions, ISpilledBytes bytes)
@@ -39,8 +43,8 @@ internal sealed class SpillRun
         _groups = new Group[(versions.Length + _groupSize - 1) / _groupSize];
         for (var i = 0; i < _groups.Length; i++)
         {
-            var first = _groups[i].FirstKey = versions[i * _groupSize].KeySpan.ToArray();
-            var last = versions[Math.Min((i + 1) * _groupSize, versions.Length) - 1].KeySpan;
+            var first = _groups[i].FirstKey = BoundOf(versions[i * _groupSize].KeySpan).ToArray();
+            var last = BoundOf(versions[Math.Min((i + 1) * _groupSize, versions.Length) - 1].KeySpan);
             _groups[i].LastKey = last.SequenceEqual(first) ? first : last.ToArray();
         }
     }
@@ -74,42 +78,55 @@ internal sealed class SpillRun
         ref var group = ref _groups[index / _groupSize];
         return range.Start.Span.SequenceCompareTo(group.FirstKey) < 0
             ? range.Contains(group.FirstKey)
-            : range.Start.Span.SequenceCompareTo(group.LastKey) <= 0;
+            : BoundOf(range.Start.Span).SequenceCompareTo(group.LastKey) <= 0;
     }
 
     /// <summary>
     /// Returns the version with its link, or null if the run was freed. Readers get the same object while one of them
     /// keeps it. The limits of calls count stored versions only once, however many answers refer to them.
     /// </summary>
-    /// <remarks>Two threads may both make a copy. That is harmless, so there is no lock.</remarks>
     public KeyVersion? Load(int index)
     {
         var (group, slot) = Math.DivRem(index, _groupSize);
-        var weak = _groups[group].Loaded ??= new(null);
-        if (!weak.TryGetTarget(out var loaded))
+        if ((_kept?[index] ?? LoadedOf(group).Versions[slot]) is { } known)
         {
-            weak.SetTarget(loaded = new(History, new KeyVersion?[_groupSize]));
+            return known;
         }
 
-        if (loaded.Versions[slot] is not { } version)
-        {
-            version = Read(index);
-            version?.LinkSpilled(loaded, _entries[index].Previous);
-            loaded.Versions[slot] = version;
-        }
-
-        return version;
+        // Other readers may have waited for the same bytes. Without a lock, only those that finish within the same
+        // few instructions keep their own copies.
+        var version = Read(index);
+        var loaded = LoadedOf(group);
+        version?.LinkSpilled(loaded, version.PreviousAddress);
+        return loaded.Versions[slot] ??= version;
     }
 
-    /// <summary>Returns a copy of the version without its link, or null if the run was freed.</summary>
+    /// <summary>Like <see cref="Load"/>, but faster, for a reader that does not keep the version.</summary>
     public KeyVersion? Read(int index)
     {
         var record = GC.AllocateUninitializedArray<byte>(RecordLength(index));
-        return Bytes.TryRead(record, OffsetOf(index)) ? Decode(index, record) : null;
+        return Bytes.TryRead(record, OffsetOf(index)) ? Decode(index, record) : Kept(index);
     }
 
-    public KeyVersion Decode(int index, byte[] record) =>
-        SpillRecord.Read(record, ModRevision(index)) ?? throw Bytes.ReportDamage();
+    public KeyVersion Decode(int index, byte[] record)
+    {
+        var version = SpillRecord.Read(record, ModRevision(index)) ?? throw Bytes.ReportDamage();
+        version.LinkSpilled(History, _entries[index].Previous);
+        return version;
+    }
+
+    /// <summary>Keeps all versions in memory from now on, and frees the bytes.</summary>
+    public void Keep()
+    {
+        if (_kept is null)
+        {
+            _kept = [.. Enumerable.Range(0, _entries.Length - 1).Select(new RunReader(this).Read)];
+            Bytes.Free();
+        }
+    }
+
+    /// <summary>The host must let all reads fail before, so that no reader misses a version.</summary>
+    public void DropKept() => _kept = null;
 
     public void Free()
     {
@@ -124,6 +141,27 @@ internal sealed class SpillRun
             }
         }
     }
+
+    /// <summary>The second read fails if <see cref="DropKept"/> was called since the first one.</summary>
+    private KeyVersion? Kept(int index)
+    {
+        var version = _kept?[index];
+        _ = Bytes.TryRead([], 0);
+        return version;
+    }
+
+    private LoadedVersions LoadedOf(int group)
+    {
+        var weak = _groups[group].Loaded ??= new(null);
+        if (!weak.TryGetTarget(out var loaded))
+        {
+            weak.SetTarget(loaded = new(History, new KeyVersion?[_groupSize]));
+        }
+
+        return loaded;
+    }
+
+    private static ReadOnlySpan<byte> BoundOf(ReadOnlySpan<byte> key) => key[..Math.Min(key.Length, BoundBytesMax)];
 
     private struct Entry
     {

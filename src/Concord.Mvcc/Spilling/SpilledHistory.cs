@@ -12,27 +12,37 @@ internal interface ISpilledVersions
 /// The runs of a key space, oldest first. The key space shares them with its views. A spilled version has an address:
 /// the number of its run and its place there. References would take more memory and cost the garbage collector time.
 /// </summary>
-internal sealed class SpilledHistory : ISpilledVersions
+public sealed class SpilledHistory : ISpilledVersions
 {
-    public const uint NoAddress = 0;
+    internal const uint NoAddress = 0;
 
     /// <summary>Places begin at 1, so that no version has <see cref="NoAddress"/>.</summary>
-    public const int RunSizeMax = (1 << PlaceBits) - 1;
+    internal const int RunSizeMax = (1 << PlaceBits) - 1;
 
     /// <summary>The numbers of runs repeat after so many.</summary>
-    public const int RunsMax = 1 << (32 - PlaceBits);
+    internal const int RunsMax = 1 << (32 - PlaceBits);
 
     /// <summary>With longer runs, the lists of a spill would be large objects for the garbage collector.</summary>
     private const int PlaceBits = 13;
 
     private volatile State _state = new([], 0, long.MinValue);
 
-    public bool IsFull => _state.Runs.Length == RunsMax;
+    internal SpilledHistory() { }
+
+    internal bool IsFull => _state.Runs.Length == RunsMax;
 
     /// <summary>Versions up to this revision may be missing from the change log of an old view.</summary>
-    public long FreedRevision => _state.FreedRevision;
+    internal long FreedRevision => _state.FreedRevision;
 
-    public VersionRef Find(uint address, long replacedAt)
+    /// <summary>Reads all runs into the memory for good, and frees their bytes. Any thread may do that.</summary>
+    public void Keep() => Array.ForEach(_state.Runs, static run => run.Keep());
+
+    /// <inheritdoc cref="SpillRun.DropKept"/>
+    public void DropKept() => Array.ForEach(_state.Runs, static run => run.DropKept());
+
+    VersionRef ISpilledVersions.Find(uint address, long replacedAt) => Find(address, replacedAt);
+
+    internal VersionRef Find(uint address, long replacedAt)
     {
         var state = _state;
         var number = (address - state.FirstAddress) >> PlaceBits;
@@ -44,7 +54,7 @@ internal sealed class SpilledHistory : ISpilledVersions
     }
 
     /// <summary>Returns the address of the first version of the run.</summary>
-    public uint Add(SpillRun run)
+    internal uint Add(SpillRun run)
     {
         var state = _state;
         _state = state with { Runs = [.. state.Runs, run] };
@@ -52,7 +62,7 @@ internal sealed class SpilledHistory : ISpilledVersions
     }
 
     /// <summary>Frees the runs whose versions were all replaced before a revision.</summary>
-    public void FreeBefore(long revision)
+    internal void FreeBefore(long revision)
     {
         while (_state is { Runs: [var run, ..] } state && run.LastRevision < revision)
         {

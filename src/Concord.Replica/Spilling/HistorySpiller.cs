@@ -1,6 +1,7 @@
 using Concord.Mvcc.Spilling;
 using Concord.Node;
 using Concord.Storage;
+using Concord.Store;
 
 namespace Concord.Replica.Spilling;
 
@@ -33,12 +34,12 @@ internal sealed class HistorySpiller(
     );
 
     /// <summary>The files of the states that snapshots have replaced. Readers may still use them.</summary>
-    private readonly List<WeakReference> _replaced = [];
+    private readonly List<(SpillFile File, SpilledHistory History)> _replaced = [];
     private SpillFile? _file;
     private bool _isWorking;
     private long _spillNotBefore = long.MinValue;
     private long _checkAt = long.MinValue;
-    private long _collectAt;
+    private long _closeAt;
 
     private enum Outcome
     {
@@ -57,11 +58,12 @@ internal sealed class HistorySpiller(
 
     public void Tick()
     {
-        CloseReplaced();
         if (_isWorking)
         {
             return;
         }
+
+        CloseReplaced();
 
         // The hub serves all watches on one thread, so it must never wait for the disk.
         var spill =
@@ -76,30 +78,32 @@ internal sealed class HistorySpiller(
         }
     }
 
+    /// <summary>Call it before the node takes the new state.</summary>
     public void StateReplaced()
     {
         if (_file is not null)
         {
-            _replaced.Add(new(_file));
-            (_file, _collectAt) = (null, After(CheckInterval));
+            _replaced.Add((_file, node.Spilled));
+            (_file, _closeAt) = (null, After(CheckInterval));
         }
     }
 
+    /// <summary>Views stay readable after a stop, so the garbage collector closes the file.</summary>
     public void Stop() => _thread.Stop(waits: true);
 
     private void Begin(SpillFile file, Spill? spill)
     {
         _isWorking = true;
-        var stateBytes = node.SizeBytes;
+        var (history, stateBytes) = (node.Spilled, node.SizeBytes);
         _thread.Do(() =>
         {
-            var outcome = Work(file, spill, stateBytes);
+            var outcome = Work(file, history, spill, stateBytes);
             shared.Inbox.Call(() => End(spill, outcome));
         });
     }
 
     /// <remarks>The next snapshot needs the size of the state, and so may the file.</remarks>
-    private Outcome Work(SpillFile file, Spill? spill, long stateBytes)
+    private Outcome Work(SpillFile file, SpilledHistory history, Spill? spill, long stateBytes)
     {
         try
         {
@@ -107,6 +111,7 @@ internal sealed class HistorySpiller(
             if (spare < options.SpillFreeBytes / 2 && file.Bytes > 0)
             {
                 events.HistoryReturns(file.Bytes);
+                history.Keep();
                 file.Empty();
                 return Outcome.NoRoom;
             }
@@ -125,7 +130,7 @@ internal sealed class HistorySpiller(
             file.Write(spill.Write);
             return Outcome.Done;
         }
-        catch (Exception error) when (error is DiskException or OutOfMemoryException)
+        catch (Exception error) when (error is DiskException or StoreException or OutOfMemoryException)
         {
             events.SpillFailed(error.Message);
             return Outcome.Failed;
@@ -150,18 +155,24 @@ internal sealed class HistorySpiller(
         }
     }
 
-    /// <summary>A quiet process may not collect its garbage for long, and the files would keep their room.</summary>
+    /// <summary>A single client that does not read its events would otherwise keep a whole history.</summary>
     private void CloseReplaced()
     {
-        if (_replaced.Count > 0 && Now >= _collectAt)
+        if (_replaced.Count == 0 || Now < _closeAt || node.HasReaders)
         {
-            _replaced.RemoveAll(static file => !file.IsAlive);
-            _collectAt = After(Pause);
-            if (_replaced.Count > 0 && options.Steps is null)
-            {
-                GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
-            }
+            return;
         }
+
+        foreach (var (file, history) in _replaced)
+        {
+            _thread.Do(() =>
+            {
+                file.Close();
+                history.DropKept();
+            });
+        }
+
+        _replaced.Clear();
     }
 
     private long After(TimeSpan time) => Now + (long)(time.TotalSeconds * options.Time.TimestampFrequency);

@@ -1,5 +1,7 @@
+using Concord.Kernel;
 using Concord.Mvcc.Spilling;
 using Concord.Storage;
+using Concord.Store;
 
 namespace Concord.Replica.Spilling;
 
@@ -8,7 +10,6 @@ namespace Concord.Replica.Spilling;
 /// or delete it. Its blocks are used again, because freeing room on a disk delays the flushes of the log. One thread at
 /// a time may call these methods. Any thread may read and free the parts.
 /// </summary>
-/// <remarks>The garbage collector closes the file, because a view of the key space may be read for any time.</remarks>
 /// <param name="fail">Stops the replica. A restart gets the history from the snapshot and the log again.</param>
 internal sealed class SpillFile(IDisk disk, int blockBytes, Action<Exception> fail)
 {
@@ -23,6 +24,7 @@ internal sealed class SpillFile(IDisk disk, int blockBytes, Action<Exception> fa
     private readonly byte[] _buffer = new byte[blockBytes];
     private IDiskFile? _file;
     private int _blocks;
+    private volatile bool _isClosed;
 
     public long Bytes => (long)_blocks * blockBytes;
 
@@ -64,14 +66,21 @@ internal sealed class SpillFile(IDisk disk, int blockBytes, Action<Exception> fa
         }
     }
 
-    /// <summary>Moves all parts into the memory and returns all room to the disk.</summary>
+    /// <summary>Returns all room to the disk at once. All parts must have been freed.</summary>
     public void Empty()
     {
-        _parts.ForEach(static part => part.MoveToMemory());
+        TakeBackFreed();
+        Invariant.Check(_parts.Count == 0, "the file for old versions was emptied while it was in use");
         _file?.Truncate(0);
-        _parts.Clear();
         _free.Clear();
         _blocks = 0;
+    }
+
+    /// <summary>Gives the key space up. Its readers get an error, and their next try uses the new state.</summary>
+    public void Close()
+    {
+        _isClosed = true;
+        _file?.Dispose();
     }
 
     private void TakeBackFreed() =>
@@ -113,7 +122,24 @@ internal sealed class SpillFile(IDisk disk, int blockBytes, Action<Exception> fa
         }
     }
 
-    private DiskException Fail(string reason, Exception? inner = null)
+    private int Read(Span<byte> buffer, long position)
+    {
+        try
+        {
+            return _file!.Read(buffer, position);
+        }
+        catch (ObjectDisposedException)
+        {
+            throw StoreFailures.StateReplaced();
+        }
+        catch (DiskException error)
+        {
+            throw Fail(error.Message, error);
+        }
+    }
+
+    /// <summary>Returns the error for the reader. It makes clients use another member.</summary>
+    private StoreException Fail(string reason, Exception? inner = null)
     {
         var error = new DiskException(
             $"Could not read old versions of keys from the temporary file in the data directory. {reason} "
@@ -121,18 +147,17 @@ internal sealed class SpillFile(IDisk disk, int blockBytes, Action<Exception> fa
             inner
         );
         fail(error);
-        return error;
+        return StoreFailures.Stopped();
     }
 
     private sealed class Part(SpillFile owner, int blockBytes) : ISpilledBytes
     {
-        /// <summary>The blocks, after they were moved into the memory. It is empty after <see cref="Free"/>.</summary>
-        private volatile byte[][]? _copy;
+        private volatile bool _isFreed;
         private int _length;
 
         public List<int> Blocks { get; } = [];
 
-        public bool IsFreed => _copy is [];
+        public bool IsFreed => _isFreed;
 
         public void Append(ReadOnlySpan<byte> bytes)
         {
@@ -162,58 +187,28 @@ internal sealed class SpillFile(IDisk disk, int blockBytes, Action<Exception> fa
 
         public bool TryRead(Span<byte> buffer, int offset)
         {
-            while (!buffer.IsEmpty)
+            var isComplete = true;
+            while (!buffer.IsEmpty && !_isFreed)
             {
                 var (block, start) = Math.DivRem(offset, blockBytes);
-                var piece = buffer[..Math.Min(buffer.Length, blockBytes - start)];
-                if (_copy is not null || !TryReadFile(piece, ((long)Blocks[block] * blockBytes) + start))
-                {
-                    if (_copy is not { Length: > 0 } copy)
-                    {
-                        return false;
-                    }
-
-                    copy[block].AsSpan(start, piece.Length).CopyTo(piece);
-                }
-
-                buffer = buffer[piece.Length..];
-                offset += piece.Length;
+                var count = Math.Min(buffer.Length, blockBytes - start);
+                isComplete &= owner.Read(buffer[..count], ((long)Blocks[block] * blockBytes) + start) == count;
+                buffer = buffer[count..];
+                offset += count;
             }
 
-            return true;
+            // If this part was freed meanwhile, another one may have written to its blocks.
+            Interlocked.MemoryBarrier();
+            if (owner._isClosed)
+            {
+                throw StoreFailures.StateReplaced();
+            }
+
+            return !_isFreed && (isComplete ? true : throw owner.Fail("The file became shorter."));
         }
 
         public Exception ReportDamage() => owner.Fail("The bytes differ from those that were written.");
 
-        public void Free() => _copy = [];
-
-        public void MoveToMemory()
-        {
-            var copy = new byte[Blocks.Count][];
-            for (var block = 0; block < copy.Length && _copy is null; block++)
-            {
-                copy[block] = new byte[Math.Min(blockBytes, _length - (block * blockBytes))];
-                TryRead(copy[block], block * blockBytes);
-            }
-
-            Interlocked.CompareExchange(ref _copy, copy, null);
-        }
-
-        /// <summary>False if this part has left the file meanwhile. Another one may have its blocks by then.</summary>
-        private bool TryReadFile(Span<byte> buffer, long position)
-        {
-            int count;
-            try
-            {
-                count = owner._file!.Read(buffer, position);
-            }
-            catch (DiskException error)
-            {
-                throw owner.Fail(error.Message, error);
-            }
-
-            Interlocked.MemoryBarrier();
-            return _copy is null && (count == buffer.Length ? true : throw owner.Fail("The file became shorter."));
-        }
+        public void Free() => _isFreed = true;
     }
 }

@@ -1,8 +1,10 @@
 using Concord.Checks;
 using Concord.Limits;
 using Concord.Mvcc;
+using Concord.Server.Errors;
 using Concord.Server.Http.InProcess;
 using Concord.Server.Settings;
+using Concord.Store;
 
 namespace Concord.Server.Etcd;
 
@@ -88,6 +90,11 @@ internal sealed class LongReads
         try
         {
             return work();
+        }
+        catch (StoreException error) when (error.Failure is StoreFailure.NoLeader or StoreFailure.Stopped)
+        {
+            // Spilled history has become unreadable during the work.
+            throw EtcdErrors.From(error);
         }
         finally
         {

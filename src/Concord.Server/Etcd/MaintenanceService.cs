@@ -160,7 +160,7 @@ internal sealed class MaintenanceService(
     }
 
     /// <summary>
-    /// The key space is in memory, and snapshots replace its files. So there is nothing to defragment.
+    /// Snapshots replace the files of the key space, so there is nothing to defragment.
     /// </summary>
     public override Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context) =>
         Task.FromResult(new DefragmentResponse());

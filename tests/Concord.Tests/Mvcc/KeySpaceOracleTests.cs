@@ -165,6 +165,9 @@ public sealed class KeySpaceOracleTests
         {
             switch (pair.Spilling)
             {
+                case (null, _) when Bytes == 1:
+                    pair.Real.Spilled.Keep();
+                    break;
                 case (null, _):
                     pair.Spilling = (pair.Real.BeginSpill(pair.Real.Revision, Bytes), false);
                     break;

@@ -79,6 +79,43 @@ public sealed class SpillTests
         Assert.False(dropped.IsAlive);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Readers_that_wait_for_the_same_version_share_it(bool returnsToMemory)
+    {
+        var run = SpillRounds(1)[0];
+        KeyVersion? other = null;
+        run.Reading = () =>
+        {
+            run.Reading = null;
+            if (returnsToMemory)
+            {
+                _space.Spilled.Keep();
+            }
+
+            other = ReadOld(0);
+        };
+
+        var version = ReadOld(0);
+
+        Assert.Same(other, version);
+        Assert.Equal(returnsToMemory, run.IsFreed);
+    }
+
+    [Fact]
+    public void A_watch_finds_keys_that_differ_only_after_many_bytes()
+    {
+        byte[][] keys = [.. Enumerable.Range(0, 200).Select(static i => (byte[])[.. new byte[300], (byte)i])];
+        Array.ForEach([.. keys, .. keys], key => _space.Apply(new WriteCommand(new PutOperation(key, key))));
+        SpilledBytes.SpillAll(_space, int.MaxValue);
+        var changes = new List<KeyVersion>();
+
+        Array.ForEach(keys, key => _space.Publish().ReadChanges(KeyRange.Single(key), 1, 10, changes));
+
+        Assert.Equal(400, changes.Count);
+    }
+
     [Fact]
     public void After_a_compaction_a_reader_keeps_only_its_own_version()
     {

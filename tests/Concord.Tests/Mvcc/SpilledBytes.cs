@@ -11,6 +11,8 @@ internal sealed class SpilledBytes : ISpilledBytes
 
     public bool IsFreed { get; private set; }
 
+    public Action? Reading { get; set; }
+
     public int Reads { get; private set; }
 
     /// <summary>Spills all replaced versions and returns the runs.</summary>
@@ -32,6 +34,7 @@ internal sealed class SpilledBytes : ISpilledBytes
     public bool TryRead(Span<byte> buffer, int offset)
     {
         Reads++;
+        Reading?.Invoke();
         CollectionsMarshal.AsSpan(Bytes).Slice(offset, buffer.Length).CopyTo(buffer);
         return !IsFreed;
     }

@@ -2,6 +2,7 @@ using Concord.Mvcc.Spilling;
 using Concord.Replica.Spilling;
 using Concord.Simulator.Disk;
 using Concord.Storage;
+using Concord.Store;
 
 namespace Concord.Tests.Replica;
 
@@ -31,9 +32,14 @@ public sealed class SpillFileTests
 
             Assert.Empty(directory.GetFiles());
             Assert.Equal(Content(250), File.ReadAllBytes(open.FullName));
+            part.Free();
             _file.Empty();
             Assert.Empty(File.ReadAllBytes(open.FullName));
-            Assert.Equal(Content(250)[1..], Read(part, 250));
+            var unread = Write(50);
+            _file.Close();
+            Assert.Throws<StoreException>(() => Read(unread, 50));
+            Assert.Throws<StoreException>(() => Read(part, 250));
+            Assert.Empty(_failures);
         }
         finally
         {
@@ -61,19 +67,20 @@ public sealed class SpillFileTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_reader_never_gets_the_bytes_of_the_part_that_takes_its_blocks(bool isFreed)
+    [InlineData(10)]
+    [InlineData(60)]
+    public void A_reader_never_gets_the_bytes_of_the_part_that_takes_its_blocks(int otherLength)
     {
         var part = Write(50);
         _disk.Reading = _ =>
         {
             _disk.Reading = null;
-            (isFreed ? part.Free : (Action)_file.Empty)();
-            Write(60);
+            part.Free();
+            _file.Empty();
+            Write(otherLength);
         };
 
-        Assert.Equal(isFreed ? null : Content(50)[1..], Read(part, 50));
+        Assert.Null(Read(part, 50));
         Assert.Empty(_failures);
     }
 

@@ -3,6 +3,7 @@ using Concord.Replica;
 using Concord.Replica.Spilling;
 using Concord.Simulator.Disk;
 using Concord.Storage;
+using Concord.Store;
 using Concord.Tests.Tls;
 using Microsoft.Extensions.Logging;
 
@@ -21,8 +22,8 @@ public sealed class SpillingReplicaTests : IDisposable
         {
             _disk.Change(static disk => disk.Faults.UnreadableFile = SpillFile.Name);
 
-            var error = Assert.Throws<DiskException>(() => AssertHistory(replica));
-            Assert.Same(error, await replica.Failure.WaitAsync(ReplicaGroup.Patience));
+            Assert.Equal(StoreFailure.Stopped, Assert.Throws<StoreException>(() => AssertHistory(replica)).Failure);
+            Assert.IsType<DiskException>(await replica.Failure.WaitAsync(ReplicaGroup.Patience));
         }
 
         _disk.Change(static disk => disk.Faults.UnreadableFile = null);
@@ -60,9 +61,13 @@ public sealed class SpillingReplicaTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_late_member_gets_entries_from_the_disk_or_a_snapshot_if_they_are_unreadable(bool isReadable)
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    public async Task A_late_member_gets_entries_from_the_disk_or_a_snapshot_if_they_are_unreadable(
+        bool isReadable,
+        bool losesLeader
+    )
     {
         await using var group = await ReplicaGroup.StartAsync(3, catchUpEntries: 5, snapshotLogBytes: 1 << 20);
         var late = (await group.LeaderAsync() + 1) % 3;
@@ -88,11 +93,52 @@ public sealed class SpillingReplicaTests : IDisposable
         await PutAsync(running, 100);
         await running.ProposeAsync(new LeaseGrantCommand(new(1), 1), ReplicaGroup.Patience);
         await ReplicaGroup.UntilAsync(() => !running.View.HasLeases);
+        if (losesLeader)
+        {
+            // The other member cannot commit anything without the late one, and must be elected again.
+            await group.StopAsync(await group.LeaderAsync());
+            await ReplicaGroup.UntilAsync(() => group.Running.Single().Status.LeaderId == 0);
+        }
+
         await group.StartAsync(late);
         await group.AssertEqualAsync();
 
         Assert.NotEqual(0, reads);
         Assert.Equal(isReadable, group.DiskOf(late).List("snapshots").Count == 0);
+    }
+
+    [Fact]
+    public async Task The_history_of_a_replaced_state_is_given_up_although_a_reader_has_its_view()
+    {
+        await using var group = await ReplicaGroup.StartAsync(
+            3,
+            snapshotEntries: 150,
+            catchUpEntries: 0,
+            snapshotLogBytes: 1 << 20
+        );
+        var late = (await group.LeaderAsync() + 1) % 3;
+        await PutAsync(group[late], 100);
+        await group.StopAsync(late);
+        await PutAsync(group.Running.First(), 400);
+
+        // The snapshot of the leader waits until the old state has spilled.
+        using var spilled = new ManualResetEventSlim();
+        group.DiskOf(late).Creating = path =>
+            spilled.Wait(path.StartsWith("snapshots", StringComparison.Ordinal) ? 30_000 : 0);
+        await group.StartAsync(late, change: static options =>
+            options with
+            {
+                HistoryMemoryBytes = 0,
+                SpillRunBytes = 8000,
+            }
+        );
+        await ReplicaGroup.UntilAsync(() => group[late].SpilledBytes > 0);
+        var old = group[late].View;
+        spilled.Set();
+        await group.AssertEqualAsync();
+
+        await ReplicaGroup.UntilAsync(() => Record.Exception(() => old.Hash(0, out _)) is StoreException);
+        await group.AssertEqualAsync();
     }
 
     public void Dispose() => _log.Dispose();
@@ -117,7 +163,7 @@ public sealed class SpillingReplicaTests : IDisposable
     {
         var replica = await StartAsync();
         await PutAsync(replica, 100);
-        await ReplicaGroup.UntilAsync(() => replica.SpilledBytes > 100_000 && replica.SpillFileBytes > 0);
+        await ReplicaGroup.UntilAsync(() => replica.SpilledBytes > 90_000);
         return replica;
     }
 

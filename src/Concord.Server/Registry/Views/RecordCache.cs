@@ -25,7 +25,7 @@ internal static class RecordCache
     /// <summary>Forgets the version that a change has replaced.</summary>
     public static void ForgetBefore(KeyVersion change)
     {
-        if (KeySpaceView.Before(change, compactedRevision: 0) is { } replaced)
+        if (KeySpaceView.BeforeInMemory(change) is { } replaced)
         {
             Instances.Remove(replaced);
         }
