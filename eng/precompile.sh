@@ -89,6 +89,7 @@ redis-cli -p "$redis" hgetall orders/prod
 get /v3/kv/range --data '{"key":"YQ=="}'
 for page in '' apps apps/orders/prod releases services services/orders keys cluster; do get "/console/$page"; done
 load load --workload put compare-and-swap lock keep-alive heartbeat --clients 16 --seconds 1 --warm-up 0
+load load --workload put --clients 64 --seconds 6 --warm-up 0
 load fan-out --watchers 50 --seconds 1
 load config-push --watchers 5
 load registry-push --watchers 5

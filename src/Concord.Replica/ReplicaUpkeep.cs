@@ -39,6 +39,12 @@ internal sealed class ReplicaUpkeep(
     /// </summary>
     private const double StateBytesPerReplaySecond = 32 << 20;
 
+    /// <summary>
+    /// The rest is so many times longer while history is spilled. A snapshot then frees almost no memory, and it
+    /// mostly copies old versions from one file to another.
+    /// </summary>
+    private const int SpillingRestFactor = 5;
+
     /// <summary>Limits the rest after a snapshot that has waited long for the disk.</summary>
     private static readonly TimeSpan RestMax = TimeSpan.FromMinutes(1);
 
@@ -170,7 +176,8 @@ internal sealed class ReplicaUpkeep(
             fullDisks.SnapshotMade(bytes);
             _isSnapshotUnreadable = false;
             _replayTime -= _replayTimeAtBegin;
-            _restEnds = Now + Math.Min(options.SnapshotRestFactor * (Now - began), Timestamps(RestMax));
+            var factor = options.SnapshotRestFactor * (node.SpilledBytes > 0 ? SpillingRestFactor : 1);
+            _restEnds = Now + Math.Min(factor * (Now - began), Timestamps(RestMax));
         }
 
         if (!succeeded || parts.Writer.IsDiskShort)

@@ -1,3 +1,4 @@
+using System.Runtime;
 using Concord.Mvcc.Spilling;
 using Concord.Node;
 using Concord.Storage;
@@ -21,6 +22,15 @@ internal sealed class HistorySpiller(
     /// <summary>The last block of a run is partly unused, so the blocks are much smaller than a run.</summary>
     private const int BlocksPerRun = 16;
 
+    /// <summary>Less garbage is not worth a full collection.</summary>
+    private const long GarbageBytesMin = 16 << 20;
+
+    /// <summary>A full collection visits the whole heap, so it must free at least this part of it.</summary>
+    private const int HeapPerGarbage = 5;
+
+    /// <summary>A background collection sometimes stops all threads. A larger heap would take too long.</summary>
+    private const long CollectedHeapMax = 256 << 20;
+
     /// <summary>How often the free room of the disk is checked while nothing is spilled.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
@@ -40,6 +50,9 @@ internal sealed class HistorySpiller(
     private long _spillNotBefore = long.MinValue;
     private long _checkAt = long.MinValue;
     private long _closeAt;
+
+    /// <summary>The bytes that were spilled since the full garbage collection with this number.</summary>
+    private (long Bytes, int Collection) _garbage;
 
     private enum Outcome
     {
@@ -147,11 +160,34 @@ internal sealed class HistorySpiller(
         }
         else if (spill is not null)
         {
+            var before = node.SpilledBytes;
             spill.Complete();
+            CountGarbage(node.SpilledBytes - before);
             Spills++;
 
             // An idle member has only one tick a second, and a restart may have loaded a long history.
             Tick();
+        }
+    }
+
+    /// <summary>
+    /// Spilled versions are old objects. .NET would let the heap double before it looks for them, and it would then
+    /// keep that memory.
+    /// </summary>
+    private void CountGarbage(long bytes)
+    {
+        var collection = GC.CollectionCount(GC.MaxGeneration);
+        _garbage = (bytes + (_garbage.Collection == collection ? _garbage.Bytes : 0), collection);
+        if (
+            _garbage.Bytes >= GarbageBytesMin
+            && options.Steps is null
+            && GC.GetTotalMemory(forceFullCollection: false)
+                <= Math.Min(HeapPerGarbage * _garbage.Bytes, CollectedHeapMax)
+            && GCSettings.LatencyMode == GCLatencyMode.Interactive
+        )
+        {
+            _garbage.Bytes = 0;
+            _thread.Do(static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false));
         }
     }
 

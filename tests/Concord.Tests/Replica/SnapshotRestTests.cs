@@ -22,11 +22,16 @@ public sealed class SnapshotRestTests : IDisposable
     private int Written => Count(" written: ");
 
     [Theory]
-    [InlineData(100, 2_000)]
-    [InlineData(4_000, 60_000)]
-    public async Task A_snapshot_waits_until_the_rest_is_over(int snapshotMilliseconds, int restMilliseconds)
+    [InlineData(100, 2_000, false)]
+    [InlineData(100, 10_000, true)]
+    [InlineData(4_000, 60_000, false)]
+    public async Task A_snapshot_waits_until_the_rest_is_over(
+        int snapshotMilliseconds,
+        int restMilliseconds,
+        bool spills
+    )
     {
-        await using var replica = await StartAfterSnapshotAsync(snapshotMilliseconds);
+        await using var replica = await StartAfterSnapshotAsync(snapshotMilliseconds, spills);
         _time.Advance(TimeSpan.FromMilliseconds(restMilliseconds - 1));
         await PutAsync(replica, 3 * EntriesPerSnapshot, bytes: 100);
         Assert.Equal(1, Count("Writing a snapshot"));
@@ -72,7 +77,7 @@ public sealed class SnapshotRestTests : IDisposable
 
     private int Count(string text) => _log.Lines.Count(line => line.Contains(text, StringComparison.Ordinal));
 
-    private async Task<LocalReplica> StartAfterSnapshotAsync(int snapshotMilliseconds)
+    private async Task<LocalReplica> StartAfterSnapshotAsync(int snapshotMilliseconds, bool spills = false)
     {
         var options = new ReplicaOptions
         {
@@ -82,12 +87,21 @@ public sealed class SnapshotRestTests : IDisposable
             RequestTimeout = TimeSpan.FromHours(1),
             SnapshotEntries = EntriesPerSnapshot,
             SnapshotLogBytes = LogBytes,
+            HistoryMemoryBytes = spills ? 0 : long.MaxValue,
+            SpillRunBytes = 256,
 
             // The time can jump while a turn applies a write. That must not look like a long replay.
             ReplayTimeMax = TimeSpan.FromHours(1),
         };
         using var logging = new LoggerFactory([_log]);
         var replica = await LocalReplica.StartAsync(options, _disk, logging.CreateLogger<LocalReplica>(), _patience);
+        if (spills)
+        {
+            await PutAsync(replica, 3, bytes: 100);
+            _time.Advance(options.TickInterval);
+            await ReplicaGroup.UntilAsync(() => replica.SpilledBytes > 0);
+        }
+
         _disk.Creating = _ => _time.Advance(TimeSpan.FromMilliseconds(snapshotMilliseconds));
         await PutAsync(replica, EntriesPerSnapshot, bytes: 100);
         await ReplicaGroup.UntilAsync(() => Written == 1);
