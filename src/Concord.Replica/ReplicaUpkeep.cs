@@ -176,7 +176,8 @@ internal sealed class ReplicaUpkeep(
             fullDisks.SnapshotMade(bytes);
             _isSnapshotUnreadable = false;
             _replayTime -= _replayTimeAtBegin;
-            var factor = options.SnapshotRestFactor * (node.SpilledBytes > 0 ? SpillingRestFactor : 1);
+            var isSpilled = node.SpilledBytes > 0 && parts.Spiller.FileBytes > 0;
+            var factor = options.SnapshotRestFactor * (isSpilled ? SpillingRestFactor : 1);
             _restEnds = Now + Math.Min(factor * (Now - began), Timestamps(RestMax));
         }
 

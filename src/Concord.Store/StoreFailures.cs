@@ -72,9 +72,12 @@ internal static class StoreFailures
     public static StoreException BehindClient() =>
         new(StoreFailure.NoLeader, "This member has no leader, and its data is older than yours. Use another member.");
 
-    /// <summary>It says "no leader", because clients then try again.</summary>
+    /// <summary>It must not say "no leader", because the Go client of etcd then ends its watches for good.</summary>
     public static StoreException StateReplaced() =>
-        new(StoreFailure.NoLeader, "A snapshot of the leader has replaced the history that was being read. Try again.");
+        new(
+            StoreFailure.ConnectionLost,
+            "A snapshot of the leader has replaced the history that was being read. Try again."
+        );
 
     public static StoreException ViewFailed() =>
         new(

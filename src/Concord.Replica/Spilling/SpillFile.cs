@@ -1,4 +1,3 @@
-using Concord.Kernel;
 using Concord.Mvcc.Spilling;
 using Concord.Storage;
 using Concord.Store;
@@ -66,11 +65,17 @@ internal sealed class SpillFile(IDisk disk, int blockBytes, Action<Exception> fa
         }
     }
 
-    /// <summary>Returns all room to the disk at once. All parts must have been freed.</summary>
+    /// <summary>Returns all room to the disk at once, if all parts were freed.</summary>
     public void Empty()
     {
         TakeBackFreed();
-        Invariant.Check(_parts.Count == 0, "the file for old versions was emptied while it was in use");
+
+        // A compaction may be just about to free a part. The next check of the disk then empties the file.
+        if (_parts.Count > 0)
+        {
+            return;
+        }
+
         _file?.Truncate(0);
         _free.Clear();
         _blocks = 0;

@@ -91,7 +91,7 @@ internal sealed class LongReads
         {
             return work();
         }
-        catch (StoreException error) when (error.Failure is StoreFailure.NoLeader or StoreFailure.Stopped)
+        catch (StoreException error) when (error.Failure is StoreFailure.ConnectionLost or StoreFailure.Stopped)
         {
             // Spilled history has become unreadable during the work.
             throw EtcdErrors.From(error);

@@ -31,13 +31,14 @@ public sealed class SpillFileTests
                 .Single(file => file.LinkTarget == $"{path} (deleted)");
 
             Assert.Empty(directory.GetFiles());
+            _file.Empty();
             Assert.Equal(Content(250), File.ReadAllBytes(open.FullName));
             part.Free();
             _file.Empty();
             Assert.Empty(File.ReadAllBytes(open.FullName));
             var unread = Write(50);
             _file.Close();
-            Assert.Throws<StoreException>(() => Read(unread, 50));
+            Assert.Equal(StoreFailure.ConnectionLost, Assert.Throws<StoreException>(() => Read(unread, 50)).Failure);
             Assert.Throws<StoreException>(() => Read(part, 250));
             Assert.Empty(_failures);
         }
