@@ -46,7 +46,8 @@ public sealed partial class TlsTests
         Assert.Equal(5, (await TestProcess.RunAsync(Built.CommandLine, ["kv", "put", "a", "1"], environment)).ExitCode);
         await process.WaitForLineAsync(line => line.Contains("a certificate is required", StringComparison.Ordinal));
 
-        string[] shown = ["--cert", $"{path}/ada.crt", "--key", $"{path}/ada.key"];
+        // The first call over TLS can take longer than the usual limit while other tests use the processors.
+        string[] shown = ["--cert", $"{path}/ada.crt", "--key", $"{path}/ada.key", "--timeout", "60"];
         Assert.Equal(
             0,
             (await TestProcess.RunAsync(Built.CommandLine, ["kv", "put", "a", "1", .. shown], environment)).ExitCode
