@@ -8,7 +8,7 @@ namespace Concord.Replica.Spilling;
 
 /// <summary>
 /// Moves old versions of keys to a <see cref="SpillFile"/> while the disk has room to spare. The quota still counts
-/// them, so the memory can take them back. Only the replica's turns call this class. Its own thread uses the disk.
+/// them, so they always fit into memory. Only the replica's turns call this class. Its own thread uses the disk.
 /// </summary>
 internal sealed class HistorySpiller(
     NodeCore node,
@@ -115,7 +115,7 @@ internal sealed class HistorySpiller(
         });
     }
 
-    /// <remarks>The next snapshot needs the size of the state, and so may the file.</remarks>
+    /// <remarks>The next snapshot needs as much room as the state. The file may need the same amount.</remarks>
     private Outcome Work(SpillFile file, SpilledHistory history, Spill? spill, long stateBytes)
     {
         try

@@ -5,8 +5,8 @@ using Concord.Store;
 namespace Concord.Replica.Spilling;
 
 /// <summary>
-/// The file for the spilled versions of one key space. It has no name, so it ends with the process, and nobody can copy
-/// or delete it. Its blocks are used again, because freeing room on a disk delays the flushes of the log. One thread at
+/// The file for the spilled versions of one key space. It has no name, so it ends with the process and needs no
+/// cleanup. Its blocks are used again, because freeing room on a disk delays the flushes of the log. One thread at
 /// a time may call these methods. Any thread may read and free the parts.
 /// </summary>
 /// <param name="fail">Stops the replica. A restart gets the history from the snapshot and the log again.</param>
