@@ -182,8 +182,8 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     protected abstract Task RemoveAsync(string snapshot, CancellationToken stop);
 
     /// <summary>
-    /// How many blocks there are from <paramref name="first"/> up to, but not including, <paramref name="end"/>. It may
-    /// count others too that were added meanwhile.
+    /// How many blocks there are from <paramref name="first"/> up to, but not including, <paramref name="end"/>. The
+    /// leader may have added blocks meanwhile. If they were counted, they would hide as many missing ones.
     /// </summary>
     protected abstract Task<long> CountBlocksAsync(long first, long end, CancellationToken stop);
 

@@ -56,6 +56,14 @@ internal sealed class RedisStore : EngineStore
         """
     );
 
+    /// <summary>
+    /// Redis cannot count a part of a stream without reading it. The record of the same moment says how many blocks are
+    /// new.
+    /// </summary>
+    private static readonly byte[] CountScript = Encoding.ASCII.GetBytes(
+        "return {redis.call('XLEN', KEYS[2]), redis.call('HGET', KEYS[1], 'record') or ''}"
+    );
+
     /// <summary>The first version that has <c>XTRIM MINID</c>.</summary>
     private static readonly Version Oldest = new(6, 2);
 
@@ -205,8 +213,20 @@ internal sealed class RedisStore : EngineStore
             stop
         );
 
-    protected override async Task<long> CountBlocksAsync(long first, long end, CancellationToken stop) =>
-        Number(await AskAsync(_connection, [Text("XLEN"), _log], isRead: true, stop).ConfigureAwait(false));
+    protected override async Task<long> CountBlocksAsync(long first, long end, CancellationToken stop)
+    {
+        var answer = await AskAsync(
+                _connection,
+                [Text("EVAL"), CountScript, Text("2"), _record, _log],
+                isRead: true,
+                stop,
+                isLong: true
+            )
+            .ConfigureAwait(false);
+        var next = StoreRecord.Decode(answer.Items[1].Bytes)?.NextBlock ?? end;
+        var added = Math.Max(0, next - end);
+        return Math.Max(0, Number(answer.Items[0]) - added);
+    }
 
     protected override void Close()
     {

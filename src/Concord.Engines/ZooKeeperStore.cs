@@ -15,6 +15,9 @@ internal sealed class ZooKeeperStore : EngineStore
     /// <summary>The most deletes in one transaction.</summary>
     private const int DeletesMax = 500;
 
+    /// <summary>The names of this many blocks take about 250 KB. Writes wait while they are read.</summary>
+    private const int ListedBlocksMax = 20_000;
+
     private readonly ZooKeeperAddress _address;
     private readonly StoreConnection<ZooKeeperClient> _connection;
     private readonly StoreConnection<ZooKeeperClient> _pieces;
@@ -194,10 +197,22 @@ internal sealed class ZooKeeperStore : EngineStore
             stop
         );
 
+    /// <summary>
+    /// In a log that is too long to list, this counts all blocks. So a few missing ones may not be noticed there.
+    /// </summary>
     protected override Task<long> CountBlocksAsync(long first, long end, CancellationToken stop) =>
         _connection.ReadAsync(
             async (client, timeLimit) =>
-                (long)((await client.ExistsAsync(Log, timeLimit).ConfigureAwait(false))?.Children ?? 0),
+            {
+                var all = (await client.ExistsAsync(Log, timeLimit).ConfigureAwait(false))?.Children ?? 0;
+                if (all > ListedBlocksMax)
+                {
+                    return all;
+                }
+
+                var numbers = await ListBlocksAsync(client, timeLimit).ConfigureAwait(false);
+                return numbers.LongCount(number => number >= first && number < end);
+            },
             stop
         );
 
@@ -283,6 +298,12 @@ internal sealed class ZooKeeperStore : EngineStore
         }
     }
 
+    /// <summary>The numbers of all blocks. A node with another name is not a block.</summary>
+    private async Task<IEnumerable<long>> ListBlocksAsync(ZooKeeperClient client, CancellationToken cancellation) =>
+        (await client.GetChildrenAsync(Log, cancellation).ConfigureAwait(false) ?? [])
+            .Select(static name => long.TryParse(name, CultureInfo.InvariantCulture, out var number) ? number : -1)
+            .Where(static number => number >= 0);
+
     /// <summary>Creates the missing parent nodes. Several servers may do this at once.</summary>
     private async Task CreateFoldersAsync(ZooKeeperClient client, CancellationToken cancellation)
     {
@@ -342,8 +363,7 @@ internal sealed class ZooKeeperStore : EngineStore
         }
 
         // The log has gaps, for example because an operator has deleted some blocks.
-        var names = await client.GetChildrenAsync(Log, cancellation).ConfigureAwait(false) ?? [];
-        var numbers = names.Select(static name => long.Parse(name, CultureInfo.InvariantCulture));
+        var numbers = await ListBlocksAsync(client, cancellation).ConfigureAwait(false);
         foreach (var number in numbers.Where(number => number < firstNeeded).Order())
         {
             _old.Enqueue(number);

@@ -303,26 +303,7 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
     {
         await using var real = await OpenAsync(kind);
         using var store = Open(real.Url);
-        var record = StoreRecord.New(7, Store);
-        var done = Assert.IsType<StoreAnswer.Done>(await AskAsync(store, new StoreRequest.Write(0, record, null)));
-        for (var i = 0; i < 3; i++)
-        {
-            LogEntry[] entries = [new(record.Last.Next, new(1), EntryKind.Empty, default)];
-            var block = new RaftMessage.AppendEntries(
-                new(5),
-                Store,
-                new(1),
-                record.Last,
-                record.LastTerm,
-                entries,
-                LogIndex.Zero
-            );
-            var next = record.With(entries);
-            done = Assert.IsType<StoreAnswer.Done>(
-                await AskAsync(store, new StoreRequest.Write(done.Version, next, new(record.NextBlock, block)))
-            );
-            record = next;
-        }
+        var record = await WriteThreeBlocksAsync(store, first: 0);
 
         Assert.Null(await store.FindMissingAsync(record, default));
         Assert.Equal(
@@ -332,6 +313,20 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
         Assert.Equal("the snapshot", await store.FindMissingAsync(record with { SnapshotName = "s" }, default));
         await Task.Run(() => store.SavePiece("s", 0, new byte[] { 1 }), TestContext.Current.CancellationToken);
         Assert.Null(await store.FindMissingAsync(record with { SnapshotName = "s" }, default));
+    }
+
+    [Theory]
+    [InlineData("redis")]
+    [InlineData("etcd")]
+    [InlineData("zookeeper")]
+    public async Task Blocks_that_are_newer_than_the_record_do_not_hide_missing_ones(string kind)
+    {
+        await using var real = await OpenAsync(kind);
+        using var store = Open(real.Url);
+        var record = await WriteThreeBlocksAsync(store, first: 2);
+
+        Assert.Equal("2 of 3 blocks of the log", await store.FindMissingAsync(record with { NextBlock = 3 }, default));
+        Assert.Null(await store.FindMissingAsync(record with { FirstBlock = 2, NextBlock = 3 }, default));
     }
 
     [Fact]
@@ -366,6 +361,32 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
         await using var safe = await RealStore.StartAsync("redis", "--appendonly", "yes", "--appendfsync", "always");
         using var third = Open(safe.Url);
         Assert.Empty(await third.RisksAsync(default));
+    }
+
+    private static async Task<StoreRecord> WriteThreeBlocksAsync(EngineStore store, long first)
+    {
+        var record = StoreRecord.New(7, Store) with { NextBlock = first };
+        var done = Assert.IsType<StoreAnswer.Done>(await AskAsync(store, new StoreRequest.Write(0, record, null)));
+        for (var i = 0; i < 3; i++)
+        {
+            LogEntry[] entries = [new(record.Last.Next, new(1), EntryKind.Empty, default)];
+            var block = new RaftMessage.AppendEntries(
+                new(5),
+                Store,
+                new(1),
+                record.Last,
+                record.LastTerm,
+                entries,
+                LogIndex.Zero
+            );
+            var next = record.With(entries);
+            done = Assert.IsType<StoreAnswer.Done>(
+                await AskAsync(store, new StoreRequest.Write(done.Version, next, new(record.NextBlock, block)))
+            );
+            record = next;
+        }
+
+        return record;
     }
 
     private static Task<StoreAnswer> AskAsync(EngineStore store, StoreRequest request) =>
