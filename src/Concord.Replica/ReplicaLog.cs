@@ -158,6 +158,13 @@ internal sealed partial class ReplicaLog(ILogger logger)
     )]
     public partial void LogUnreadable(long index, string reason);
 
+    [LoggerMessage(
+        1063,
+        LogLevel.Information,
+        "Further old versions of keys stay in memory, because the disk has less than {Bytes} free bytes"
+    )]
+    public partial void HistoryStays(long bytes);
+
     [LoggerMessage(1040, LogLevel.Critical, "The replica stops: {Reason}")]
     public partial void Failed(Exception error, string reason);
 

@@ -51,6 +51,9 @@ internal sealed class HistorySpiller(
     private long _checkAt = long.MinValue;
     private long _closeAt;
 
+    /// <summary>A small disk is reported once, not after each pause. Only the thread uses this field.</summary>
+    private bool _lackedRoom;
+
     /// <summary>The bytes that were spilled since the full garbage collection with this number.</summary>
     private (long Bytes, int Collection) _garbage;
 
@@ -137,9 +140,16 @@ internal sealed class HistorySpiller(
 
             if (spare - stateBytes < options.SpillFreeBytes)
             {
+                if (!_lackedRoom)
+                {
+                    events.HistoryStays((2 * stateBytes) + options.SpillFreeBytes);
+                }
+
+                _lackedRoom = true;
                 return Outcome.NoRoom;
             }
 
+            _lackedRoom = false;
             file.Write(spill.Write);
             return Outcome.Done;
         }

@@ -97,18 +97,35 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
     public RangeResult Range(KeySpaceView view, RangeOperation operation)
     {
         _reads.Add(Ranges);
-        var error = view.Range(operation, out var result);
-        return error == StoreError.None ? result! : throw EtcdErrors.From(error);
+        return WithHistory(view, operation, static (view, operation) =>
+        {
+            var error = view.Range(operation, out var result);
+            return error == StoreError.None ? result! : throw EtcdErrors.From(error);
+        });
     }
 
     /// <summary>Runs a transaction that only reads.</summary>
     /// <exception cref="RpcException">The store refused it.</exception>
     public CommandResult Read(KeySpaceView view, TransactionOperation transaction)
     {
-        var result = view.Read(transaction);
+        var result = WithHistory(view, transaction, static (view, transaction) => view.Read(transaction));
         _reads.Add(Transactions);
         _reads.Add(Ranges, (result.Result as TransactionResult)?.Results.Count ?? 0);
         return result.IsOk ? result : throw EtcdErrors.From(result.Error);
+    }
+
+    /// <summary>Runs a read that may need spilled versions.</summary>
+    /// <exception cref="RpcException">They are unreadable. The code tells the client to try again.</exception>
+    public static T WithHistory<TRequest, T>(KeySpaceView view, TRequest request, Func<KeySpaceView, TRequest, T> read)
+    {
+        try
+        {
+            return read(view, request);
+        }
+        catch (StoreException exception)
+        {
+            throw EtcdErrors.From(exception);
+        }
     }
 
     /// <summary>Throws if the caller lacks a permission in the state that answers the call.</summary>

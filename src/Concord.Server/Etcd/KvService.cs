@@ -405,7 +405,9 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             return;
         }
 
-        var bytes = TransactionCost.Measure(view, transaction, store.Limits);
+        var bytes = EtcdStore.WithHistory(view, transaction, (view, transaction) =>
+            TransactionCost.Measure(view, transaction, store.Limits)
+        );
         if (bytes > LeanCall.SmallBytes && http is not null && gate?.TryHoldAnswer(http, bytes) == false)
         {
             throw EtcdErrors.TooManyRequests();

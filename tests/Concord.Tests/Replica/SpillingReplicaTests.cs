@@ -1,10 +1,14 @@
 using Concord.Mvcc;
+using Concord.Protocol.Etcd;
 using Concord.Replica;
 using Concord.Replica.Spilling;
+using Concord.Server.Etcd;
 using Concord.Simulator.Disk;
 using Concord.Storage;
 using Concord.Store;
 using Concord.Tests.Tls;
+using Google.Protobuf;
+using Grpc.Core;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Tests.Replica;
@@ -30,6 +34,46 @@ public sealed class SpillingReplicaTests : IDisposable
         await using var restarted = await StartAsync();
         await ReplicaGroup.UntilAsync(() => restarted.SpilledBytes > 0);
         AssertHistory(restarted);
+    }
+
+    [Theory]
+    [InlineData(false, "")]
+    [InlineData(true, "")]
+    [InlineData(true, "l")]
+    public async Task A_client_that_meets_the_unreadable_file_is_told_to_try_again(bool isTransaction, string end)
+    {
+        await using var replica = await StartSpilledAsync();
+        var kv = new KvService(new(replica, new(new())));
+        var range = new RangeRequest
+        {
+            Key = ByteString.CopyFromUtf8("k"),
+            RangeEnd = ByteString.CopyFromUtf8(end),
+            Revision = 2,
+        };
+        var transaction = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
+        _disk.Change(static disk => disk.Faults.UnreadableFile = SpillFile.Name);
+
+        var error = await Assert.ThrowsAsync<RpcException>(() =>
+            isTransaction
+                ? kv.TxnAsync(transaction, null, default).AsTask()
+                : kv.RangeAsync(range, null, default).AsTask()
+        );
+
+        Assert.Equal(StatusCode.Unavailable, error.StatusCode);
+    }
+
+    [Fact]
+    public async Task The_log_says_why_history_stays_in_the_memory_on_a_small_disk()
+    {
+        _disk.Change(static disk => disk.CapacityBytes = 500 << 20);
+        await using var replica = await StartAsync();
+
+        await PutAsync(replica, 100);
+        await ReplicaGroup.UntilAsync(() =>
+            _log.Lines.Any(static line => line.Contains("because the disk has less", StringComparison.Ordinal))
+        );
+
+        Assert.Equal(0, replica.SpilledBytes);
     }
 
     [Fact]

@@ -56,6 +56,18 @@ public sealed class EtcdFlagsTests
         );
     }
 
+    [Theory]
+    [InlineData("-1", long.MaxValue)]
+    [InlineData("0", 0)]
+    [InlineData("16777216", 16 << 20)]
+    public void The_memory_for_history_is_a_number_of_bytes_or_unlimited(string text, long bytes)
+    {
+        var (options, problems) = Read(("history-memory-bytes", text));
+
+        Assert.Empty(problems);
+        Assert.Equal(bytes, options.HistoryMemoryBytes);
+    }
+
     [Fact]
     public void The_manifests_of_kubeadm_start_a_member()
     {

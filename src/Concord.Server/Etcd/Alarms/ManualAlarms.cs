@@ -40,6 +40,10 @@ internal sealed class ManualAlarms(IStore store, IStoreMaintenance maintenance) 
             {
                 return;
             }
+            catch (StoreException error) when (error.Failure == StoreFailure.ConnectionLost)
+            {
+                // A snapshot has replaced history that was not read yet. The next watch begins with the new state.
+            }
         }
     }
 
