@@ -63,7 +63,7 @@ row "$REST s after a compaction of all history"
   echo "- etcd: $(etcd --version | head -1)"
   [ -z "${OTHER:-}" ] || echo "- other: Concord $("$OTHER" --version)"
   echo "- one run; $KEYS keys with random values of 256 bytes; 64 clients write one key in each transaction"
-  echo "- resident memory in MiB, including the pages of the program; etcd also has its history in a file"
+  echo "- resident memory in MiB, including the pages of the program; both servers also have history in a file"
   echo
   echo "| stored |$(printf ' %s |' "${NAMES[@]}") concord ÷ etcd |"
   echo "|---|$(printf -- '---:|%.0s' "${NAMES[@]}")---:|"

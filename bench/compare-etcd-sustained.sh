@@ -1,6 +1,6 @@
 #!/bin/bash
 # Compares Concord and etcd under minutes of puts without a pause. The short turns of the other comparisons end before
-# the snapshots are large, so they do not show the longest waits. Needs etcd in PATH, and about 4 GB of free memory.
+# the snapshots are large, so they do not show the longest waits. Needs etcd in PATH, and about 10 GB of free disk.
 # Writes bench/results/compare-etcd-sustained.md and .jsonl.
 #
 #   bench/compare-etcd-sustained.sh                                 about a quarter of an hour
@@ -40,7 +40,7 @@ done
   [ -z "${OTHER:-}" ] || echo "- other: Concord $("$OTHER" --version)"
   echo "- $ROUNDS turns of $SECONDS_EACH s each; each turn has a new server with $KEYS keys"
   echo "- values of 256 bytes; every write flushed; the server and the load generator share the processors"
-  echo "- the memory includes the history of the turn, so a server that takes more writes needs more of it"
+  echo "- the memory includes an index of the history, so a server that takes more writes needs more of it"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd
 } >"$OUT.md"

@@ -85,7 +85,7 @@ time_starts "restart-$KEYS-keys"
   machine
   echo "- etcd: $(etcd --version | head -1)"
   echo "- $WARM_UP s to warm up, then $ROUNDS turns of $SECONDS_EACH s each; values of 256 bytes; one node each; every write flushed"
-  echo "- the memory includes the history of all earlier rows, so a server that takes more writes needs more of it"
+  echo "- the memory includes an index of the history of all earlier rows, so a server that takes more writes needs more of it"
   echo "- clients, server and both ends of every connection share the processors; the load generator is the same program"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd

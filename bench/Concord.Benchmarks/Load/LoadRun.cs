@@ -59,6 +59,7 @@ internal sealed class LoadRun(string workload, int clients, int connections, Fun
                     ? null
                     : (serverAfter.Processor - serverBefore.Processor).TotalMicroseconds / Math.Max(1, latencies.Count),
                 ServerResidentMebibytes = serverProcess is null ? null : serverAfter.ResidentMebibytes,
+                ServerPeakMebibytes = serverProcess is null ? null : serverAfter.PeakMebibytes,
             };
         }
         finally

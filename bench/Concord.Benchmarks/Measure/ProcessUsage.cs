@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Concord.Benchmarks.Measure;
 
 /// <summary>The processor time and memory of a process, as Linux reports them (proc(5)).</summary>
-internal readonly record struct ProcessUsage(TimeSpan Processor, double ResidentMebibytes)
+internal readonly record struct ProcessUsage(TimeSpan Processor, double ResidentMebibytes, double PeakMebibytes)
 {
     /// <summary>
     /// The unit of processor time in /proc (sysconf _SC_CLK_TCK). It is the same on all current Linux systems.
@@ -22,10 +22,12 @@ internal readonly record struct ProcessUsage(TimeSpan Processor, double Resident
             var stat = File.ReadAllText($"/proc/{processId}/stat");
             var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
             var ticks = Number(fields[11]) + Number(fields[12]);
-            var resident = File.ReadLines($"/proc/{processId}/status")
-                .First(line => line.StartsWith("VmRSS:", StringComparison.Ordinal));
-            var kibibytes = Number(resident.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]);
-            return new(TimeSpan.FromSeconds(ticks / TicksPerSecond), kibibytes / KibibytesPerMebibyte);
+            var status = File.ReadAllLines($"/proc/{processId}/status");
+            return new(
+                TimeSpan.FromSeconds(ticks / TicksPerSecond),
+                Mebibytes(status, "VmRSS:"),
+                Mebibytes(status, "VmHWM:")
+            );
         }
         catch (IOException exception)
         {
@@ -34,6 +36,12 @@ internal readonly record struct ProcessUsage(TimeSpan Processor, double Resident
                 exception
             );
         }
+    }
+
+    private static double Mebibytes(string[] status, string name)
+    {
+        var line = status.First(line => line.StartsWith(name, StringComparison.Ordinal));
+        return Number(line[name.Length..^"kB".Length]) / KibibytesPerMebibyte;
     }
 
     private static long Number(string text) => long.Parse(text.AsSpan().Trim(), CultureInfo.InvariantCulture);

@@ -12,9 +12,9 @@ internal static class Report
         var text = new StringBuilder();
         text.AppendLine(
             "| workload | clients | measured | per second | p50 ms | p99 ms | "
-                + "max ms | server µs CPU/op | resident MiB | ms | CPU % | errors |"
+                + "max ms | server µs CPU/op | resident MiB | peak MiB | ms | CPU % | errors |"
         );
-        text.AppendLine("|---|---:|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|");
+        text.AppendLine("|---|---:|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|");
         foreach (var group in results.GroupBy(result => (result.Workload, result.Clients)))
         {
             foreach (var runs in group.GroupBy(result => result.Label))
@@ -30,6 +30,7 @@ internal static class Report
                     Median(runs, run => run.Max),
                     Median(runs, run => run.ServerProcessorMicroseconds),
                     Median(runs, run => run.ServerResidentMebibytes),
+                    Peak(runs) is { } peak ? Format(peak) : "",
                     Median(runs, run => run.Milliseconds),
                     Median(runs, run => run.ProcessorPercent),
                     runs.Sum(run => run.Errors).ToString(CultureInfo.InvariantCulture),
@@ -51,11 +52,12 @@ internal static class Report
         text.AppendLine(
             CultureInfo.InvariantCulture,
             $"{subject} ÷ {baseline}: median (smallest … largest). Above 1 means that {subject} has the larger value: "
-                + $"better for \"per second\", worse for all others."
+                + $"better for \"per second\", worse for all others. "
+                + $"\"peak\" is the most resident memory since the start of a server, in any turn."
         );
         text.AppendLine();
-        text.AppendLine("| workload | clients | per second | p50 | p99 | server CPU/op | resident | time |");
-        text.AppendLine("|---|---:|---|---|---|---|---|---|");
+        text.AppendLine("| workload | clients | per second | p50 | p99 | server CPU/op | resident | peak | time |");
+        text.AppendLine("|---|---:|---|---|---|---|---|---|---|");
         foreach (var group in results.GroupBy(result => (result.Workload, result.Clients)))
         {
             var pairs = group
@@ -67,6 +69,7 @@ internal static class Report
                 continue;
             }
 
+            var peaks = Peak(pairs.Select(pair => pair.First)) / Peak(pairs.Select(pair => pair.Second));
             string[] cells =
             [
                 group.Key.Workload,
@@ -76,6 +79,7 @@ internal static class Report
                 Ratio(pairs, run => run.P99),
                 Ratio(pairs, run => run.ServerProcessorMicroseconds),
                 Ratio(pairs, run => run.ServerResidentMebibytes),
+                peaks is { } ratio ? Format(ratio) : "",
                 Ratio(pairs, run => run.Milliseconds),
             ];
             text.AppendLine($"| {string.Join(" | ", cells)} |");
@@ -83,6 +87,8 @@ internal static class Report
 
         return text.ToString();
     }
+
+    private static double? Peak(IEnumerable<Result> runs) => runs.Max(run => run.ServerPeakMebibytes);
 
     private static string Median(IEnumerable<Result> runs, Func<Result, double?> value)
     {

@@ -37,6 +37,9 @@ internal sealed record Result
 
     public double? ServerResidentMebibytes { get; init; }
 
+    /// <summary>The most resident memory that the server has had since its start.</summary>
+    public double? ServerPeakMebibytes { get; init; }
+
     /// <summary>The duration, for a measurement that has only one.</summary>
     public double? Milliseconds { get; init; }
 
