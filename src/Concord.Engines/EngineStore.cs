@@ -133,8 +133,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                     blocks - await CountBlocksAsync(record.FirstBlock, record.NextBlock, stop).ConfigureAwait(false);
                 return missing > 0 ? $"{missing} of {blocks} blocks of the log"
                     : record.SnapshotName.Length > 0
-                    && await CountPiecesAsync(record.SnapshotName, stop).ConfigureAwait(false) == 0
-                        ? "the snapshot"
+                        ? await FindMissingPiecesAsync(record.SnapshotName, stop).ConfigureAwait(false)
                     : null;
             },
             cancellation
@@ -155,7 +154,9 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     protected abstract Task<StoreAnswer> ReadAsync(CancellationToken stop);
 
     /// <param name="version">0 if there must be no record yet.</param>
-    /// <param name="firstNeeded">Blocks before this one may be removed.</param>
+    /// <param name="firstNeeded">
+    /// Blocks before this one may be removed. It is lower than before if the store has returned to an earlier state.
+    /// </param>
     protected abstract Task<StoreAnswer> WriteAsync(
         long version,
         byte[] record,
@@ -231,6 +232,19 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
         var output = new ArrayBufferWriter<byte>();
         MessageCodec.Encode(message, output);
         return output.WrittenSpan.ToArray();
+    }
+
+    /// <summary>The count of the pieces leads to the last one only if none is missing.</summary>
+    private async Task<string?> FindMissingPiecesAsync(string snapshot, CancellationToken stop)
+    {
+        var count = await CountPiecesAsync(snapshot, stop).ConfigureAwait(false);
+        if (count == 0)
+        {
+            return "the snapshot";
+        }
+
+        var last = await LoadPieceAsync(snapshot, count - 1, stop).ConfigureAwait(false);
+        return last is [SnapshotPiece.End, ..] ? null : "a part of the snapshot";
     }
 
     private async Task<StoreAnswer> WriteInPaceAsync(StoreRequest.Write write, CancellationToken stop)

@@ -110,7 +110,7 @@ internal sealed class EtcdStore : EngineStore
                 }
             );
         }
-        else if (firstNeeded > _removed)
+        else if (firstNeeded != _removed && firstNeeded > 0)
         {
             request.Success.Add(
                 new RequestOp
@@ -133,7 +133,7 @@ internal sealed class EtcdStore : EngineStore
         }
 
         _history.Written(request.CalculateSize(), answer.Header.Revision);
-        _removed = Math.Max(_removed, firstNeeded);
+        _removed = firstNeeded;
         return new StoreAnswer.Done(answer.Header.Revision);
     }
 

@@ -124,7 +124,7 @@ internal sealed class RedisStore : EngineStore
         // If Redis loses writes, new writes replace them. Their versions must differ from the lost ones. Otherwise a
         // server that was disconnected would mistake the new record for the one that it knows.
         var next = version + RandomNumberGenerator.GetInt32(1, 1 << 20);
-        var trims = firstNeeded > _trimmed;
+        var trims = firstNeeded != _trimmed;
         var answer = await AskAsync(
                 _connection,
                 [
@@ -150,7 +150,7 @@ internal sealed class RedisStore : EngineStore
             return new StoreAnswer.Outdated();
         }
 
-        _trimmed = Math.Max(_trimmed, firstNeeded);
+        _trimmed = firstNeeded;
         return new StoreAnswer.Done(next);
     }
 

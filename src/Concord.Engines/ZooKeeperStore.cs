@@ -18,6 +18,9 @@ internal sealed class ZooKeeperStore : EngineStore
     /// <summary>The names of this many blocks take about 250 KB. Writes wait while they are read.</summary>
     private const int ListedBlocksMax = 20_000;
 
+    /// <summary>This many probes find a gap of one percent of the log, and they are sent at once.</summary>
+    private const int ProbesMax = 100;
+
     private readonly ZooKeeperAddress _address;
     private readonly StoreConnection<ZooKeeperClient> _connection;
     private readonly StoreConnection<ZooKeeperClient> _pieces;
@@ -56,6 +59,8 @@ internal sealed class ZooKeeperStore : EngineStore
     private string Log => _root + "/log";
 
     private string Turn => _root + "/turn";
+
+    private string[] Folders => [Log, Life, Turn, _root + "/snapshots"];
 
     protected override Task<StoreAnswer> ReadAsync(CancellationToken stop) =>
         _connection.ReadAsync<StoreAnswer>(
@@ -108,7 +113,7 @@ internal sealed class ZooKeeperStore : EngineStore
                     changes.Add(new CreateNode(BlockPath(added.Number), added.Data, Rules));
                 }
 
-                if (!await TryCommitAsync(client, changes, timeLimit).ConfigureAwait(false))
+                if (!await TryCommitInFoldersAsync(client, changes, timeLimit).ConfigureAwait(false))
                 {
                     return new StoreAnswer.Outdated();
                 }
@@ -127,7 +132,7 @@ internal sealed class ZooKeeperStore : EngineStore
         _connection.ReadAsync<StoreAnswer>(
             async (client, timeLimit) =>
                 !IsAny(version)
-                && await TryCommitAsync(
+                && await TryCommitInFoldersAsync(
                         client,
                         [new CheckNode(Record, NumberOf(version)), new SetNode(Life, null, NodeChange.AnyVersion)],
                         timeLimit
@@ -168,7 +173,11 @@ internal sealed class ZooKeeperStore : EngineStore
                 var (path, data) = (PiecePath(snapshot, number), piece.ToArray());
                 if (number == 0)
                 {
-                    await TryCommitAsync(client, [new CreateNode(SnapshotPath(snapshot), null, Rules)], timeLimit)
+                    await TryCommitInFoldersAsync(
+                            client,
+                            [new CreateNode(SnapshotPath(snapshot), null, Rules)],
+                            timeLimit
+                        )
                         .ConfigureAwait(false);
                 }
 
@@ -197,9 +206,7 @@ internal sealed class ZooKeeperStore : EngineStore
             stop
         );
 
-    /// <summary>
-    /// In a log that is too long to list, this counts all blocks. So a few missing ones may not be noticed there.
-    /// </summary>
+    /// <summary>A log that is too long to list is only probed. So a short gap may not be noticed there.</summary>
     protected override Task<long> CountBlocksAsync(long first, long end, CancellationToken stop) =>
         _connection.ReadAsync(
             async (client, timeLimit) =>
@@ -207,7 +214,8 @@ internal sealed class ZooKeeperStore : EngineStore
                 var all = (await client.ExistsAsync(Log, timeLimit).ConfigureAwait(false))?.Children ?? 0;
                 if (all > ListedBlocksMax)
                 {
-                    return all;
+                    var missing = await ProbeAsync(client, first, end, timeLimit).ConfigureAwait(false);
+                    return Math.Min(all, end - first - missing);
                 }
 
                 var numbers = await ListBlocksAsync(client, timeLimit).ConfigureAwait(false);
@@ -278,12 +286,14 @@ internal sealed class ZooKeeperStore : EngineStore
         ZooKeeperClient client,
         IReadOnlyList<NodeChange> changes,
         CancellationToken cancellation
-    ) =>
-        await client.CommitAsync(changes, cancellation).ConfigureAwait(false) switch
+    ) => IsDone(await client.CommitAsync(changes, cancellation).ConfigureAwait(false));
+
+    private static bool IsDone(ZooKeeperException? refusal) =>
+        refusal switch
         {
             null => true,
             { Error: ZooKeeperError.BadVersion or ZooKeeperError.NodeExists or ZooKeeperError.NoNode } => false,
-            var refusal => throw refusal,
+            _ => throw refusal,
         };
 
     private static async Task CommitAsync(
@@ -298,6 +308,41 @@ internal sealed class ZooKeeperStore : EngineStore
         }
     }
 
+    /// <summary>
+    /// If somebody has deleted a folder, this creates it again. Otherwise every later transaction would fail too.
+    /// </summary>
+    private async Task<bool> TryCommitInFoldersAsync(
+        ZooKeeperClient client,
+        IReadOnlyList<NodeChange> changes,
+        CancellationToken cancellation
+    )
+    {
+        var refusal = await client.CommitAsync(changes, cancellation).ConfigureAwait(false);
+        if (refusal?.Error != ZooKeeperError.NoNode)
+        {
+            return IsDone(refusal);
+        }
+
+        foreach (var path in Folders)
+        {
+            // Without the record, the whole cluster was deleted here.
+            NodeChange[] create = [new CheckNode(Record, NodeChange.AnyVersion), new CreateNode(path, null, Rules)];
+            await TryCommitAsync(client, create, cancellation).ConfigureAwait(false);
+        }
+
+        return await TryCommitAsync(client, changes, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Looks for blocks at equal distances, and returns how many of them are missing.</summary>
+    private async Task<int> ProbeAsync(ZooKeeperClient client, long first, long end, CancellationToken cancellation)
+    {
+        var count = (int)Math.Min(ProbesMax, end - first);
+        var paths = Enumerable.Range(0, count).Select(i => BlockPath(first + (i * (end - first) / count)));
+        var found = await Task.WhenAll(paths.Select(path => client.ExistsAsync(path, cancellation)))
+            .ConfigureAwait(false);
+        return found.Count(static node => node is null);
+    }
+
     /// <summary>The numbers of all blocks. A node with another name is not a block.</summary>
     private async Task<IEnumerable<long>> ListBlocksAsync(ZooKeeperClient client, CancellationToken cancellation) =>
         (await client.GetChildrenAsync(Log, cancellation).ConfigureAwait(false) ?? [])
@@ -308,7 +353,7 @@ internal sealed class ZooKeeperStore : EngineStore
     private async Task CreateFoldersAsync(ZooKeeperClient client, CancellationToken cancellation)
     {
         var (_, missing) = await ZooKeeperPath.FindAsync(client, _root, cancellation).ConfigureAwait(false);
-        foreach (var path in missing.Concat([Log, Life, Turn, _root + "/snapshots"]))
+        foreach (var path in missing.Concat(Folders))
         {
             await TryCommitAsync(client, [new CreateNode(path, null, Rules)], cancellation).ConfigureAwait(false);
         }
@@ -348,6 +393,13 @@ internal sealed class ZooKeeperStore : EngineStore
         CancellationToken cancellation
     )
     {
+        if (firstNeeded < _removed)
+        {
+            // The store has returned to an earlier state, which may need the blocks that were about to be removed.
+            _old.Clear();
+            _removed = -1;
+        }
+
         if (_removed >= 0 && await TryRemoveSomeAsync(client, firstNeeded, cancellation).ConfigureAwait(false))
         {
             return;

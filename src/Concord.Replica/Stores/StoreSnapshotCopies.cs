@@ -7,16 +7,9 @@ using Concord.Storage;
 
 namespace Concord.Replica.Stores;
 
-/// <summary>
-/// Copies snapshots between the disk of this server and a store, on a thread of its own. In the store, a snapshot has
-/// numbered pieces. The first byte of a piece says whether it is a part of the body or the end, which has the size and
-/// the checksum of the whole.
-/// </summary>
+/// <summary>Copies snapshots between the disk of this server and a store, on a thread of its own.</summary>
 internal sealed class StoreSnapshotCopies
 {
-    private const byte Body = 1;
-    private const byte End = 2;
-
     /// <summary>The piece with this name lists the snapshots in the store.</summary>
     private const string Names = "names";
 
@@ -120,7 +113,7 @@ internal sealed class StoreSnapshotCopies
             {
                 var length = Math.Min(rest.Length, store.PieceBytesMax);
                 var piece = new byte[1 + length];
-                piece[0] = Body;
+                piece[0] = SnapshotPiece.Body;
                 rest[..length].CopyTo(piece.AsMemory(1));
                 store.SavePiece(name, number++, piece);
                 rest = rest[length..];
@@ -128,7 +121,7 @@ internal sealed class StoreSnapshotCopies
         }
 
         var end = new byte[1 + sizeof(long) + sizeof(uint)];
-        end[0] = End;
+        end[0] = SnapshotPiece.End;
         BinaryPrimitives.WriteInt64LittleEndian(end.AsSpan(1), file.BodyBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(end.AsSpan(1 + sizeof(long)), checksum);
         store.SavePiece(name, number, end);
@@ -198,7 +191,7 @@ internal sealed class StoreSnapshotCopies
                 throw new VoterStoreException($"The store does not have part {number} of the snapshot {load.Name}.");
             }
 
-            if (piece[0] == End)
+            if (piece[0] == SnapshotPiece.End)
             {
                 _intake.Complete(
                     BinaryPrimitives.ReadInt64LittleEndian(piece.AsSpan(1)),

@@ -199,13 +199,23 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             return;
         }
 
-        var missing = leads ? await engine.FindMissingAsync(cancellation).ConfigureAwait(false) : null;
-        await engine.FindRisksAsync(missing, cancellation).ConfigureAwait(false);
-        _risksFound = (engine, leads, replica.Time.GetTimestamp());
-        if (missing is not null)
+        try
         {
-            replica.RepairStore();
+            var missing = leads ? await engine.FindMissingAsync(cancellation).ConfigureAwait(false) : null;
+            if (missing is not null)
+            {
+                replica.RepairStore();
+            }
+
+            await engine.FindRisksAsync(missing, cancellation).ConfigureAwait(false);
         }
+        catch (VoterStoreException error) when (!error.IsAway)
+        {
+            // The store may refuse these questions for ever. That must not prevent a move to another one.
+            _log.KeepingFailed(error.Message);
+        }
+
+        _risksFound = (engine, leads, replica.Time.GetTimestamp());
     }
 
     /// <summary>The risks and limits of a store end when the cluster has left it.</summary>

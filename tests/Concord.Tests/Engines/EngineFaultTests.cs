@@ -72,6 +72,18 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
     }
 
     [Fact]
+    public async Task A_cluster_can_leave_a_redis_that_refuses_the_check_of_the_log()
+    {
+        await using var redis = await RealStore.StartAsync("redis");
+        await TypeAsync(redis.Url, "ACL SETUSER default -xlen", "+OK");
+        await using var server = await StartAsync(redis.Url, peer: 1);
+
+        await MoveAsync(server, "");
+
+        Assert.False(server.Replica.Membership.IsDecidedByStores);
+    }
+
+    [Fact]
     public async Task Missing_data_in_the_store_is_reported_with_the_remedy()
     {
         await using var redis = await RealStore.StartAsync("redis");

@@ -303,7 +303,7 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
     {
         await using var real = await OpenAsync(kind);
         using var store = Open(real.Url);
-        var record = await WriteThreeBlocksAsync(store, first: 0);
+        var (_, record) = await WriteBlocksAsync(real.Url, 3);
 
         Assert.Null(await store.FindMissingAsync(record, default));
         Assert.Equal(
@@ -311,8 +311,15 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
             await store.FindMissingAsync(record with { NextBlock = record.NextBlock + 2 }, default)
         );
         Assert.Equal("the snapshot", await store.FindMissingAsync(record with { SnapshotName = "s" }, default));
-        await Task.Run(() => store.SavePiece("s", 0, new byte[] { 1 }), TestContext.Current.CancellationToken);
-        Assert.Null(await store.FindMissingAsync(record with { SnapshotName = "s" }, default));
+        Assert.Equal("a part of the snapshot", await MissingAfterAsync(0, SnapshotPiece.Body));
+        Assert.Equal("a part of the snapshot", await MissingAfterAsync(2, SnapshotPiece.End));
+        Assert.Null(await MissingAfterAsync(1, SnapshotPiece.Body));
+
+        async Task<string?> MissingAfterAsync(int number, byte piece)
+        {
+            await Task.Run(() => store.SavePiece("s", number, new[] { piece }), TestContext.Current.CancellationToken);
+            return await store.FindMissingAsync(record with { SnapshotName = "s" }, default);
+        }
     }
 
     [Theory]
@@ -323,10 +330,72 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
     {
         await using var real = await OpenAsync(kind);
         using var store = Open(real.Url);
-        var record = await WriteThreeBlocksAsync(store, first: 2);
+        var (_, record) = await WriteBlocksAsync(real.Url, 3, first: 2);
 
         Assert.Equal("2 of 3 blocks of the log", await store.FindMissingAsync(record with { NextBlock = 3 }, default));
         Assert.Null(await store.FindMissingAsync(record with { FirstBlock = 2, NextBlock = 3 }, default));
+    }
+
+    [Fact]
+    public async Task Old_blocks_in_a_long_log_of_zookeeper_do_not_hide_missing_ones()
+    {
+        const int Blocks = 20_100;
+        await using var real = await OpenAsync("zookeeper");
+        using var store = Open(real.Url);
+        var (_, record) = await WriteBlocksAsync(real.Url, 0);
+        await ChangeNodesAsync(real.Url, static root =>
+            Enumerable.Range(0, Blocks).Select(number => new CreateNode($"{root}/log/{number}", null, AccessRule.Open))
+        );
+        record = record with { FirstBlock = Blocks - 10, NextBlock = Blocks };
+        Assert.Null(await store.FindMissingAsync(record, default));
+        Assert.Null(await store.FindMissingAsync(record with { FirstBlock = 0 }, default));
+
+        await ChangeLogAsync(real.Url, static log => new DeleteNode($"{log}/{Blocks - 5}", NodeChange.AnyVersion));
+
+        Assert.Equal("1 of 10 blocks of the log", await store.FindMissingAsync(record, default));
+    }
+
+    [Theory]
+    [InlineData("log")]
+    [InlineData("life")]
+    [InlineData("snapshots")]
+    public async Task A_folder_that_somebody_has_deleted_in_zookeeper_is_made_again(string folder)
+    {
+        await using var real = await OpenAsync("zookeeper");
+        using var store = Open(real.Url);
+        var (version, record) = await WriteBlocksAsync(real.Url, 0);
+
+        await ChangeNodesAsync(real.Url, root => [new DeleteNode($"{root}/{folder}", NodeChange.AnyVersion)]);
+
+        Assert.IsType<StoreAnswer.Done>(await AskAsync(store, new StoreRequest.Confirm(version, IsHeartbeat: true)));
+        Assert.IsType<StoreAnswer.Done>(await AskAsync(store, NextBlock(version, record)));
+        await Task.Run(
+            () => store.SavePiece("s", 0, new[] { SnapshotPiece.End }),
+            TestContext.Current.CancellationToken
+        );
+        Assert.Null(await store.FindMissingAsync(record with { NextBlock = 1, SnapshotName = "s" }, default));
+    }
+
+    [Theory]
+    [InlineData("redis")]
+    [InlineData("etcd")]
+    [InlineData("zookeeper")]
+    public async Task Old_blocks_are_still_removed_after_the_store_has_returned_to_an_earlier_state(string kind)
+    {
+        await using var real = await OpenAsync(kind);
+        using var store = Open(real.Url);
+        var (version, record) = await WriteBlocksAsync(real.Url, 0);
+        await WriteAsync(store, new(version, record with { FirstBlock = 1000, NextBlock = 1000 }, null));
+        using var backup = Open(real.Url);
+        await WriteAsync(backup, NextBlock(version, StoreRecord.New(7, Store)));
+        await WriteAsync(backup, NextBlock(version, record));
+
+        await WriteAsync(store, new(version, record with { FirstBlock = 1 }, null));
+
+        Assert.Equal([1], await BlocksAsync(store, 2));
+
+        async Task WriteAsync(EngineStore writer, StoreRequest.Write write) =>
+            (version, record) = (Assert.IsType<StoreAnswer.Done>(await AskAsync(writer, write)).Version, write.Record);
     }
 
     [Fact]
@@ -363,59 +432,36 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
         Assert.Empty(await third.RisksAsync(default));
     }
 
-    private static async Task<StoreRecord> WriteThreeBlocksAsync(EngineStore store, long first)
-    {
-        var record = StoreRecord.New(7, Store) with { NextBlock = first };
-        var done = Assert.IsType<StoreAnswer.Done>(await AskAsync(store, new StoreRequest.Write(0, record, null)));
-        for (var i = 0; i < 3; i++)
-        {
-            LogEntry[] entries = [new(record.Last.Next, new(1), EntryKind.Empty, default)];
-            var block = new RaftMessage.AppendEntries(
-                new(5),
-                Store,
-                new(1),
-                record.Last,
-                record.LastTerm,
-                entries,
-                LogIndex.Zero
-            );
-            var next = record.With(entries);
-            done = Assert.IsType<StoreAnswer.Done>(
-                await AskAsync(store, new StoreRequest.Write(done.Version, next, new(record.NextBlock, block)))
-            );
-            record = next;
-        }
-
-        return record;
-    }
-
     private static Task<StoreAnswer> AskAsync(EngineStore store, StoreRequest request) =>
         store.AskAsync(request, TestContext.Current.CancellationToken);
 
-    private static async Task<(long Version, StoreRecord Record)> WriteBlocksAsync(string url, int count)
+    private static async Task<(long Version, StoreRecord Record)> WriteBlocksAsync(string url, int count, int first = 0)
     {
         using var store = Open(url);
-        var record = StoreRecord.New(7, Store);
-        var done = Assert.IsType<StoreAnswer.Done>(await AskAsync(store, new StoreRequest.Write(0, record, null)));
-        for (var number = 0; number < count; number++)
+        var write = new StoreRequest.Write(0, StoreRecord.New(7, Store) with { NextBlock = first }, null);
+        var done = Assert.IsType<StoreAnswer.Done>(await AskAsync(store, write));
+        for (var i = 0; i < count; i++)
         {
-            LogEntry[] entries = [new(record.Last.Next, new(1), EntryKind.Empty, default)];
-            var block = new RaftMessage.AppendEntries(
-                new(5),
-                Store,
-                new(1),
-                record.Last,
-                record.LastTerm,
-                entries,
-                LogIndex.Zero
-            );
-            record = record.With(entries);
-            done = Assert.IsType<StoreAnswer.Done>(
-                await AskAsync(store, new StoreRequest.Write(done.Version, record, new(number, block)))
-            );
+            write = NextBlock(done.Version, write.Record);
+            done = Assert.IsType<StoreAnswer.Done>(await AskAsync(store, write));
         }
 
-        return (done.Version, record);
+        return (done.Version, write.Record);
+    }
+
+    private static StoreRequest.Write NextBlock(long version, StoreRecord record)
+    {
+        LogEntry[] entries = [new(record.Last.Next, new(1), EntryKind.Empty, default)];
+        var block = new RaftMessage.AppendEntries(
+            new(5),
+            Store,
+            new(1),
+            record.Last,
+            record.LastTerm,
+            entries,
+            LogIndex.Zero
+        );
+        return new(version, record.With(entries), new(record.NextBlock, block));
     }
 
     /// <summary>The numbers of the blocks before <paramref name="end"/> that the store has.</summary>
@@ -432,7 +478,11 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
     }
 
     /// <param name="change">Gets the path of the log in ZooKeeper.</param>
-    private static async Task ChangeLogAsync(string url, Func<string, NodeChange> change)
+    private static Task ChangeLogAsync(string url, Func<string, NodeChange> change) =>
+        ChangeNodesAsync(url, root => [change($"{root}/log")]);
+
+    /// <param name="changes">Gets the path of the cluster in ZooKeeper.</param>
+    private static async Task ChangeNodesAsync(string url, Func<string, IEnumerable<NodeChange>> changes)
     {
         var (place, cancellation) = (new Uri(url), TestContext.Current.CancellationToken);
         await using var client = await ZooKeeperClient.OpenAsync(
@@ -441,9 +491,10 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
             null,
             cancellation
         );
-        Assert.Null(
-            await client.CommitAsync([change($"{place.AbsolutePath.TrimEnd('/')}/concord/c/log")], cancellation)
-        );
+        foreach (var some in changes($"{place.AbsolutePath.TrimEnd('/')}/concord/c").Chunk(1000))
+        {
+            Assert.Null(await client.CommitAsync(some, cancellation));
+        }
     }
 
     private static EngineStore Open(string url) => new EngineAddress(url).Open("c", static _ => { });
