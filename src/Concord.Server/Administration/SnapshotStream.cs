@@ -73,6 +73,10 @@ internal static class SnapshotStream
         {
             throw AdministrationErrors.SnapshotOvertaken();
         }
+        catch (StoreException error)
+        {
+            throw AdministrationErrors.Of(error, "Save the snapshot again.");
+        }
     }
 
     private static SnapshotHeader HeaderOf(StoreStatus status, IStateExport export) =>

@@ -145,7 +145,7 @@ internal sealed class LongReads
         };
 
     private static long WithSort(KeySpaceView view, RangeOperation range, long keys) =>
-        keys > FewKeys ? keys : keys + TransactionCost.SortedTexts(view, range);
+        keys > FewKeys ? keys : keys + EtcdStore.WithHistory(view, range, TransactionCost.SortedTexts);
 
     /// <summary>Both branches count, so that this count ends early also in a deep transaction.</summary>
     private static long Examined(KeySpaceView view, TransactionOperation nested)

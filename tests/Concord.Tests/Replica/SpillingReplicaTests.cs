@@ -6,6 +6,7 @@ using Concord.Server.Etcd;
 using Concord.Simulator.Disk;
 using Concord.Storage;
 using Concord.Store;
+using Concord.Tests.Client;
 using Concord.Tests.Tls;
 using Google.Protobuf;
 using Grpc.Core;
@@ -40,7 +41,12 @@ public sealed class SpillingReplicaTests : IDisposable
     [InlineData(false, "")]
     [InlineData(true, "")]
     [InlineData(true, "l")]
-    public async Task A_client_that_meets_the_unreadable_file_is_told_to_try_again(bool isTransaction, string end)
+    [InlineData(false, "l", RangeRequest.Types.SortOrder.Descend)]
+    public async Task A_client_that_meets_the_unreadable_file_is_told_to_try_again(
+        bool isTransaction,
+        string end,
+        RangeRequest.Types.SortOrder order = default
+    )
     {
         await using var replica = await StartSpilledAsync();
         var kv = new KvService(new(replica, new(new())));
@@ -49,6 +55,8 @@ public sealed class SpillingReplicaTests : IDisposable
             Key = ByteString.CopyFromUtf8("k"),
             RangeEnd = ByteString.CopyFromUtf8(end),
             Revision = 2,
+            SortTarget = order == default ? default : RangeRequest.Types.SortTarget.Mod,
+            SortOrder = order,
         };
         var transaction = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
         _disk.Change(static disk => disk.Faults.UnreadableFile = SpillFile.Name);
@@ -134,8 +142,8 @@ public sealed class SpillingReplicaTests : IDisposable
 
         // A lease ends only after many ticks, so the members have unloaded the entries by then.
         var running = group.Running.First();
-        await PutAsync(running, 100);
-        await running.ProposeAsync(new LeaseGrantCommand(new(1), 1), ReplicaGroup.Patience);
+        await FillAsync(running, 100);
+        await ProposeAsync(running, new LeaseGrantCommand(new(1), 1));
         await ReplicaGroup.UntilAsync(() => !running.View.HasLeases);
         if (losesLeader)
         {
@@ -161,9 +169,19 @@ public sealed class SpillingReplicaTests : IDisposable
             snapshotLogBytes: 1 << 20
         );
         var late = (await group.LeaderAsync() + 1) % 3;
-        await PutAsync(group[late], 100);
+        await FillAsync(group[late], 100);
         await group.StopAsync(late);
-        await PutAsync(group.Running.First(), 400);
+        await FillAsync(group.Running.First(), 400);
+
+        // The late member must not catch up from a log. A second snapshot shows that the first one is complete.
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await FillAsync(group.Running.First(), 10);
+                return Enumerable.Range(1, 2).All(i => group.DiskOf((late + i) % 3).List("snapshots").Count > 1);
+            },
+            "the others have shortened their logs"
+        );
 
         // The snapshot of the leader waits until the old state has spilled.
         using var spilled = new ManualResetEventSlim();
@@ -195,6 +213,23 @@ public sealed class SpillingReplicaTests : IDisposable
             await replica.ProposeAsync(new WriteCommand(put), ReplicaGroup.Patience);
         }
     }
+
+    private static async Task FillAsync(LocalReplica member, int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            await ProposeAsync(member, new WriteCommand(new PutOperation("k"u8.ToArray(), new byte[1000])));
+        }
+    }
+
+    /// <summary>On a busy machine, a group may elect another leader at any time, and calls fail then.</summary>
+    private static Task ProposeAsync(LocalReplica member, Command command) =>
+        Wait.UntilAsync(
+            async () =>
+                await Record.ExceptionAsync(async () => await member.ProposeAsync(command, ReplicaGroup.Patience))
+                    is null,
+            "the command is applied"
+        );
 
     private static void AssertHistory(LocalReplica replica)
     {
