@@ -197,7 +197,7 @@ for name in "${NAMES[@]}"; do kill_leaders "$name"; done
   [ -z "${OTHER:-}" ] || echo "- other: Concord $("$OTHER" --version)"
   echo "- new clusters with $KEYS keys for each workload; $WARM_UP s to warm up the leader, and the same for a follower"
   echo "- then $ROUNDS turns of $SECONDS_EACH s each at both; values of 256 bytes; every write flushed on a majority"
-  echo "- processor time and memory are those of the member that gets the calls, and the memory includes the history of the run"
+  echo "- processor time and memory are those of the member that gets the calls"
   echo "- fan-out-N: N watches of one key; \"clients\" is the number of their streams"
   [ -z "$TLS" ] || echo "- TLS on all ports; members show certificates to each other; access control is off"
   [ -z "$TLS" ] || echo "- with TLS, etcd 3.4.23 serves gRPC through its slower HTTP server; later versions can avoid that with --listen-client-http-urls"

@@ -122,22 +122,20 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     /// everything.
     /// </summary>
     /// <exception cref="VoterStoreException">There was no answer, or the store refuses.</exception>
-    public Task<string?> FindMissingAsync(StoreRecord record, CancellationToken cancellation)
+    public async Task<string?> FindMissingAsync(StoreRecord record, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(record);
-        return RunAsync(
-            async stop =>
-            {
-                var blocks = record.NextBlock - record.FirstBlock;
-                var missing =
-                    blocks - await CountBlocksAsync(record.FirstBlock, record.NextBlock, stop).ConfigureAwait(false);
-                return missing > 0 ? $"{missing} of {blocks} blocks of the log"
-                    : record.SnapshotName.Length > 0
-                        ? await FindMissingPiecesAsync(record.SnapshotName, stop).ConfigureAwait(false)
-                    : null;
-            },
-            cancellation
-        );
+        var blocks = record.NextBlock - record.FirstBlock;
+        var found = await RunAsync(stop => CountBlocksAsync(record.FirstBlock, record.NextBlock, stop), cancellation)
+            .ConfigureAwait(false);
+        if (found < blocks)
+        {
+            return $"{blocks - found} of {blocks} blocks of the log";
+        }
+
+        return record.SnapshotName.Length > 0
+            ? await FindMissingPiecesAsync(record.SnapshotName, cancellation).ConfigureAwait(false)
+            : null;
     }
 
     /// <summary>
@@ -183,8 +181,8 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     protected abstract Task RemoveAsync(string snapshot, CancellationToken stop);
 
     /// <summary>
-    /// How many blocks there are from <paramref name="first"/> up to, but not including, <paramref name="end"/>. The
-    /// leader may have added blocks meanwhile. If they were counted, they would hide as many missing ones.
+    /// How many blocks there are from <paramref name="first"/> up to, but not including, <paramref name="end"/>. Newer
+    /// blocks must not be counted, because they would hide missing ones.
     /// </summary>
     protected abstract Task<long> CountBlocksAsync(long first, long end, CancellationToken stop);
 
@@ -234,16 +232,17 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>The count of the pieces leads to the last one only if none is missing.</summary>
-    private async Task<string?> FindMissingPiecesAsync(string snapshot, CancellationToken stop)
+    /// <summary>Pieces are numbered from 0. So piece count - 1 is the end only if none is missing.</summary>
+    private async Task<string?> FindMissingPiecesAsync(string snapshot, CancellationToken cancellation)
     {
-        var count = await CountPiecesAsync(snapshot, stop).ConfigureAwait(false);
+        var count = await RunAsync(stop => CountPiecesAsync(snapshot, stop), cancellation).ConfigureAwait(false);
         if (count == 0)
         {
             return "the snapshot";
         }
 
-        var last = await LoadPieceAsync(snapshot, count - 1, stop).ConfigureAwait(false);
+        var last = await RunAsync(stop => LoadPieceAsync(snapshot, count - 1, stop), cancellation, isLongRead: true)
+            .ConfigureAwait(false);
         return last is [SnapshotPiece.End, ..] ? null : "a part of the snapshot";
     }
 

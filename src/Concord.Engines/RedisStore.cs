@@ -57,8 +57,8 @@ internal sealed class RedisStore : EngineStore
     );
 
     /// <summary>
-    /// Redis cannot count a part of a stream without reading it. The record of the same moment says how many blocks are
-    /// new.
+    /// Redis cannot count a part of a stream without reading it. So this script also returns the record, which tells
+    /// how many blocks are new.
     /// </summary>
     private static readonly byte[] CountScript = Encoding.ASCII.GetBytes(
         "return {redis.call('XLEN', KEYS[2]), redis.call('HGET', KEYS[1], 'record') or ''}"

@@ -15,8 +15,8 @@ internal sealed class ZooKeeperStore : EngineStore
     /// <summary>The most deletes in one transaction.</summary>
     private const int DeletesMax = 500;
 
-    /// <summary>The names of this many blocks take about 250 KB. Writes wait while they are read.</summary>
-    private const int ListedBlocksMax = 20_000;
+    /// <summary>The names of this many blocks take about 60 KB. Writes wait while they are read.</summary>
+    private const int ListedBlocksMax = 5000;
 
     /// <summary>This many probes find a gap of one percent of the log, and they are sent at once.</summary>
     private const int ProbesMax = 100;
@@ -106,6 +106,13 @@ internal sealed class ZooKeeperStore : EngineStore
                     // server win.
                     var turn = await client.ExistsAsync(Turn, timeLimit).ConfigureAwait(false);
                     changes.Add(new SetNode(Turn, null, turn?.Version ?? 0));
+
+                    // Another server may have won before the second node was read.
+                    var present = await client.ExistsAsync(Record, timeLimit).ConfigureAwait(false);
+                    if (present?.Version != NodeChange.AnyVersion)
+                    {
+                        return new StoreAnswer.Outdated();
+                    }
                 }
 
                 if (block is { } added)
@@ -309,7 +316,7 @@ internal sealed class ZooKeeperStore : EngineStore
     }
 
     /// <summary>
-    /// If somebody has deleted a folder, this creates it again. Otherwise every later transaction would fail too.
+    /// If somebody has deleted a folder, this creates it again. Otherwise all writes to it would fail for ever.
     /// </summary>
     private async Task<bool> TryCommitInFoldersAsync(
         ZooKeeperClient client,
@@ -325,7 +332,7 @@ internal sealed class ZooKeeperStore : EngineStore
 
         foreach (var path in Folders)
         {
-            // Without the record, the whole cluster was deleted here.
+            // Nothing is created if the record is gone too.
             NodeChange[] create = [new CheckNode(Record, NodeChange.AnyVersion), new CreateNode(path, null, Rules)];
             await TryCommitAsync(client, create, cancellation).ConfigureAwait(false);
         }
@@ -333,14 +340,14 @@ internal sealed class ZooKeeperStore : EngineStore
         return await TryCommitAsync(client, changes, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Looks for blocks at equal distances, and returns how many of them are missing.</summary>
-    private async Task<int> ProbeAsync(ZooKeeperClient client, long first, long end, CancellationToken cancellation)
+    /// <summary>Looks for blocks at equal distances, and estimates how many blocks are missing.</summary>
+    private async Task<long> ProbeAsync(ZooKeeperClient client, long first, long end, CancellationToken cancellation)
     {
         var count = (int)Math.Min(ProbesMax, end - first);
         var paths = Enumerable.Range(0, count).Select(i => BlockPath(first + (i * (end - first) / count)));
         var found = await Task.WhenAll(paths.Select(path => client.ExistsAsync(path, cancellation)))
             .ConfigureAwait(false);
-        return found.Count(static node => node is null);
+        return count == 0 ? 0 : found.Count(static node => node is null) * (end - first) / count;
     }
 
     /// <summary>The numbers of all blocks. A node with another name is not a block.</summary>

@@ -199,23 +199,33 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             return;
         }
 
+        EngineRisk? missing = null;
+        if (leads)
+        {
+            await CheckAsync(async () => missing = await engine.FindMissingAsync(cancellation).ConfigureAwait(false))
+                .ConfigureAwait(false);
+        }
+
+        if (missing is not null)
+        {
+            replica.RepairStore();
+        }
+
+        await CheckAsync(() => engine.FindRisksAsync(missing, cancellation)).ConfigureAwait(false);
+        _risksFound = (engine, leads, replica.Time.GetTimestamp());
+    }
+
+    /// <summary>The store may always refuse a check. The cluster must still be able to leave that store.</summary>
+    private async Task CheckAsync(Func<Task> check)
+    {
         try
         {
-            var missing = leads ? await engine.FindMissingAsync(cancellation).ConfigureAwait(false) : null;
-            if (missing is not null)
-            {
-                replica.RepairStore();
-            }
-
-            await engine.FindRisksAsync(missing, cancellation).ConfigureAwait(false);
+            await check().ConfigureAwait(false);
         }
         catch (VoterStoreException error) when (!error.IsAway)
         {
-            // The store may refuse these questions for ever. That must not prevent a move to another one.
             _log.KeepingFailed(error.Message);
         }
-
-        _risksFound = (engine, leads, replica.Time.GetTimestamp());
     }
 
     /// <summary>The risks and limits of a store end when the cluster has left it.</summary>

@@ -336,10 +336,21 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
         Assert.Null(await store.FindMissingAsync(record with { FirstBlock = 2, NextBlock = 3 }, default));
     }
 
+    /// <summary>In ZooKeeper, the version after four billion writes is -1, which matches every version.</summary>
+    [Fact]
+    public async Task A_write_with_the_last_version_of_zookeeper_does_not_replace_the_next_record()
+    {
+        await using var real = await OpenAsync("zookeeper");
+        using var store = Open(real.Url);
+        var (_, record) = await WriteBlocksAsync(real.Url, 0);
+
+        Assert.IsType<StoreAnswer.Outdated>(await AskAsync(store, new StoreRequest.Write(1L << 32, record, null)));
+    }
+
     [Fact]
     public async Task Old_blocks_in_a_long_log_of_zookeeper_do_not_hide_missing_ones()
     {
-        const int Blocks = 20_100;
+        const int Blocks = 5100;
         await using var real = await OpenAsync("zookeeper");
         using var store = Open(real.Url);
         var (_, record) = await WriteBlocksAsync(real.Url, 0);
@@ -491,7 +502,7 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
             null,
             cancellation
         );
-        foreach (var some in changes($"{place.AbsolutePath.TrimEnd('/')}/concord/c").Chunk(1000))
+        foreach (var some in changes($"{place.AbsolutePath.TrimEnd('/')}/concord/c").Chunk(250))
         {
             Assert.Null(await client.CommitAsync(some, cancellation));
         }
