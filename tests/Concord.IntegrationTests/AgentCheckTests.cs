@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -15,6 +16,9 @@ namespace Concord.IntegrationTests;
 public sealed class AgentCheckTests : IAsyncDisposable
 {
     private const string NotTheServers = "the servers check there only if";
+
+    /// <summary>The servers wait this long for an agent before they run its checks.</summary>
+    private static readonly TimeSpan TakeOver = TimeSpan.FromSeconds(10);
 
     private readonly TemporaryFolder _folder = new();
     private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(240));
@@ -55,14 +59,25 @@ public sealed class AgentCheckTests : IAsyncDisposable
         Assert.Equal(("", "host-a"), (back.Reason, back.Node));
 
         // The agent restarts. No process registers its instance again.
+        var stopped = Stopwatch.GetTimestamp();
         await agent.Process.TerminateAsync();
         await agent.DisposeAsync();
+        _target.Status = 503;
         agent = await AgentProcess.StartAsync(_folder["agent"], "host-a", cluster.Addresses);
         await agent.Process.WaitForLineAsync(static line =>
             line.Contains("Checking 1 instances", StringComparison.Ordinal)
         );
-        _target.Status = 503;
-        Assert.Equal("HTTP 503", (await UntilAsync(watch, InstanceState.Critical)).Reason);
+        var reason = (await UntilAsync(watch, InstanceState.Critical)).Reason;
+        if (reason.Contains(NotTheServers, StringComparison.Ordinal) && Stopwatch.GetElapsedTime(stopped) >= TakeOver)
+        {
+            // A restart can take this long on a busy machine. The agent must then get its check back.
+            _target.Status = 200;
+            await UntilAsync(watch, InstanceState.Passing);
+            _target.Status = 503;
+            reason = (await UntilAsync(watch, InstanceState.Critical)).Reason;
+        }
+
+        Assert.Equal("HTTP 503", reason);
         _target.Status = 200;
         Assert.Equal("", (await UntilAsync(watch, InstanceState.Passing)).Reason);
 
