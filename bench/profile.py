@@ -29,6 +29,7 @@ PROGRAM = {
     "Concord: watches and completions": r"\[Concord\.Store\]",
 }
 SNAPSHOTS = "Concord: the thread for snapshots"
+HISTORY = "Concord: the thread that spills history"
 RUNTIME = ".NET: native runtime (collector, allocation, waits)"
 OTHER = "other"
 
@@ -37,6 +38,8 @@ def part_of(sample):
     thread, *frames = sample.strip().splitlines()
     if thread.startswith("concord snap"):
         return SNAPSHOTS
+    if thread.startswith("concord history"):
+        return HISTORY
     if kernel := " ".join(frame for frame in frames if "[kernel" in frame):
         return next(part for part, pattern in KERNEL.items() if re.search(pattern, kernel))
     # The published file has no names for its native code.
@@ -64,7 +67,7 @@ counts = [
 ]
 row("part", [f"clients: {run['clients']}" for run in runs])
 row("---", ["---:"] * len(runs))
-for name in [*KERNEL, RUNTIME, *PROGRAM, SNAPSHOTS, OTHER]:
+for name in [*KERNEL, RUNTIME, *PROGRAM, SNAPSHOTS, HISTORY, OTHER]:
     row(name, [f"{total * count[name] / count.total():.1f}" for total, count in zip(totals, counts)])
 row("**all**", [f"**{total:.1f}**" for total in totals])
 row("calls a second", [f"{run['perSecond']:,.0f}" for run in runs])
