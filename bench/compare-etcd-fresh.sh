@@ -92,7 +92,7 @@ done
   echo "- lock: a new lease, the transaction of etcd's Go client, and the end of the lease; each client has its own lock"
   echo "- each lock has a new key and nothing is compacted, so etcd gets slower from turn to turn"
   echo "- as-user: access control is on, and each call has the headers of a Go service, with a token and a deadline"
-  echo "- both servers keep history in files; resident memory counts only the pages of those files that are mapped, as etcd's are"
+  echo "- both servers keep history in files; resident memory includes the pages that etcd has mapped, but not the system's cache of Concord's file"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd
 } >"$OUT.md"
