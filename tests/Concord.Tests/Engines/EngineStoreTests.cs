@@ -145,21 +145,9 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
         {
             for (var i = 0; i < 3; i++)
             {
-                LogEntry[] entries = [new(record.Last.Next, new(1), EntryKind.Empty, default)];
-                var block = new RaftMessage.AppendEntries(
-                    new(5),
-                    Store,
-                    new(1),
-                    record.Last,
-                    record.LastTerm,
-                    entries,
-                    LogIndex.Zero
-                );
-                var number = record.NextBlock;
-                record = record.With(entries) with { FirstBlock = number };
-                done = Assert.IsType<StoreAnswer.Done>(
-                    await AskAsync(store, new StoreRequest.Write(done.Version, record, new(number, block)))
-                );
+                var write = NextBlock(done.Version, record);
+                record = write.Record with { FirstBlock = record.NextBlock };
+                done = Assert.IsType<StoreAnswer.Done>(await AskAsync(store, write with { Record = record }));
             }
         }
 

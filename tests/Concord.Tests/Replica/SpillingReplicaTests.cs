@@ -226,8 +226,17 @@ public sealed class SpillingReplicaTests : IDisposable
     private static Task ProposeAsync(LocalReplica member, Command command) =>
         Wait.UntilAsync(
             async () =>
-                await Record.ExceptionAsync(async () => await member.ProposeAsync(command, ReplicaGroup.Patience))
-                    is null,
+            {
+                try
+                {
+                    await member.ProposeAsync(command, ReplicaGroup.Patience);
+                    return true;
+                }
+                catch (StoreException)
+                {
+                    return false;
+                }
+            },
             "the command is applied"
         );
 
