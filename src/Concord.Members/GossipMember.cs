@@ -57,6 +57,7 @@ public sealed class GossipMember : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource<bool> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource<GossipEvent.JoinFinished>? _joining;
+    private Task _released = Task.CompletedTask;
     private int _streams;
     private long _version;
     private int _isDisposed;
@@ -142,6 +143,7 @@ public sealed class GossipMember : IAsyncDisposable
             member._log.NoKey(member.Address);
         }
 
+        member._released = member.ReleaseWaitersAsync();
         member._loop.Start();
         member._server.Start();
         return member;
@@ -214,7 +216,7 @@ public sealed class GossipMember : IAsyncDisposable
 
     /// <summary>
     /// Subscribes to all events from now on. If a reader is more than <paramref name="capacity"/> events behind, it
-    /// loses the oldest ones. So all slow readers keep the same events in memory.
+    /// loses the oldest ones. So all slow readers keep the same events in memory. The events end with the member.
     /// </summary>
     public GossipEvents Listen(int capacity)
     {
@@ -224,6 +226,11 @@ public sealed class GossipMember : IAsyncDisposable
         );
         var key = new object();
         _readers[key] = channel.Writer;
+        if (Ended.IsCompleted)
+        {
+            channel.Writer.TryComplete();
+        }
+
         return new(channel.Reader, () =>
         {
             if (_readers.TryRemove(key, out var writer))
@@ -314,13 +321,7 @@ public sealed class GossipMember : IAsyncDisposable
         await _server.DisposeAsync().ConfigureAwait(false);
         await _loop.DisposeAsync().ConfigureAwait(false);
         _port.Dispose();
-        foreach (var (_, reader) in _readers)
-        {
-            reader.TryComplete();
-        }
-
-        _joining?.TrySetResult(new(0, 0));
-        _left.TrySetResult(false);
+        await _released.ConfigureAwait(false);
         _stopping.Dispose();
     }
 
@@ -362,6 +363,21 @@ public sealed class GossipMember : IAsyncDisposable
         }
 
         await done.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Only the loop answers these callers. This cannot wait for the disposal, because the owner may be one of them.
+    /// </summary>
+    private async Task ReleaseWaitersAsync()
+    {
+        await Ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        foreach (var reader in _readers.Values)
+        {
+            reader.TryComplete();
+        }
+
+        _joining?.TrySetResult(new(0, 0));
+        _left.TrySetResult(false);
     }
 
     private async Task<IReadOnlyList<KeyringResult>> EverywhereAsync(

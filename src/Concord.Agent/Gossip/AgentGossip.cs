@@ -38,6 +38,7 @@ internal sealed class AgentGossip(
     private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(5);
 
     private readonly GroupFile _file = new(Path.Combine(options.DataDir, "group.json"), log);
+    private readonly Lock _announcing = new();
     private GossipPort _port = port;
     private ulong _cluster;
     private CancellationTokenSource? _staying;
@@ -67,14 +68,7 @@ internal sealed class AgentGossip(
         }
 
         (_user, _checks) = (user, checks);
-        try
-        {
-            await (Member?.UpdateAsync(Metadata()) ?? Task.CompletedTask);
-        }
-        catch (GossipBusyException)
-        {
-            // The agent is already stopping.
-        }
+        await AnnounceAsync();
     }
 
     public override async Task StopAsync(CancellationToken cancellationToken)
@@ -121,6 +115,9 @@ internal sealed class AgentGossip(
             while (true)
             {
                 var member = Join(_cluster);
+
+                // The checks may have begun or ended while the member was starting.
+                await AnnounceAsync();
                 using (_staying = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken))
                 {
                     await new SeedJoiner(member, SeedsAsync, time).RunAsync(_staying.Token);
@@ -148,6 +145,26 @@ internal sealed class AgentGossip(
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
             // The agent stops before it has found the group.
+        }
+    }
+
+    private async Task AnnounceAsync()
+    {
+        Task update;
+
+        // The lock keeps older metadata from being queued after newer metadata.
+        lock (_announcing)
+        {
+            update = Member?.UpdateAsync(Metadata()) ?? Task.CompletedTask;
+        }
+
+        try
+        {
+            await update;
+        }
+        catch (GossipBusyException)
+        {
+            // The agent is stopping, or the next member will announce it.
         }
     }
 

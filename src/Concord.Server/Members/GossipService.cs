@@ -42,12 +42,26 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
     public FairPlaces OfLists { get; } = new(Environment.ProcessorCount);
 
     private GossipMember Member =>
-        _gossip?.Member
-        ?? throw AdministrationErrors.Make(
-            StatusCode.FailedPrecondition,
-            "no_gossip",
-            "This server does not gossip.",
-            "Start it with --gossip-listen, or ask a server that gossips."
+        _gossip?.Member switch
+        {
+            null => throw AdministrationErrors.Make(
+                StatusCode.FailedPrecondition,
+                "no_gossip",
+                "This server does not gossip.",
+                "Start it with --gossip-listen, or ask a server that gossips."
+            ),
+
+            // Its list no longer changes, so a change of keys would leave out newer members.
+            { Ended.IsCompleted: true } => throw Stopped(),
+            var member => member,
+        };
+
+    private static RpcException Stopped() =>
+        AdministrationErrors.Make(
+            StatusCode.Unavailable,
+            "gossip_stopped",
+            "The gossip of this server has stopped.",
+            "Ask another server, or restart this one. Its log has the reason."
         );
 
     public override Task<ListGossipMembersResponse> ListGossipMembers(
@@ -135,6 +149,8 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
                     );
                 }
             }
+
+            throw Stopped();
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {

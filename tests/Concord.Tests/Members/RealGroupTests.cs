@@ -31,6 +31,30 @@ public sealed class RealGroupTests
     }
 
     [Fact]
+    public async Task Nobody_waits_for_a_member_whose_loop_has_failed()
+    {
+        await using var group = await RealGroup.StartAsync(2);
+        using var silent = GossipPort.Bind(new(IPAddress.Loopback, 0));
+        using var queued = new ManualResetEventSlim();
+        using var events = group[0].Listen(16);
+
+        // The loop takes all of this work in one round, so neither the join nor the goodbye can finish.
+        var held = group[0].OnLoopAsync((_, _) => queued.Wait(RealGroup.Patience));
+        var joining = group[0].JoinAsync([silent.Reached(null, 0)!.Value], RealGroup.Patience);
+        var leaving = group[0].LeaveAsync(RealGroup.Patience);
+        var failing = group[0].OnLoopAsync(static (_, _) => throw new InsufficientMemoryException());
+        queued.Set();
+        await held;
+        await Assert.ThrowsAsync<GossipBusyException>(() => failing);
+
+        Assert.Equal(0, await joining);
+        Assert.False(await leaving);
+        await events.Reader.ReadAllAsync(RealGroup.Patience).ToListAsync(RealGroup.Patience);
+        using var later = group[0].Listen(16);
+        Assert.False(await later.Reader.WaitToReadAsync(RealGroup.Patience));
+    }
+
+    [Fact]
     public async Task A_dead_member_that_starts_again_at_another_port_is_back()
     {
         await using var group = await RealGroup.StartAsync(3);

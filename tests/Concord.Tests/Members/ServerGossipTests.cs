@@ -15,9 +15,13 @@ using Concord.Server.Hosting;
 using Concord.Server.Members;
 using Concord.Server.Settings;
 using Concord.Tests.Client;
+using Grpc.Core;
+using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using GossipMember = Concord.Members.GossipMember;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Tests.Members;
 
@@ -160,6 +164,66 @@ public sealed class ServerGossipTests : IDisposable
     }
 
     [Fact]
+    public async Task A_server_whose_gossip_has_failed_sends_its_callers_elsewhere()
+    {
+        await using var server = await ConcordServer.StartAsync(Options(), cancellation: Patience);
+        using var channel = GrpcChannel.ForAddress(server.ClientUrls[0]);
+        var gossip = new V1.Gossip.GossipClient(channel);
+        using var events = gossip.WatchEvents(new(), cancellationToken: Patience);
+        Assert.True(await events.ResponseStream.MoveNext(Patience));
+
+        await BreakAsync(server.Services.GetRequiredService<ServerGossip>().Member!);
+
+        Task[] calls =
+        [
+            gossip.ListGossipMembersAsync(new(), cancellationToken: Patience).ResponseAsync,
+            gossip
+                .ChangeKeyringAsync(new() { Operation = V1.KeyringOperation.List }, cancellationToken: Patience)
+                .ResponseAsync,
+            events.ResponseStream.MoveNext(Patience),
+        ];
+        foreach (var call in calls)
+        {
+            var refused = await Assert.ThrowsAsync<RpcException>(() => call);
+            Assert.Equal(StatusCode.Unavailable, refused.StatusCode);
+            Assert.Contains("gossip of this server has stopped", refused.Status.Detail, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task An_agent_that_gets_its_checks_while_its_gossip_starts_tells_the_servers()
+    {
+        await using var server = await ConcordServer.StartAsync(Options(), cancellation: Patience);
+        await using var client = Client(server);
+        using var logging = new HookedLogging();
+        await using var agent = new AgentGossip(
+            new()
+            {
+                Name = "h1",
+                Endpoints = [server.ClientUrls[0]],
+                Listen = new(IPAddress.Loopback, 0),
+                GossipListen = new(IPAddress.Loopback, 0),
+                DataDir = _folder.FullName,
+            },
+            GossipPort.Bind(new(IPAddress.Loopback, 0)),
+            client,
+            TimeProvider.System,
+            new(NullLogger<AgentLog>.Instance),
+            logging
+        );
+
+        // The agent asks for a logger after it has chosen the metadata, and before the member exists.
+        var saying = Task.CompletedTask;
+        logging.Creating = () => saying = agent.SayChecksAsync(true);
+        await agent.StartAsync(Patience);
+        await agent.Joined.WaitAsync(Patience);
+        await saying;
+
+        var gossip = server.Services.GetRequiredService<ServerGossip>();
+        await Wait.UntilAsync(() => gossip.Hosts().Checking.Contains("h1"), "the server knows that the agent checks");
+    }
+
+    [Fact]
     public async Task An_agent_joins_again_after_its_gossip_has_failed()
     {
         await using var server = await ConcordServer.StartAsync(Options(), cancellation: Patience);
@@ -297,4 +361,19 @@ public sealed class ServerGossipTests : IDisposable
 
     private static ConcordClient Client(ConcordServer server) =>
         new(new ConcordClientOptions { Endpoints = [server.ClientUrls[0]] });
+
+    private sealed class HookedLogging : ILoggerFactory
+    {
+        public Action? Creating { get; set; }
+
+        public ILogger CreateLogger(string categoryName)
+        {
+            Creating?.Invoke();
+            return NullLogger.Instance;
+        }
+
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+        public void Dispose() { }
+    }
 }
