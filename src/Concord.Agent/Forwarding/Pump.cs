@@ -8,7 +8,7 @@ internal static class Pump
 {
     /// <param name="seen">Sees each message of the server before it is passed on. False drops it.</param>
     /// <param name="passing">Awaits each write to the process.</param>
-    /// <exception cref="RpcException">As the server ended it.</exception>
+    /// <exception cref="RpcException">The server ended the stream, or a request cannot be read.</exception>
     public static async Task RunAsync<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requests,
         IServerStreamWriter<TResponse> responses,
@@ -22,10 +22,10 @@ internal static class Pump
         where TRequest : IMessage
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(process);
-        var up = UpAsync(requests, server.RequestStream, unread, asked, ending.Token);
+        var up = UpAsync(requests, server.RequestStream, unread, asked, ending);
         try
         {
-            while (await unread.ReceiveAsync(server.ResponseStream.MoveNext(process)))
+            while (await unread.ReceiveAsync(server.ResponseStream.MoveNext(ending.Token)))
             {
                 if (!await seen(server.ResponseStream.Current))
                 {
@@ -35,6 +35,12 @@ internal static class Pump
                 var write = responses.WriteAsync(server.ResponseStream.Current, process);
                 await unread.PassAsync(passing?.Invoke(write) ?? write);
             }
+        }
+        catch when (ending.IsCancellationRequested && !process.IsCancellationRequested)
+        {
+            // A request could not be read. The process gets that reason instead of the cancellation.
+            await up;
+            throw;
         }
         finally
         {
@@ -48,11 +54,12 @@ internal static class Pump
         IClientStreamWriter<TRequest> server,
         UnreadRequests.Share unread,
         Func<TRequest, CancellationToken, ValueTask> asked,
-        CancellationToken stop
+        CancellationTokenSource ending
     )
         where TRequest : IMessage
     {
-        while (await requests.MoveNext(stop))
+        var stop = ending.Token;
+        while (await ReadAsync(requests, ending))
         {
             await asked(requests.Current, stop);
             unread.Send(requests.Current.CalculateSize());
@@ -61,5 +68,23 @@ internal static class Pump
 
         // The process has ended its side. For registrations this means: deregister.
         await server.CompleteAsync();
+    }
+
+    /// <summary>The server never sees a request that cannot be read, so it would not end the stream.</summary>
+    private static async ValueTask<bool> ReadAsync<TRequest>(
+        IAsyncStreamReader<TRequest> requests,
+        CancellationTokenSource ending
+    )
+    {
+        try
+        {
+            return await requests.MoveNext(ending.Token);
+        }
+        catch (Exception error) when (error is RpcException or InvalidProtocolBufferException)
+        {
+            await ending.CancelAsync();
+            throw error as RpcException
+                ?? new(new Status(StatusCode.Internal, $"The request cannot be read: {error.Message}"));
+        }
     }
 }

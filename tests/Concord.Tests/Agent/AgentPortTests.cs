@@ -63,6 +63,30 @@ public sealed class AgentPortTests : IAsyncLifetime
         Assert.Null(kestrel.Limits.MinResponseDataRate);
     }
 
+    [Theory]
+    [InlineData("concord.v1.Configs", "Watch")]
+    [InlineData("concord.v1.Registry", "Register")]
+    public async Task A_request_that_cannot_be_read_ends_its_stream(string service, string method)
+    {
+        var bytes = Marshallers.Create<byte[]>(static sent => sent, static received => received);
+        using var channel = GrpcChannel.ForAddress($"http://{_agent.Address}");
+        using var call = channel
+            .CreateCallInvoker()
+            .AsyncDuplexStreamingCall<byte[], byte[]>(
+                new(MethodType.DuplexStreaming, service, method, bytes, bytes),
+                null,
+                new(cancellationToken: Stop)
+            );
+
+        // The first field announces five bytes, and has none.
+        await call.RequestStream.WriteAsync([0x0A, 5], Stop);
+
+        var refused = await Assert.ThrowsAsync<RpcException>(() =>
+            call.ResponseStream.MoveNext(Stop).WaitAsync(Wait.Bound, Stop)
+        );
+        Assert.Equal(StatusCode.Internal, refused.StatusCode);
+    }
+
     [Fact]
     public async Task Connections_and_their_streams_are_limited()
     {
