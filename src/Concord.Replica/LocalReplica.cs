@@ -552,7 +552,23 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     public async Task HandOverAsync(ulong target, CancellationToken cancellation)
     {
-        var result = await _engine.HandOverAsync(new(target)).WaitAsync(cancellation).ConfigureAwait(false);
+        TransferResult? result;
+        try
+        {
+            result = await _engine
+                .HandOverAsync(new(target))
+                .WaitAsync(_options.RequestTimeout, _options.Time, cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            // A transfer has no outcome while nobody leads.
+            throw new StoreException(
+                StoreFailure.TimedOut,
+                "The target has not taken over yet. Check that it and a majority of the members can be reached."
+            );
+        }
+
         if (result is TransferResult.Started or TransferResult.AlreadyLeader)
         {
             return;
@@ -571,7 +587,8 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             _ => new StoreException(
                 StoreFailure.TimedOut,
                 Status.LeaderId == Status.MemberId
-                    ? "The target did not take over in time; this member is still the leader."
+                        ? "The target did not take over in time; this member is still the leader."
+                    : Status.LeaderId == 0 ? "The target did not take over; no leader is known now."
                     : "The target did not take over; another member leads now."
             ),
         };

@@ -117,6 +117,29 @@ public sealed class ReplicaGroupTests
     }
 
     [Fact]
+    public async Task A_transfer_ends_if_the_leader_loses_its_majority_meanwhile()
+    {
+        await using var group = await ReplicaGroup.StartAsync(3);
+        var leader = await group.LeaderAsync();
+        var target = (leader + 1) % 3;
+        await group.StopAsync(target);
+        await group.StopAsync((leader + 2) % 3);
+
+        // One transfer follows the other, so the leader steps down during one of them.
+        var patience = Patience;
+        StoreException refused;
+        do
+        {
+            refused = await Assert.ThrowsAsync<StoreException>(() =>
+                group[leader].HandOverAsync(ReplicaGroup.IdOf(target).Value, patience)
+            );
+            Assert.DoesNotContain("another member leads", refused.Message, StringComparison.Ordinal);
+        } while (refused.Failure == StoreFailure.TimedOut);
+
+        Assert.Equal(StoreFailure.NotLeader, refused.Failure);
+    }
+
+    [Fact]
     public async Task Leadership_goes_where_it_is_sent_and_calls_meanwhile_wait_for_it()
     {
         await using var group = await ReplicaGroup.StartAsync(3);
