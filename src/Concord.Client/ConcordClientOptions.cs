@@ -73,6 +73,7 @@ public sealed record ConcordClientOptions
     /// </summary>
     public string Host { get; init; } = Environment.MachineName;
 
+    /// <summary>The exceptions of its loggers go to <see cref="System.Diagnostics.Trace"/>.</summary>
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
 
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;

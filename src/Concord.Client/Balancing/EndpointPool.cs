@@ -70,7 +70,7 @@ public sealed class EndpointPool : IDisposable
         _tables = new(_policy, _options.TableRoom);
         _builder = new RouteBuilder(_tables, _options);
         _random = _options.Seed is { } seed ? new(StableHash.Mix(seed)) : new();
-        _log = _options.LoggerFactory.CreateLogger("Concord.Balancing");
+        _log = GuardedLogger.Create(_options.LoggerFactory, "Concord.Balancing");
         _origin = _options.TimeProvider.GetTimestamp();
         _ejector = new(Service, _options, _log);
         RetryBudget = new RetryBudget(_options.RetryBudget, () => Now);

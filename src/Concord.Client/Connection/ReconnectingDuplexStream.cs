@@ -41,7 +41,7 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
     protected ReconnectingDuplexStream(FailoverInvoker invoker, ConcordClientOptions options, string category)
         : base(invoker)
     {
-        _log = options.LoggerFactory.CreateLogger(category);
+        _log = GuardedLogger.Create(options.LoggerFactory, category);
         _alarm = options.TimeProvider.CreateTimer(
             static stream => ((ReconnectingDuplexStream<TRequest, TResponse>)stream!).Wake(),
             this,
@@ -112,6 +112,9 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
     /// <summary>Called when the stream is lost or could not be opened.</summary>
     protected abstract void OnLost(LostStream lost);
 
+    /// <summary>Called when the stream is disposed. No user can be added afterwards.</summary>
+    protected virtual void EndUsers_NeedsGate() { }
+
     /// <summary>Called if the stream has outlived its client. It is not opened again.</summary>
     protected virtual void OnClientDisposed() { }
 
@@ -131,6 +134,7 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
         lock (Gate)
         {
             _disposed = true;
+            EndUsers_NeedsGate();
             running = Stop_NeedsGate();
         }
 

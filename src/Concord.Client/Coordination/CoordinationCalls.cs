@@ -24,7 +24,7 @@ internal sealed class CoordinationCalls(
 
     public ConcordClientOptions Options => options;
 
-    public ILogger Log { get; } = options.LoggerFactory.CreateLogger("Concord.Client.Coordination");
+    public ILogger Log { get; } = GuardedLogger.Create(options.LoggerFactory, "Concord.Client.Coordination");
 
     public async Task<Etcd.TxnResponse> TransactAsync(Etcd.TxnRequest request, CancellationToken cancellationToken) =>
         await _calls.TxnAsync(request, cancellationToken: cancellationToken).ResponseAsync.ConfigureAwait(false);

@@ -60,24 +60,16 @@ internal sealed class WatchStream(FailoverInvoker invoker, ConcordClientOptions 
         watch.Compacted_NeedsGate(revision);
     }
 
-    public override async ValueTask DisposeAsync()
+    protected override void EndUsers_NeedsGate()
     {
-        lock (Gate)
+        foreach (var watch in _watches)
         {
-            foreach (var watch in _watches)
-            {
-                watch.Refuse_NeedsGate(
-                    new ObjectDisposedException(
-                        nameof(ConcordClient),
-                        "The client was disposed while a watch was open."
-                    )
-                );
-            }
-
-            _watches.Clear();
+            watch.Refuse_NeedsGate(
+                new ObjectDisposedException(nameof(ConcordClient), "The client was disposed while a watch was open.")
+            );
         }
 
-        await base.DisposeAsync().ConfigureAwait(false);
+        _watches.Clear();
     }
 
     protected override AsyncDuplexStreamingCall<Etcd.WatchRequest, Etcd.WatchResponse> Open(

@@ -29,7 +29,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
     )
     {
         (_registry, _options, _registration) = (registry, options, registration);
-        _log = options.LoggerFactory.CreateLogger("Concord.Client.Registry");
+        _log = GuardedLogger.Create(options.LoggerFactory, "Concord.Client.Registry");
         _stream = new(invoker, options, instance, registration.TimeToLive);
     }
 

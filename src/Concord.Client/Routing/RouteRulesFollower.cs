@@ -37,7 +37,7 @@ public sealed class RouteRulesFollower : IAsyncDisposable
         SettingsSnapshot? known = null;
         if (cacheDirectory is not null)
         {
-            var log = client.Options.LoggerFactory.CreateLogger("Concord.Client.Routing");
+            var log = GuardedLogger.Create(client.Options.LoggerFactory, "Concord.Client.Routing");
             var cache = new ConfigCacheFile(cacheDirectory, view, log);
             known = cache.TryLoad(out var saved) && TryHold(saved) ? saved : null;
             _saver = new(() => cache.Save(_subscription!.Current!), log);

@@ -86,6 +86,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
 
     /// <summary>
     /// Completes when the server has answered, or when every endpoint has failed once. Waiting longer may not help.
+    /// It also completes when the subscription or its client is disposed.
     /// </summary>
     public Task FirstAttempt => _answeredOrOutOfReach.Task;
 
@@ -106,6 +107,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     private TimeProvider Time => _client.TimeProvider;
 
     /// <summary>Waits for the first snapshot from the server. One from an earlier run does not count.</summary>
+    /// <exception cref="ObjectDisposedException">The subscription or its client was disposed before that.</exception>
     public Task<SettingsSnapshot> WaitForServerAsync(CancellationToken cancellationToken) =>
         _first.Task.WaitAsync(cancellationToken);
 
@@ -334,6 +336,20 @@ public sealed class ConfigSubscription : IAsyncDisposable
         _first.TrySetResult(snapshot);
         _answeredOrOutOfReach.TrySetResult();
         _stream.Wake();
+    }
+
+    internal void EndWaits()
+    {
+        _first.TrySetException(
+            new ObjectDisposedException(
+                nameof(ConfigSubscription),
+                "The subscription was disposed before a server had sent its settings."
+            )
+        );
+
+        // Often nobody waits. .NET would then report an unobserved exception.
+        _ = _first.Task.Exception;
+        _answeredOrOutOfReach.TrySetResult();
     }
 
     private void Decide(SettingsSnapshot snapshot)
@@ -575,6 +591,7 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
                 return;
             }
 
+            subscription.EndWaits();
             _removed.Add(subscription.Number);
             Wake();
             if (_subscriptions.Count > 0)
@@ -592,6 +609,14 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
         CallInvoker endpoint,
         CallOptions call
     ) => new V1.Configs.ConfigsClient(endpoint).Watch(call);
+
+    protected override void EndUsers_NeedsGate()
+    {
+        foreach (var subscription in _subscriptions.Values)
+        {
+            subscription.EndWaits();
+        }
+    }
 
     protected override void Begin_NeedsGate()
     {

@@ -139,7 +139,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
         using var activity = Activities.StartActivity("concord.config.load");
         var started = Stopwatch.GetTimestamp();
         var server = _subscription.WaitForServerAsync(CancellationToken.None);
-        if (_subscription.FirstAttempt.Wait(settings.StartupBudget) && server.IsCompleted)
+        if (_subscription.FirstAttempt.Wait(settings.StartupBudget) && server.IsCompletedSuccessfully)
         {
             RequireAccepted(settings);
             return;
@@ -147,7 +147,13 @@ internal sealed class ConfigFollower : IAsyncDisposable
 
         var canStart = settings.Optional || _data.Snapshot is not null;
         var rest = settings.StartupBudget - Stopwatch.GetElapsedTime(started);
-        if (!canStart && State.Refusal is null && rest > TimeSpan.Zero && server.Wait(rest))
+        if (
+            !canStart
+            && State.Refusal is null
+            && rest > TimeSpan.Zero
+            && Task.WaitAny([server], rest) == 0
+            && server.IsCompletedSuccessfully
+        )
         {
             RequireAccepted(settings);
             return;

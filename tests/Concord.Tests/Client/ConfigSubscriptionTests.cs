@@ -52,6 +52,24 @@ public sealed class ConfigSubscriptionTests
         Assert.Contains("does not support fixed releases", refused.State.Refusal!.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Disposing_ends_the_wait_for_the_first_snapshot(bool isWholeClient)
+    {
+        await using var server = await FakeConfigServer.StartAsync(("a", "1"));
+        await using var client = new ConcordClient(TestClients.Options(server.Endpoint));
+        server.Publish(("a", "2"));
+
+        // The server of this test never sends an earlier release.
+        var subscription = client.Subscribe(TestClients.Orders with { Release = 1 });
+        var waiting = subscription.WaitForServerAsync(Stop);
+        await (isWholeClient ? client.DisposeAsync() : subscription.DisposeAsync());
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(Wait.Bound, Stop));
+        Assert.True(subscription.FirstAttempt.IsCompletedSuccessfully);
+    }
+
     [Fact]
     public async Task Deltas_add_change_and_remove_keys_and_leave_the_earlier_snapshot_alone()
     {

@@ -187,8 +187,10 @@ public sealed class RegistrationStreamTests
     /// <summary>
     /// When the servers are back after a long outage, the instance has only its time to live to reconnect.
     /// </summary>
-    [Fact]
-    public async Task An_instance_tries_to_reconnect_several_times_within_its_time_to_live()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_instance_tries_to_reconnect_several_times_within_its_time_to_live(bool logThrows)
     {
         var waits = new ConcurrentQueue<TimeSpan>();
         var timeToLive = TimeSpan.FromSeconds(3);
@@ -197,7 +199,7 @@ public sealed class RegistrationStreamTests
             TimeProvider = _time,
             BackoffMin = TimeSpan.FromMilliseconds(200),
             BackoffMax = TimeSpan.FromSeconds(10),
-            LoggerFactory = new WaitLog(waits),
+            LoggerFactory = new WaitLog(waits, logThrows),
         };
         var invoker = MemoryEndpoint.Invoker(options, _ => [
                 new RegisterResponse
@@ -247,7 +249,7 @@ public sealed class RegistrationStreamTests
     }
 
     /// <summary>Records how long a lost stream waits before it tries again.</summary>
-    private sealed class WaitLog(ConcurrentQueue<TimeSpan> waits) : ILoggerFactory, ILogger
+    private sealed class WaitLog(ConcurrentQueue<TimeSpan> waits, bool throws) : ILoggerFactory, ILogger
     {
         public ILogger CreateLogger(string categoryName) => this;
 
@@ -274,6 +276,11 @@ public sealed class RegistrationStreamTests
             )
             {
                 waits.Enqueue(wait);
+            }
+
+            if (throws)
+            {
+                throw new IOException("The disk of the log is full.");
             }
         }
     }

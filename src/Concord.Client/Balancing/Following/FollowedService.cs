@@ -59,7 +59,7 @@ internal sealed class FollowedService : IAsyncDisposable
         _follow = follow;
         _watch = watch;
         _options = options;
-        _log = options.LoggerFactory.CreateLogger("Concord.Balancing");
+        _log = GuardedLogger.Create(options.LoggerFactory, "Concord.Balancing");
         _saver = new(Save, _log);
         _save = options.TimeProvider.CreateTimer(
             _ => _saver.Request(),
