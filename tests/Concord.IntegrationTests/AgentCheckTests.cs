@@ -38,7 +38,7 @@ public sealed class AgentCheckTests : IAsyncDisposable
     {
         await using var cluster = await ClusterProcesses.StartAsync(1, "--gossip-listen", "127.0.0.1:0");
         await using var caller = Client(cluster.Addresses);
-        var agent = await AgentProcess.StartAsync(_folder["agent"], "host-a", cluster.Addresses);
+        await using var agent = await AgentProcess.StartAsync(_folder["agent"], "host-a", cluster.Addresses);
         await agent.Process.WaitForLineAsync(static line =>
             line.Contains("Checking 0 instances", StringComparison.Ordinal)
         );
@@ -61,10 +61,9 @@ public sealed class AgentCheckTests : IAsyncDisposable
         // The agent restarts. No process registers its instance again.
         var stopped = Stopwatch.GetTimestamp();
         await agent.Process.TerminateAsync();
-        await agent.DisposeAsync();
         _target.Status = 503;
-        agent = await AgentProcess.StartAsync(_folder["agent"], "host-a", cluster.Addresses);
-        await agent.Process.WaitForLineAsync(static line =>
+        await using var restarted = await AgentProcess.StartAsync(_folder["agent"], "host-a", cluster.Addresses);
+        await restarted.Process.WaitForLineAsync(static line =>
             line.Contains("Checking 1 instances", StringComparison.Ordinal)
         );
         var reason = (await UntilAsync(watch, InstanceState.Critical)).Reason;
@@ -82,8 +81,7 @@ public sealed class AgentCheckTests : IAsyncDisposable
         Assert.Equal("", (await UntilAsync(watch, InstanceState.Passing)).Reason);
 
         // The agent does not come back. The servers take the check over, but they are not allowed to run it.
-        await agent.Process.TerminateAsync();
-        await agent.DisposeAsync();
+        await restarted.Process.TerminateAsync();
         Assert.Contains(
             NotTheServers,
             (await UntilAsync(watch, InstanceState.Critical)).Reason,
@@ -95,7 +93,7 @@ public sealed class AgentCheckTests : IAsyncDisposable
     public async Task Checks_go_on_while_the_servers_are_away_and_their_results_are_reported_when_they_are_back()
     {
         await using var cluster = await ClusterProcesses.StartAsync(1, "--gossip-listen", "127.0.0.1:0");
-        var agent = await AgentProcess.StartAsync(_folder["agent"], "host-b", cluster.Addresses);
+        await using var agent = await AgentProcess.StartAsync(_folder["agent"], "host-b", cluster.Addresses);
         await agent.Process.WaitForLineAsync(static line =>
             line.Contains("Checking 0 instances", StringComparison.Ordinal)
         );
@@ -123,9 +121,8 @@ public sealed class AgentCheckTests : IAsyncDisposable
 
         // A restart without servers does not stop the checks either.
         await agent.Process.KillAsync();
-        await agent.DisposeAsync();
         _target.Status = 500;
-        agent = await AgentProcess.StartAsync(_folder["agent"], "host-b", cluster.Addresses);
+        await using var restarted = await AgentProcess.StartAsync(_folder["agent"], "host-b", cluster.Addresses);
         await LooksAsync(3);
         await cluster.StartAsync(0);
         await using var late = Client(cluster.Addresses);
@@ -135,7 +132,6 @@ public sealed class AgentCheckTests : IAsyncDisposable
         Assert.Equal("HTTP 500", (await UntilAsync(lateWatch, InstanceState.Critical)).Reason);
         _target.Status = 200;
         Assert.Equal("", (await UntilAsync(lateWatch, InstanceState.Passing)).Reason);
-        await agent.DisposeAsync();
     }
 
     [Fact]
