@@ -46,6 +46,15 @@ internal sealed class GuardedLogger(ILogger inner) : ILogger
         }
     }
 
-    private static void Report(Exception error) =>
-        Trace.TraceError("The logger of the Concord client has failed: {0}", error);
+    private static void Report(Exception error)
+    {
+        try
+        {
+            Trace.TraceError("The logger of the Concord client has failed: {0}", error);
+        }
+        catch (IOException)
+        {
+            // A trace listener writes to the same disk. No place is left for a report.
+        }
+    }
 }

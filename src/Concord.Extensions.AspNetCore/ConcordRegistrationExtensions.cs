@@ -53,7 +53,7 @@ public static class ConcordRegistrationExtensions
             provider.GetService<IOptions<KestrelServerOptions>>()?.Value,
             provider.GetRequiredService<HealthCheckService>(),
             provider.GetRequiredService<IOptions<HostOptions>>().Value,
-            provider.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Registration")
+            GuardedLogger.Create(provider.GetRequiredService<ILoggerFactory>(), "Concord.Registration")
         ));
         return builder;
     }

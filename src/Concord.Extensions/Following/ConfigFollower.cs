@@ -20,6 +20,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
     private readonly ConfigCacheFile? _file;
     private readonly ILogger _log;
     private readonly Lock _gate = new();
+    private readonly Lock _saving = new();
     private volatile FollowedData _data = FollowedData.Empty;
 
     // The gate guards these arrays. They are replaced and never changed, so they can be read without the gate.
@@ -36,7 +37,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
     public ConfigFollower(FollowerSettings settings, ConcordClient client)
     {
         Settings = settings;
-        _log = client.Options.LoggerFactory.CreateLogger("Concord.Configuration");
+        _log = GuardedLogger.Create(client.Options.LoggerFactory, "Concord.Configuration");
         _confirmed = !settings.ConfirmedByHost;
         if (settings.CacheDirectory is { } directory)
         {
@@ -301,13 +302,12 @@ internal sealed class ConfigFollower : IAsyncDisposable
             return;
         }
 
-        ReadScope.WithReload(new Reload(this, changed), () =>
+        var reload = new Reload(this, changed);
+        var configurations = Volatile.Read(ref _judges).Select(static judge => judge.Configuration).ToArray();
+        foreach (var listener in Volatile.Read(ref _listeners))
         {
-            foreach (var listener in Volatile.Read(ref _listeners))
-            {
-                Tell(listener);
-            }
-        });
+            reload.Announce(configurations, () => Tell(listener));
+        }
     }
 
     private void Tell(Action listener)
@@ -325,9 +325,13 @@ internal sealed class ConfigFollower : IAsyncDisposable
 
     private void Save()
     {
-        if (_subscription.Current is { } snapshot)
+        // The start of the host and the stream both save. The slower one must not write an older release.
+        lock (_saving)
         {
-            _file?.Save(snapshot);
+            if (_subscription.Current is { } snapshot)
+            {
+                _file?.Save(snapshot);
+            }
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Concord.Client;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Extensions.Following;
@@ -27,7 +28,7 @@ internal sealed class StartupLog : ILoggerFactory
     /// <summary>The host of this factory ends, so its loggers must not be used any more.</summary>
     public void DetachFrom(ILoggerFactory target) => Interlocked.CompareExchange(ref _target, null, target);
 
-    public ILogger CreateLogger(string categoryName) => new Logger(this, categoryName);
+    public ILogger CreateLogger(string categoryName) => new GuardedLogger(new Logger(this, categoryName));
 
     public void AddProvider(ILoggerProvider provider) =>
         throw new NotSupportedException("Add providers to the host's own logging.");
@@ -67,7 +68,7 @@ internal sealed class StartupLog : ILoggerFactory
             else if (owner._waiting.Count < WaitingMax)
             {
                 owner._waiting.Enqueue(factory =>
-                    factory.CreateLogger(category).Log(logLevel, eventId, state, exception, formatter)
+                    GuardedLogger.Create(factory, category).Log(logLevel, eventId, state, exception, formatter)
                 );
             }
         }

@@ -76,7 +76,7 @@ public static class ConcordLeaderExtensions
                     ),
             name,
             options,
-            provider.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Leading")
+            GuardedLogger.Create(provider.GetRequiredService<ILoggerFactory>(), "Concord.Leading")
         ));
         return services;
     }

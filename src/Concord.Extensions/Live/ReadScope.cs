@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using Concord.Extensions.Following;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Primitives;
 
 namespace Concord.Extensions.Live;
 
@@ -94,8 +97,8 @@ internal static class ReadScope
         }
     }
 
-    /// <summary>Runs an action that announces changed keys.</summary>
-    public static void WithReload(Reload reload, Action action)
+    /// <summary>Runs an action that announces changed keys. With null, any key may have changed.</summary>
+    public static void WithReload(Reload? reload, Action action)
     {
         // Listeners make new objects. These must not see the settings that the thread was bound to before.
         var (outer, recording) = (_reload, _recording);
@@ -115,6 +118,28 @@ internal static class ReadScope
 internal sealed class Reload(ConfigFollower follower, IReadOnlySet<string> changedKeys)
 {
     private readonly HashSet<(object Monitor, string Name)> _done = [];
+
+    /// <summary>The tokens for the next change of each configuration that has announced this one.</summary>
+    private readonly ConcurrentQueue<IChangeToken> _later = new();
+
+    /// <summary>
+    /// False if another source has changed meanwhile. A monitor may then get one announcement for both changes, so it
+    /// must not skip any.
+    /// </summary>
+    public bool IsAlone => !_later.Any(static token => token.HasChanged);
+
+    /// <summary>Runs an action that makes one provider announce the change. The action must not throw.</summary>
+    public void Announce(IEnumerable<IConfiguration> configurations, Action action)
+    {
+        _later.Clear();
+
+        // The newest callback of a token runs first, so these run before those of the monitors.
+        var callbacks = configurations
+            .Select(one => one.GetReloadToken().RegisterChangeCallback(_ => _later.Enqueue(one.GetReloadToken()), null))
+            .ToList();
+        ReadScope.WithReload(this, action);
+        callbacks.ForEach(static callback => callback.Dispose());
+    }
 
     /// <summary>
     /// True for the first announcement of this change to a monitor. Several change tokens may announce the same one.

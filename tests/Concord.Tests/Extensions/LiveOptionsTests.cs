@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using Concord.Extensions;
 using Concord.Tests.Client;
+using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -225,6 +226,147 @@ public sealed class LiveOptionsTests : IDisposable
 
         Assert.Equal((3L, Outcome.Rejected), Of(report));
         Assert.Equal(0.6m, host.Services.GetRequiredService<IOptionsMonitor<Limits>>().CurrentValue.Discount);
+        Assert.Equal(0.5m, host.Services.GetRequiredService<IOptionsMonitor<Pricing>>().CurrentValue.Discount);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Options_that_are_made_from_other_options_get_their_new_values(bool isLocal)
+    {
+        await using var server = await FakeConfigServer.StartAsync(("Limits:Discount", "1"));
+        var builder = _test.Builder(server.Endpoint);
+        var local = AddLocal(builder);
+        AddPricingFromLimits(builder.Services);
+        using var host = await StartAsync(builder);
+        var monitor = host.Services.GetRequiredService<IOptionsMonitor<Pricing>>();
+        Assert.Equal(1, monitor.CurrentValue.Discount);
+
+        // .NET reverses the order of the monitors with each change.
+        foreach (var number in new[] { 2, 3 })
+        {
+            if (isLocal)
+            {
+                local.Change("Limits:Discount", $"{number}");
+            }
+            else
+            {
+                server.Publish(("Limits:Discount", $"{number}"));
+                await server.NextAsync(request => request.Report?.Release == number);
+            }
+
+            Assert.Equal(number, monitor.CurrentValue.Discount);
+        }
+    }
+
+    [Fact]
+    public async Task A_change_of_another_source_during_a_release_is_not_lost()
+    {
+        await using var server = await FakeConfigServer.StartAsync(("Pricing:Discount", "0.1"));
+        var builder = _test.Builder(server.Endpoint);
+        var local = AddLocal(builder);
+        AddPricing(builder.Services);
+        builder.Services.AddOptions<Limits>().BindConfiguration("Limits");
+        using var host = await StartAsync(builder);
+        var pricing = host.Services.GetRequiredService<IOptionsMonitor<Pricing>>();
+        var limits = host.Services.GetRequiredService<IOptionsMonitor<Limits>>();
+        Assert.Equal(0, limits.CurrentValue.Discount);
+        var calls = 0;
+        using var registration = pricing.OnChange(_ =>
+        {
+            if (calls++ == 0)
+            {
+                local.Change("Pricing:Currency", "USD");
+                local.Change("Limits:Discount", "0.7");
+            }
+        });
+
+        server.Publish(("Pricing:Discount", "0.2"));
+        await server.NextAsync(request => request.Report?.Release == 2);
+
+        Assert.Equal(("USD", 0.7m), (pricing.CurrentValue.Currency, limits.CurrentValue.Discount));
+    }
+
+    [Fact]
+    public async Task A_listener_can_change_a_separate_configuration()
+    {
+        await using var server = await FakeConfigServer.StartAsync(("Pricing:Discount", "0.1"));
+        var builder = _test.Builder(server.Endpoint);
+        var local = new LocalSource();
+        AddPricing(builder.Services);
+        builder.Services.Configure<Limits>(new ConfigurationBuilder().Add(local).Build());
+        using var host = await StartAsync(builder);
+        var limits = host.Services.GetRequiredService<IOptionsMonitor<Limits>>();
+        Assert.Equal(0, limits.CurrentValue.Discount);
+        using var registration = host
+            .Services.GetRequiredService<IOptionsMonitor<Pricing>>()
+            .OnChange(_ => local.Change("Discount", "0.7"));
+
+        server.Publish(("Pricing:Discount", "0.2"));
+        await server.NextAsync(request => request.Report?.Release == 2);
+
+        Assert.Equal(0.7m, limits.CurrentValue.Discount);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Options_recover_with_the_options_that_they_read(bool hasListener)
+    {
+        await using var server = await FakeConfigServer.StartAsync(("Limits:Discount", "x"));
+        var builder = _test.Builder(server.Endpoint);
+        AddPricingFromLimits(builder.Services);
+        using var host = await StartAsync(builder);
+        var limits = host.Services.GetRequiredService<IOptionsMonitor<Limits>>();
+        var pricing = host.Services.GetRequiredService<IOptionsMonitor<Pricing>>();
+        Assert.Throws<InvalidOperationException>(() => limits.CurrentValue);
+        Assert.Throws<InvalidOperationException>(() => pricing.CurrentValue);
+        using var registration = hasListener ? pricing.OnChange(static _ => { }) : null;
+
+        server.Publish(("Limits:Discount", "1"));
+        await server.NextAsync(request => request.Report?.Release == 2);
+
+        Assert.Equal(1, pricing.CurrentValue.Discount);
+    }
+
+    /// <summary>That happens if a delegate logs, and the logger reads the same options.</summary>
+    [Fact]
+    public async Task Options_that_are_read_during_their_own_refresh_are_made_once()
+    {
+        await using var server = await FakeConfigServer.StartAsync(("Limits:Discount", "1"));
+        var builder = _test.Builder(server.Endpoint);
+        var local = AddLocal(builder);
+        Action? making = null;
+        builder.Services.AddOptions<Limits>().BindConfiguration("Limits").Configure(_ => making?.Invoke());
+        using var host = await StartAsync(builder);
+        var limits = host.Services.GetRequiredService<IOptionsMonitor<Limits>>();
+        Assert.Equal(1, limits.CurrentValue.Discount);
+        var made = 0;
+        making = () => _ = ++made < 5 ? limits.CurrentValue : null;
+
+        local.Change("Limits:Discount", "2");
+
+        Assert.Equal((1, 2m), (made, limits.CurrentValue.Discount));
+    }
+
+    [Fact]
+    public async Task A_slow_save_at_the_start_does_not_overwrite_a_newer_release()
+    {
+        await using var server = await FakeConfigServer.StartAsync(("a", "1"));
+        var protector = new HookedProtector(() =>
+        {
+            server.Publish(("a", "2"));
+
+            // This gives the newer release time to overtake. It must wait instead.
+            SpinWait.SpinUntil(() => _test.File is not null, TimeSpan.FromSeconds(1));
+        });
+        using (await StartAsync(_test.Builder(server.Endpoint, options => options.Cache.ProtectWith(protector))))
+        {
+            await server.NextAsync(request => request.Report?.Release == 2);
+        }
+
+        using var later = _test.Manager(TestClients.Dead(), options => options.Cache.ProtectWith(protector));
+        Assert.Equal("2", later["a"]);
     }
 
     [Fact]
@@ -360,6 +502,49 @@ public sealed class LiveOptionsTests : IDisposable
             host.Dispose();
             throw;
         }
+    }
+
+    private static void AddPricingFromLimits(IServiceCollection services)
+    {
+        services.AddOptions<Limits>().BindConfiguration("Limits");
+        services
+            .AddOptions<Pricing>()
+            .BindConfiguration("Pricing")
+            .Configure<IOptionsMonitor<Limits>>((pricing, limits) => pricing.Discount = limits.CurrentValue.Discount);
+    }
+
+    private static LocalSource AddLocal(HostApplicationBuilder builder)
+    {
+        var local = new LocalSource();
+        ((IConfigurationBuilder)builder.Configuration).Add(local);
+        return local;
+    }
+
+    /// <summary>A source that announces its changes, as a file does.</summary>
+    private sealed class LocalSource : ConfigurationProvider, IConfigurationSource
+    {
+        public IConfigurationProvider Build(IConfigurationBuilder builder) => this;
+
+        public void Change(string key, string value)
+        {
+            Set(key, value);
+            OnReload();
+        }
+    }
+
+    private sealed class HookedProtector(Action atFirstSave) : IDataProtector
+    {
+        private Action? _hook = atFirstSave;
+
+        public IDataProtector CreateProtector(string purpose) => this;
+
+        public byte[] Protect(byte[] plaintext)
+        {
+            Interlocked.Exchange(ref _hook, null)?.Invoke();
+            return plaintext;
+        }
+
+        public byte[] Unprotect(byte[] protectedData) => protectedData;
     }
 
     internal sealed class Pricing

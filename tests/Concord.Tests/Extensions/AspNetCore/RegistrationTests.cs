@@ -55,6 +55,22 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
     }
 
     [Fact]
+    public async Task An_application_reports_its_health_although_its_logger_throws()
+    {
+        var health = new Probe();
+        await using var app = Build("unlogged", health);
+        using var log = new FullLog();
+        app.Services.GetRequiredService<ILoggerFactory>().AddProvider(log);
+        await app.StartAsync(Patience);
+        await ThereAsync(_client!, "unlogged", InstanceState.Passing);
+
+        health.Status = HealthStatus.Unhealthy;
+
+        await ThereAsync(_client!, "unlogged", InstanceState.Critical);
+        await app.StopAsync(Patience);
+    }
+
+    [Fact]
     public async Task A_port_that_speaks_http2_alone_is_registered_for_grpc()
     {
         await using var app = Build("mixed", new Probe(), kestrel: kestrel =>
@@ -392,6 +408,27 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
     {
         Assert.True(await watch.MoveNextAsync());
         return Assert.IsType<T>(watch.Current);
+    }
+
+    private sealed class FullLog : ILoggerProvider, ILogger
+    {
+        public ILogger CreateLogger(string categoryName) =>
+            categoryName == "Concord.Registration" ? this : NullLogger.Instance;
+
+        public void Dispose() { }
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => throw new IOException("The disk of the log is full.");
     }
 
     private sealed class Probe : IHealthCheck
