@@ -20,9 +20,6 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
 
     private const int VersionsAtOnce = Prefetch.VersionsAtOnce;
 
-    /// <summary>Spilled versions are copies, and their values may be long.</summary>
-    private const int SpilledBytesAtOnce = 64 << 10;
-
     /// <summary>The versions of the present keys that were not visited yet. The oldest one is on top.</summary>
     private readonly Stack<VersionRef>[] _keys =
     [
@@ -31,7 +28,7 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
 
     /// <summary>The versions of the present key beyond <see cref="DepthMax"/>.</summary>
     private readonly Stack<VersionRef> _older = new();
-    private readonly (KeyVersion Version, bool IsOldest)[] _visits = new (KeyVersion, bool)[VersionsAtOnce];
+    private readonly (VersionRef Version, bool IsOldest)[] _visits = new (VersionRef, bool)[VersionsAtOnce];
     private readonly (VersionRef Version, int Key)[] _walks = new (VersionRef, int)[KeysAtOnce];
     private readonly KeyVersion[] _visited = new KeyVersion[VersionsAtOnce];
     private readonly Dictionary<SpillRun, RunReader> _readers = [];
@@ -41,10 +38,10 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
     private bool _isOldest = true;
 
     /// <summary>The next few versions, or none at the end. They are valid until the next call.</summary>
-    public ArraySegment<(KeyVersion Version, bool IsOldest)> Next()
+    public ArraySegment<(VersionRef Version, bool IsOldest)> Next()
     {
-        var (count, spilledBytes) = (0, 0);
-        while (count < VersionsAtOnce && spilledBytes < SpilledBytesAtOnce && (_key < _keyCount || CollectNextKeys()))
+        var (count, inMemory) = (0, 0);
+        while (count < VersionsAtOnce && (_key < _keyCount || CollectNextKeys()))
         {
             var versions = _keys[_key];
             if (_isOldest && versions.Count == DepthMax)
@@ -52,21 +49,38 @@ internal sealed class HistoryWalk(KeyTree tree, long compactedRevision)
                 CollectBefore(versions.Peek());
             }
 
-            // If a trim has freed the version, the caller sees that by the horizon.
             var next = _older.TryPop(out var older) ? older : versions.Pop();
-            if ((next.InMemory ?? ReaderOf(next.Run!).Read(next.Index)) is { } version)
+            _visits[count++] = (next, _isOldest);
+            if (next.InMemory is { } version)
             {
-                _visited[count] = version;
-                _visits[count++] = (version, _isOldest);
-                spilledBytes += next.InMemory is null ? version.Length : 0;
+                _visited[inMemory++] = version;
             }
 
             _isOldest = versions.Count == 0;
             _key += _isOldest ? 1 : 0;
         }
 
-        _ = Prefetch.Load(_visited.AsSpan(0, count));
+        _ = Prefetch.Load(_visited.AsSpan(0, inMemory));
         return new(_visits, 0, count);
+    }
+
+    /// <summary>
+    /// Reads a version and its <see cref="VersionHash"/>. The fields are valid until the next call. False if a trim has
+    /// freed the version; the horizon shows that too.
+    /// </summary>
+    public bool TryRead(VersionRef version, out VersionFields fields, out uint hash)
+    {
+        if (version.Run is { } run && ReaderOf(run).RecordOf(version.Index) is { IsEmpty: false } record)
+        {
+            return SpillRecord.TryRead(record, version.ModRevision, out fields, out hash)
+                ? true
+                : throw run.Bytes.ReportDamage();
+        }
+
+        var found = version.Read();
+        fields = found is null ? default : VersionFields.Of(found);
+        hash = VersionHash.Of(fields);
+        return found is not null;
     }
 
     private RunReader ReaderOf(SpillRun run) =>

@@ -270,7 +270,7 @@ public sealed class KeySpaceView
         {
             foreach (var (version, _) in versions)
             {
-                hash += version.ModRevision <= last ? VersionHash.Of(version) : 0;
+                hash += version.ModRevision <= last && walk.TryRead(version, out _, out var one) ? one : 0;
             }
         }
 

@@ -10,15 +10,17 @@ namespace Concord.Mvcc;
 /// </summary>
 internal static class VersionHash
 {
-    public static uint Of(KeyVersion version)
+    public static uint Of(KeyVersion version) => Of(VersionFields.Of(version));
+
+    public static uint Of(in VersionFields version)
     {
         var crc = uint.MaxValue;
-        crc = BitOperations.Crc32C(crc, ((ulong)version.KeyLength << 32) | (uint)version.SubRevision);
+        crc = BitOperations.Crc32C(crc, ((ulong)version.Key.Length << 32) | (uint)version.SubRevision);
         crc = BitOperations.Crc32C(crc, (ulong)version.CreateRevision);
         crc = BitOperations.Crc32C(crc, (ulong)version.ModRevision);
         crc = BitOperations.Crc32C(crc, (ulong)version.Version);
         crc = BitOperations.Crc32C(crc, (ulong)version.Lease.Value);
-        return Mix(Append(Append(crc, version.KeySpan), version.ValueSpan));
+        return Mix(Append(Append(crc, version.Key), version.Value));
     }
 
     private static uint Append(uint crc, ReadOnlySpan<byte> data)

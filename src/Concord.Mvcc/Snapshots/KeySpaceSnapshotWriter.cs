@@ -86,9 +86,13 @@ public sealed class KeySpaceSnapshotWriter
         {
             foreach (var (version, isOldest) in versions)
             {
-                Add(version, isOldest);
-                count++;
-                hash += VersionHash.Of(version);
+                if (walk.TryRead(version, out var fields, out var versionHash))
+                {
+                    Add(fields, isOldest);
+                    count++;
+                    hash += versionHash;
+                }
+
                 if (_block.WrittenCount >= SnapshotFormat.BlockBytes)
                 {
                     yield return BlockHead();
@@ -108,21 +112,21 @@ public sealed class KeySpaceSnapshotWriter
     }
 
     /// <summary>Adds a version to the block.</summary>
-    private void Add(KeyVersion version, bool isOldest)
+    private void Add(in VersionFields version, bool isOldest)
     {
         var start =
             isOldest ? VersionStart.Key
             : _block.WrittenCount == 0 ? VersionStart.Continued
             : VersionStart.Same;
-        var value = version.ValueSpan;
-        var room = _block.GetSpan((2 * SnapshotFormat.NumbersBytesMax) + version.Length);
+        var value = version.Value;
+        var room = _block.GetSpan((2 * SnapshotFormat.NumbersBytesMax) + version.Key.Length + value.Length);
         var length = 0;
         room[length++] = (byte)start;
         if (start != VersionStart.Same)
         {
-            length += Varint.Write(room[length..], (ulong)version.KeyLength);
-            version.KeySpan.CopyTo(room[length..]);
-            length += version.KeyLength;
+            length += Varint.Write(room[length..], (ulong)version.Key.Length);
+            version.Key.CopyTo(room[length..]);
+            length += version.Key.Length;
         }
 
         length += Varint.Write(room[length..], (ulong)version.ModRevision);

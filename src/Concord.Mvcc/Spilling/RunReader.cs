@@ -11,12 +11,16 @@ internal sealed class RunReader(SpillRun run)
     private int _end;
 
     /// <inheritdoc cref="SpillRun.Read"/>
-    public KeyVersion? Read(int index)
+    public KeyVersion? Read(int index) =>
+        RecordOf(index) is { IsEmpty: false } record ? run.Decode(index, record.ToArray()) : run.Read(index);
+
+    /// <summary>It is valid until the next call. Empty if only <see cref="SpillRun.Read"/> can read it.</summary>
+    public ReadOnlySpan<byte> RecordOf(int index)
     {
         var (offset, length) = (run.OffsetOf(index), run.RecordLength(index));
         if (length > WindowBytes / 2)
         {
-            return run.Read(index);
+            return [];
         }
 
         if (offset < _start || offset + length > _end)
@@ -26,12 +30,12 @@ internal sealed class RunReader(SpillRun run)
             (_start, _end) = (offset, offset);
             if (!run.Bytes.TryRead(_window.AsSpan(0, count), offset))
             {
-                return run.Read(index);
+                return [];
             }
 
             _end += count;
         }
 
-        return run.Decode(index, _window.AsSpan(offset - _start, length).ToArray());
+        return _window.AsSpan(offset - _start, length);
     }
 }

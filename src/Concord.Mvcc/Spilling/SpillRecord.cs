@@ -35,25 +35,43 @@ internal readonly record struct SpillRecord(
     }
 
     /// <summary>The version keeps the array. Null if the record is damaged.</summary>
-    public static KeyVersion? Read(byte[] record, long modRevision)
+    public static KeyVersion? Read(byte[] record, long modRevision) =>
+        TryRead(record, modRevision, out var version, out _)
+            ? new(
+                record,
+                version.Key.Length,
+                version.CreateRevision,
+                modRevision,
+                version.SubRevision,
+                version.Version,
+                version.Lease,
+                previous: null,
+                new(HeadBytes, 0, 0)
+            )
+            : null;
+
+    /// <summary>False if the record is damaged.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> record, long modRevision, out VersionFields version, out uint hash)
     {
         var head = MemoryMarshal.Read<SpillRecord>(record);
-        if ((uint)head.KeyLength > record.Length - HeadBytes)
+        var body = record[HeadBytes..];
+        hash = head.Hash;
+        if ((uint)head.KeyLength > body.Length)
         {
-            return null;
+            version = default;
+            return false;
         }
 
-        var version = new KeyVersion(
-            record,
-            head.KeyLength,
-            head.CreateRevision,
-            modRevision,
-            head.SubRevision,
-            head.Version,
-            new(head.Lease),
-            previous: null,
-            new(HeadBytes, 0, 0)
-        );
-        return VersionHash.Of(version) == head.Hash ? version : null;
+        version = new()
+        {
+            Key = body[..head.KeyLength],
+            Value = body[head.KeyLength..],
+            CreateRevision = head.CreateRevision,
+            ModRevision = modRevision,
+            SubRevision = head.SubRevision,
+            Version = head.Version,
+            Lease = new(head.Lease),
+        };
+        return VersionHash.Of(version) == hash;
     }
 }

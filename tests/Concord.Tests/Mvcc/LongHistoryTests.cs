@@ -97,7 +97,7 @@ public sealed class LongHistoryTests
         var walk = new HistoryWalk(_space.Publish().State.Tree, _space.CompactedRevision);
         while (walk.Next() is { Count: > 0 } versions)
         {
-            visited.AddRange(versions);
+            visited.AddRange(versions.Select(static one => (one.Version.InMemory!, one.IsOldest)));
         }
 
         return visited;

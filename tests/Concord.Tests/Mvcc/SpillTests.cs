@@ -56,6 +56,35 @@ public sealed class SpillTests
     }
 
     [Fact]
+    public void A_hash_makes_no_objects_of_spilled_versions()
+    {
+        const int Rounds = 5,
+            SmallestObjectBytes = 24;
+        SpillRounds(Rounds);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.Equal(StoreError.None, _space.View.Hash(0, out _));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Rounds * Keys * SmallestObjectBytes);
+    }
+
+    [Fact]
+    public void All_readers_notice_a_change_of_any_byte_of_a_record()
+    {
+        var bytes = Assert.Single(SpillRounds(1)).Bytes;
+        for (var at = 0; at < bytes.Count / Keys; at++)
+        {
+            bytes[at] ^= 1;
+            Assert.Throws<InvalidDataException>(Snapshot);
+            Assert.Throws<InvalidDataException>(() => _space.View.Hash(0, out _));
+            Assert.Throws<InvalidDataException>(() => ReadOld(0));
+            bytes[at] ^= 1;
+        }
+
+        Assert.Equal(1, ReadOld(0).Version);
+    }
+
+    [Fact]
     public void A_watch_of_one_key_reads_few_versions_of_other_keys()
     {
         var runs = SpillRounds(3);
