@@ -28,7 +28,7 @@ internal sealed class HistorySpiller(
     /// <summary>A full collection visits the whole heap, so it must free at least this part of it.</summary>
     private const int HeapPerGarbage = 5;
 
-    /// <summary>A background collection sometimes stops all threads. A larger heap would take too long.</summary>
+    /// <summary>A background collection sometimes stops all threads. With a larger heap, it must be rare.</summary>
     private const long CollectedHeapMax = 256 << 20;
 
     /// <summary>How often the free room of the disk is checked while nothing is spilled.</summary>
@@ -172,13 +172,23 @@ internal sealed class HistorySpiller(
         {
             var before = node.SpilledBytes;
             spill.Complete();
-            CountGarbage(node.SpilledBytes - before);
+            var bytes = node.SpilledBytes - before;
             Spills++;
 
             // An idle member has only one tick a second, and a restart may have loaded a long history.
             Tick();
+            CountGarbage(bytes);
         }
     }
+
+    /// <summary>
+    /// A large heap is collected only if half of it is garbage, as it is after a long history was loaded. .NET counts
+    /// that history as alive, and would let the heap grow further.
+    /// </summary>
+    internal static bool IsWorthCollecting(long heapBytes, long garbageBytes, bool isSpilling) =>
+        heapBytes <= CollectedHeapMax
+            ? heapBytes <= HeapPerGarbage * garbageBytes
+            : !isSpilling && heapBytes <= 2 * garbageBytes;
 
     /// <summary>
     /// Spilled versions are old objects. .NET would let the heap double before it looks for them, and it would then
@@ -191,8 +201,7 @@ internal sealed class HistorySpiller(
         if (
             _garbage.Bytes >= GarbageBytesMin
             && options.Steps is null
-            && GC.GetTotalMemory(forceFullCollection: false)
-                <= Math.Min(HeapPerGarbage * _garbage.Bytes, CollectedHeapMax)
+            && IsWorthCollecting(GC.GetTotalMemory(forceFullCollection: false), _garbage.Bytes, _isWorking)
             && GCSettings.LatencyMode == GCLatencyMode.Interactive
         )
         {

@@ -20,6 +20,23 @@ public sealed class SpillingReplicaTests : IDisposable
     private readonly SharedDisk _disk = new(new SimulatedDisk(1));
     private readonly RecordedLog _log = new();
 
+    [Theory]
+    [InlineData(100, 19, false, false)]
+    [InlineData(100, 20, true, true)]
+    [InlineData(1000, 499, false, false)]
+    [InlineData(1000, 900, true, false)]
+    [InlineData(1000, 500, false, true)]
+    public void A_large_heap_is_collected_only_after_half_of_it_was_spilled(
+        long heapMebibytes,
+        long garbageMebibytes,
+        bool isSpilling,
+        bool collects
+    ) =>
+        Assert.Equal(
+            collects,
+            HistorySpiller.IsWorthCollecting(heapMebibytes << 20, garbageMebibytes << 20, isSpilling)
+        );
+
     [Fact]
     public async Task An_unreadable_file_stops_the_member_and_a_restart_has_the_whole_history()
     {
