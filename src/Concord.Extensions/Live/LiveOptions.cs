@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using Concord.Extensions.Following;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
 
@@ -16,6 +15,9 @@ internal sealed class LiveOptionsMonitor<
 > : IOptionsMonitor<T>, IDisposable
     where T : class
 {
+    /// <summary>For one release. A listener that always reloads the configuration would overflow the stack.</summary>
+    private const int AnnouncementsMax = 16;
+
     /// <summary>The names that this thread makes again. A logger that reads them must get the cached ones.</summary>
     [ThreadStatic]
     private static Stack<string>? _making;
@@ -126,8 +128,11 @@ internal sealed class LiveOptionsMonitor<
     private bool AwaitsRefresh(string name) =>
         _making?.Contains(name) != true
         && _judge.ReadsOf(typeof(T), name) is not null
-        && _sources.Any(source => source.Name == name && source.HasUnhandledChange)
-        && IsAffected(name);
+        && _sources.Any(source =>
+            source.Name == name
+            && source.UnhandledChange is { } change
+            && (ReadScope.CurrentReload?.HasCaused(change) != true || IsAffected(name))
+        );
 
     private T? TryMakeAgain(string name)
     {
@@ -149,9 +154,9 @@ internal sealed class LiveOptionsMonitor<
 
     private void Refresh(string name)
     {
-        if (
-            (ReadScope.CurrentReload is { IsAlone: true } reload && !reload.IsFirstFor(this, name)) || !IsAffected(name)
-        )
+        var reload = ReadScope.CurrentReload;
+        var times = reload?.Count(this, name);
+        if ((reload is { IsAlone: true } && times > 1) || !IsAffected(name))
         {
             return;
         }
@@ -171,9 +176,14 @@ internal sealed class LiveOptionsMonitor<
         _cache.TryRemove(name);
         _cache.TryAdd(name, options);
         _made.TryAdd(name, true);
-
-        // A change that a listener makes is not a part of the release.
-        ReadScope.WithReload(null, () => Announce(options, name));
+        if (reload is null)
+        {
+            Announce(options, name);
+        }
+        else if (times <= AnnouncementsMax)
+        {
+            reload.RunListeners(() => Announce(options, name));
+        }
     }
 
     private void Announce(T options, string name)
@@ -198,7 +208,7 @@ internal sealed class LiveOptionsMonitor<
 
         public string Name { get; } = tokens.Name ?? Options.DefaultName;
 
-        public bool HasUnhandledChange => _sinceRefresh is { HasChanged: true };
+        public IChangeToken? UnhandledChange => _sinceRefresh is { HasChanged: true } token ? token : null;
 
         public IDisposable Follow(Action<string> refresh) => ChangeToken.OnChange(Next, () =>
             {

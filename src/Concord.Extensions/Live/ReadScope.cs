@@ -97,8 +97,8 @@ internal static class ReadScope
         }
     }
 
-    /// <summary>Runs an action that announces changed keys. With null, any key may have changed.</summary>
-    public static void WithReload(Reload? reload, Action action)
+    /// <summary>Runs an action that announces changed keys.</summary>
+    public static void WithReload(Reload reload, Action action)
     {
         // Listeners make new objects. These must not see the settings that the thread was bound to before.
         var (outer, recording) = (_reload, _recording);
@@ -117,16 +117,18 @@ internal static class ReadScope
 /// <summary>One change while it is announced in the process, on one thread.</summary>
 internal sealed class Reload(ConfigFollower follower, IReadOnlySet<string> changedKeys)
 {
-    private readonly HashSet<(object Monitor, string Name)> _done = [];
+    private readonly Dictionary<(object Monitor, string Name), int> _times = [];
+    private readonly List<IChangeToken> _caused = [];
 
     /// <summary>The tokens for the next change of each configuration that has announced this one.</summary>
     private readonly ConcurrentQueue<IChangeToken> _later = new();
+    private int _runningListeners;
 
     /// <summary>
     /// False if another source has changed meanwhile. A monitor may then get one announcement for both changes, so it
-    /// must not skip any.
+    /// must not skip any. A change that a listener makes is another one too.
     /// </summary>
-    public bool IsAlone => !_later.Any(static token => token.HasChanged);
+    public bool IsAlone => _runningListeners == 0 && !_later.Any(static token => token.HasChanged);
 
     /// <summary>Runs an action that makes one provider announce the change. The action must not throw.</summary>
     public void Announce(IEnumerable<IConfiguration> configurations, Action action)
@@ -134,17 +136,33 @@ internal sealed class Reload(ConfigFollower follower, IReadOnlySet<string> chang
         _later.Clear();
 
         // The newest callback of a token runs first, so these run before those of the monitors.
-        var callbacks = configurations
-            .Select(one => one.GetReloadToken().RegisterChangeCallback(_ => _later.Enqueue(one.GetReloadToken()), null))
-            .ToList();
+        List<IDisposable> callbacks = [];
+        foreach (var configuration in configurations)
+        {
+            var token = configuration.GetReloadToken();
+            _caused.Add(token);
+            callbacks.Add(token.RegisterChangeCallback(_ => _later.Enqueue(configuration.GetReloadToken()), null));
+        }
+
         ReadScope.WithReload(this, action);
         callbacks.ForEach(static callback => callback.Dispose());
     }
 
+    /// <summary>The action must not throw.</summary>
+    public void RunListeners(Action action)
+    {
+        _runningListeners++;
+        action();
+        _runningListeners--;
+    }
+
+    public bool HasCaused(IChangeToken change) => _caused.Contains(change);
+
     /// <summary>
-    /// True for the first announcement of this change to a monitor. Several change tokens may announce the same one.
+    /// Counts an announcement to a monitor, and returns their number. Several tokens may announce the same change.
     /// </summary>
-    public bool IsFirstFor(object monitor, string name) => _done.Add((monitor, name));
+    public int Count(object monitor, string name) =>
+        _times[(monitor, name)] = _times.GetValueOrDefault((monitor, name)) + 1;
 
     public bool Touches(ReadSet reads) => reads.IsTouchedBy(follower, changedKeys);
 }

@@ -350,6 +350,59 @@ public sealed class LiveOptionsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_listener_that_always_reloads_comes_to_an_end()
+    {
+        await using var server = await FakeConfigServer.StartAsync(("Pricing:Discount", "0.1"));
+        var builder = _test.Builder(server.Endpoint);
+        var local = AddLocal(builder);
+        AddPricing(builder.Services);
+        using var host = await StartAsync(builder);
+        var pricing = host.Services.GetRequiredService<IOptionsMonitor<Pricing>>();
+        var calls = 0;
+        using var registration = pricing.OnChange(_ =>
+        {
+            if (++calls < 50)
+            {
+                local.Change("Pricing:Currency", $"{calls}");
+            }
+        });
+
+        server.Publish(("Pricing:Discount", "0.2"));
+        await server.NextAsync(request => request.Report?.Release == 2);
+
+        Assert.Equal((16, "16"), (calls, pricing.CurrentValue.Currency));
+    }
+
+    [Fact]
+    public async Task A_release_during_the_change_of_another_source_does_not_bring_old_values_back()
+    {
+        await using var server = await FakeConfigServer.StartAsync(("Limits:Discount", "1"));
+        var builder = _test.Builder(server.Endpoint);
+        var local = AddLocal(builder);
+        AddPricingFromLimits(builder.Services);
+        using var host = await StartAsync(builder);
+        IOptionsMonitor<Pricing> Pricing() => host.Services.GetRequiredService<IOptionsMonitor<Pricing>>();
+
+        // This callback runs after that of the pricing, and before that of the limits.
+        host.Services.GetRequiredService<IOptionsMonitor<Limits>>();
+        using var between = ((IConfiguration)builder.Configuration)
+            .GetReloadToken()
+            .RegisterChangeCallback(
+                _ =>
+                {
+                    server.Publish(("Limits:Discount", "1"), ("Pricing:Currency", "USD"));
+                    SpinWait.SpinUntil(() => Pricing().CurrentValue.Currency == "USD", Wait.Bound);
+                },
+                null
+            );
+        Assert.Equal(1, Pricing().CurrentValue.Discount);
+
+        local.Change("Limits:Discount", "2");
+
+        Assert.Equal(("USD", 2m), (Pricing().CurrentValue.Currency, Pricing().CurrentValue.Discount));
+    }
+
+    [Fact]
     public async Task A_slow_save_at_the_start_does_not_overwrite_a_newer_release()
     {
         await using var server = await FakeConfigServer.StartAsync(("a", "1"));
