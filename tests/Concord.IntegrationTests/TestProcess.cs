@@ -59,6 +59,9 @@ internal sealed partial class TestProcess : IAsyncDisposable
             RedirectStandardError = true,
             RedirectStandardInput = true,
         };
+
+        // On a busy machine, a new service and a new server need more than ten seconds for their first call.
+        start.Environment["Concord__StartupBudget"] = "60s";
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
         {
             start.Environment[name] = value;
