@@ -366,7 +366,7 @@ public sealed class GossipMember : IAsyncDisposable
     }
 
     /// <summary>
-    /// Only the loop answers these callers. This cannot wait for the disposal, because the owner may be one of them.
+    /// Ends all waits when the loop ends. An owner that waits for a join would otherwise never dispose the member.
     /// </summary>
     private async Task ReleaseWaitersAsync()
     {

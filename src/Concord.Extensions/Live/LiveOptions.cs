@@ -15,7 +15,9 @@ internal sealed class LiveOptionsMonitor<
 > : IOptionsMonitor<T>, IDisposable
     where T : class
 {
-    /// <summary>For one release. A listener that always reloads the configuration would overflow the stack.</summary>
+    /// <summary>
+    /// The limit applies to each release. A listener that always reloads the configuration would overflow the stack.
+    /// </summary>
     private const int AnnouncementsMax = 16;
 
     /// <summary>The names that this thread makes again. A logger that reads them must get the cached ones.</summary>

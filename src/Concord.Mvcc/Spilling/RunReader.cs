@@ -14,7 +14,9 @@ internal sealed class RunReader(SpillRun run)
     public KeyVersion? Read(int index) =>
         RecordOf(index) is { IsEmpty: false } record ? run.Decode(index, record.ToArray()) : run.Read(index);
 
-    /// <summary>It is valid until the next call. Empty if only <see cref="SpillRun.Read"/> can read it.</summary>
+    /// <summary>
+    /// The bytes are valid until the next call. If they are empty, the caller must use <see cref="SpillRun.Read"/>.
+    /// </summary>
     public ReadOnlySpan<byte> RecordOf(int index)
     {
         var (offset, length) = (run.OffsetOf(index), run.RecordLength(index));
