@@ -16,6 +16,17 @@ internal static class InlineSockets
     /// <summary>A client that never pauses would otherwise keep a thread of the pool for itself.</summary>
     private const int ReadsPerTurn = 16;
 
+    /// <summary>
+    /// So many reads after a pause count as one. They still count, because a slow system call looks like a pause.
+    /// </summary>
+    private const int PausedReadsPerRead = 16;
+
+    /// <summary>
+    /// During such a wait, the thread has almost certainly left the connection. A shorter wait proves nothing, because
+    /// the same thread receives the next bytes meanwhile.
+    /// </summary>
+    internal static readonly TimeSpan Pause = TimeSpan.FromMicroseconds(50);
+
     public static void Configure(SocketTransportOptions sockets) => sockets.UnsafePreferInlineScheduling = true;
 
     /// <summary>A connection middleware that gives the thread back to the pool where that is necessary.</summary>
@@ -62,7 +73,7 @@ internal static class InlineSockets
 
         private readonly int _number = Busy.Add();
         private readonly ThreadTurn _turn = new(time);
-        private uint _reads;
+        private int _weightedReads;
         private bool _wasAlone;
 
         /// <summary>Null if only the pool may read the connection.</summary>
@@ -79,6 +90,7 @@ internal static class InlineSockets
             {
                 var read = inner.ReadAsync(cancellationToken);
                 var hasWaited = !read.IsCompleted;
+                var began = time.GetTimestamp();
                 var result = await read.ConfigureAwait(false);
                 if (hasWaited)
                 {
@@ -86,7 +98,7 @@ internal static class InlineSockets
                 }
 
                 // A read that has not waited can bring a full buffer, with thousands of short TLS records or lines.
-                var isOver = ++_reads % ReadsPerTurn == 0 || (!hasWaited && _turn.IsOver);
+                var isOver = CountRead(time.GetElapsedTime(began)) || (!hasWaited && _turn.IsOver);
                 yields = result.IsCanceled || result.IsCompleted || isOver;
                 ChooseThread();
                 return result;
@@ -111,6 +123,15 @@ internal static class InlineSockets
         public override void Complete(Exception? exception = null) => inner.Complete(exception);
 
         public override ValueTask CompleteAsync(Exception? exception = null) => inner.CompleteAsync(exception);
+
+        /// <summary>True if the connection has had its share of reads.</summary>
+        private bool CountRead(TimeSpan waited)
+        {
+            _weightedReads += waited >= Pause ? 1 : PausedReadsPerRead;
+            var isOver = _weightedReads >= ReadsPerTurn * PausedReadsPerRead;
+            _weightedReads = isOver ? 0 : _weightedReads;
+            return isOver;
+        }
 
         /// <summary>There is one event thread for many processors, so busy connections must use the pool.</summary>
         private void ChooseThread()

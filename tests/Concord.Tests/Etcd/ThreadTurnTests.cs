@@ -43,6 +43,26 @@ public sealed class ThreadTurnTests
         Task ReadAsync() => reader.ReadAsync().AsTask();
     }
 
+    [Theory]
+    [InlineData(false, 16)]
+    [InlineData(true, 256)]
+    public void A_connection_gives_way_less_often_if_its_client_pauses(bool pauses, int readsPerTurn)
+    {
+        var pipe = new Pipe(new(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
+        var reader = new InlineSockets.Reader(pipe.Reader, _time);
+
+        Assert.Equal([readsPerTurn, 2 * readsPerTurn], Enumerable.Range(1, 2 * readsPerTurn).Where(ReadGivesWay));
+
+        bool ReadGivesWay(int number)
+        {
+            var read = reader.ReadAsync().AsTask();
+            _time.Advance(pauses ? InlineSockets.Pause : TimeSpan.Zero);
+            var givesWay = GivesWay(() => pipe.Writer.WriteAsync(new byte[1]).AsTask());
+            reader.AdvanceTo(read.Result.Buffer.End);
+            return givesWay;
+        }
+    }
+
     [Fact]
     public async Task Redis_clients_wait_for_their_turns_only_for_a_moment_after_a_long_command()
     {
