@@ -25,13 +25,15 @@ public static class RevisionHash
         var record = new VersionRecord();
         var buffer = new byte[1024];
         var order = new RevisionOrder(view);
-        foreach (var version in order.Versions())
+        foreach (var (checksum, length) in order.Summaries(revision, ChecksumOf))
         {
-            if (version.ModRevision > revision)
-            {
-                break;
-            }
+            hash = Crc32C.Combine(hash, checksum, length);
+        }
 
+        return order.IsOvertaken ? StoreError.Compacted : StoreError.None;
+
+        (uint Checksum, int Length) ChecksumOf(KeyVersion version)
+        {
             // etcd skips deletions up to the compaction, and versions that are no longer current. If the revision has
             // no keys at all, it skips only the deletions.
             if (
@@ -39,7 +41,7 @@ public static class RevisionHash
                 && (version.IsTombstone || (atRevision!.Count > 0 && !IsInForce(view, version, revision)))
             )
             {
-                continue;
+                return default;
             }
 
             record.Set(version);
@@ -51,10 +53,8 @@ public static class RevisionHash
 
             record.Key.Write(buffer);
             record.CopyValue(buffer.AsSpan(record.Key.Length, record.ValueLength));
-            hash = Crc32C.Append(hash, buffer.AsSpan(0, length));
+            return (Crc32C.Compute(buffer.AsSpan(0, length)), length);
         }
-
-        return order.IsOvertaken ? StoreError.Compacted : StoreError.None;
     }
 
     private static bool IsInForce(KeySpaceView view, KeyVersion version, long revision)

@@ -23,11 +23,38 @@ internal readonly struct RangeOrder(RangeOperation range)
     /// <summary>True if the read chooses one key from all, as locks and elections do. That needs no list.</summary>
     public bool ChoosesOne => range.Limit == 1 && ItemsMax == long.MaxValue;
 
-    private bool HasFilter =>
-        range.MinModRevision != 0
-        || range.MaxModRevision != 0
-        || range.MinCreateRevision != 0
-        || range.MaxCreateRevision != 0;
+    private bool HasFilter => range.MinModRevision != 0 || range.MaxModRevision != 0 || HasCreateFilter;
+
+    private bool HasCreateFilter => range.MinCreateRevision != 0 || range.MaxCreateRevision != 0;
+
+    public bool AdmitsModRevision(long revision) =>
+        (range.MinModRevision == 0 || revision >= range.MinModRevision)
+        && (range.MaxModRevision == 0 || revision <= range.MaxModRevision);
+
+    /// <summary>
+    /// Leaves out versions that <see cref="Arrange"/> would cut off, so that they are not read from the disk. One of
+    /// them stays to show that there are more. Only the order of the keys and the mod revisions are in memory.
+    /// </summary>
+    /// <param name="found">The versions with an admitted mod revision, in key order.</param>
+    public IEnumerable<VersionRef> Candidates(List<VersionRef> found)
+    {
+        if (range.Limit <= 0 || range.Limit >= found.Count - 1 || HasCreateFilter)
+        {
+            return found;
+        }
+
+        var count = (int)range.Limit + 1;
+        return (range.SortTarget, range.SortOrder) switch
+        {
+            (SortTarget.Key, SortOrder.Descend) => found[^count..],
+            (SortTarget.Key, _) => found[..count],
+            (SortTarget.ModRevision, SortOrder.Descend) => found.OrderByDescending(ModRevision).Take(count),
+            (SortTarget.ModRevision, _) => found.OrderBy(ModRevision).Take(count),
+            _ => found,
+        };
+
+        static long ModRevision(VersionRef version) => version.ModRevision;
+    }
 
     /// <summary>Reads the newest versions in one pass. The result is the same as with <see cref="Arrange"/>.</summary>
     public RangeResult ChooseOne(KeyTree tree)
@@ -39,7 +66,7 @@ internal readonly struct RangeOrder(RangeOperation range)
         while (cursor.NextLive() is { } version)
         {
             count++;
-            if (!Admits(range, version))
+            if (!Admits(version))
             {
                 continue;
             }
@@ -86,15 +113,14 @@ internal readonly struct RangeOrder(RangeOperation range)
 
     private void Filter(List<KeyVersion> items)
     {
-        var filters = range;
-        items.RemoveAll(item => !Admits(filters, item));
+        var order = this;
+        items.RemoveAll(item => !order.Admits(item));
     }
 
-    private static bool Admits(RangeOperation filters, KeyVersion item) =>
-        (filters.MinModRevision == 0 || item.ModRevision >= filters.MinModRevision)
-        && (filters.MaxModRevision == 0 || item.ModRevision <= filters.MaxModRevision)
-        && (filters.MinCreateRevision == 0 || item.CreateRevision >= filters.MinCreateRevision)
-        && (filters.MaxCreateRevision == 0 || item.CreateRevision <= filters.MaxCreateRevision);
+    private bool Admits(KeyVersion item) =>
+        AdmitsModRevision(item.ModRevision)
+        && (range.MinCreateRevision == 0 || item.CreateRevision >= range.MinCreateRevision)
+        && (range.MaxCreateRevision == 0 || item.CreateRevision <= range.MaxCreateRevision);
 
     private void Sort(List<KeyVersion> items)
     {

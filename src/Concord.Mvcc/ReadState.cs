@@ -45,7 +45,7 @@ internal readonly struct ReadState(KeyTree tree, long revision, long compactedRe
         var count =
             at == revision
                 ? ReadNewest(range.Range, order.ItemsMax, items)
-                : ReadHistory(range.Range, at, order.ItemsMax, items);
+                : ReadHistory(range.Range, at, order, items);
         if (at < revision && at < horizon.Revision)
         {
             return StoreError.Compacted;
@@ -121,19 +121,27 @@ internal readonly struct ReadState(KeyTree tree, long revision, long compactedRe
         return items.Count < itemsMax ? items.Count : tree.CountLive(range);
     }
 
-    private long ReadHistory(KeyRange range, long at, long itemsMax, List<KeyVersion> items)
+    private long ReadHistory(KeyRange range, long at, RangeOrder order, List<KeyVersion> items)
     {
-        var count = 0L;
+        var (count, itemsMax, found) = (0L, order.ItemsMax, new List<VersionRef>());
         var cursor = new KeyTreeCursor(tree, range);
         while (cursor.Next() is { } newest)
         {
             if (newest.AsOf(at) is { IsLive: true } version)
             {
                 count++;
-                if (items.Count < itemsMax && version.Load() is { } loaded)
+                if (found.Count < itemsMax && order.AdmitsModRevision(version.ModRevision))
                 {
-                    items.Add(loaded);
+                    found.Add(version);
                 }
+            }
+        }
+
+        foreach (var version in order.Candidates(found))
+        {
+            if (version.Load() is { } loaded)
+            {
+                items.Add(loaded);
             }
         }
 

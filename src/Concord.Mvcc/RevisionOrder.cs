@@ -1,3 +1,4 @@
+using Concord.Mvcc.Spilling;
 using Concord.Mvcc.Tree;
 
 namespace Concord.Mvcc;
@@ -41,6 +42,50 @@ public sealed class RevisionOrder
                 yield return change;
             }
         }
+    }
+
+    /// <summary>
+    /// Lists a short summary of each version up to a revision. Spilled versions are not stored in this order, so
+    /// <see cref="Versions"/> reads each one separately. This reads many at once and keeps their summaries.
+    /// Check <see cref="IsOvertaken"/> afterwards.
+    /// </summary>
+    /// <param name="summarize">It gets the versions in any order.</param>
+    public IEnumerable<T> Summaries<T>(long revision, Func<KeyVersion, T> summarize)
+        where T : struct
+    {
+        foreach (var version in _old.TakeWhile(version => version.ModRevision <= revision))
+        {
+            yield return summarize(version);
+        }
+
+        var (log, ofRuns) = (_view.Log, new Dictionary<SpillRun, T[]>());
+        for (var position = log.Find(_view.CompactedRevision); position < log.End; position++)
+        {
+            var change = log[position];
+            if (change.ModRevision > revision)
+            {
+                break;
+            }
+
+            if (change.InMemory is { } version)
+            {
+                yield return summarize(version);
+            }
+            else if (change.Run is { } run)
+            {
+                if (!ofRuns.TryGetValue(run, out var summaries))
+                {
+                    ofRuns[run] = summaries = [.. run.ReadAll().Select(SummarizeIfListed)];
+                }
+
+                yield return summaries[change.Index];
+            }
+        }
+
+        T SummarizeIfListed(KeyVersion? version) =>
+            version?.ModRevision >= _view.CompactedRevision && version.ModRevision <= revision
+                ? summarize(version)
+                : default;
     }
 
     private static KeyVersion[] CollectOld(KeySpaceView view)

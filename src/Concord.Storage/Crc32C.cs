@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics.Arm;
 using System.Runtime.Intrinsics.X86;
@@ -15,6 +16,23 @@ public static class Crc32C
     private static readonly uint[] Table = BuildTable();
 
     public static uint Compute(ReadOnlySpan<byte> bytes) => Append(0, bytes);
+
+    /// <summary>The checksum of two parts together, from the checksum of each.</summary>
+    /// <remarks>A CRC is linear. So the first part has the same effect as if the second had only zeros.</remarks>
+    public static uint Combine(uint first, uint second, int secondLength)
+    {
+        for (; secondLength >= sizeof(ulong); secondLength -= sizeof(ulong))
+        {
+            first = BitOperations.Crc32C(first, 0UL);
+        }
+
+        for (; secondLength > 0; secondLength--)
+        {
+            first = BitOperations.Crc32C(first, (byte)0);
+        }
+
+        return first ^ second;
+    }
 
     public static uint Append(uint crc, ReadOnlySpan<byte> bytes)
     {

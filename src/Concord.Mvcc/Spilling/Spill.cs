@@ -26,6 +26,9 @@ public sealed class Spill
     private Spill(KeySpaceEditor space, long start, long end, long bytes) =>
         (_space, _log, _start, _end, _bytes) = (space, space.Log.View, start, end, bytes);
 
+    /// <summary>True after <see cref="Write"/> if the versions have filled less than half of a run.</summary>
+    public bool IsShort { get; private set; }
+
     /// <summary>Writes the versions. Any thread may do that. If there are none, the output is freed.</summary>
     public void Write(ISpilledBytes output)
     {
@@ -89,8 +92,8 @@ public sealed class Spill
 
     private void Collect()
     {
-        var position = _start;
-        for (var left = _bytes; position < _end && left > 0 && _versions.Count < SpilledHistory.RunSizeMax; position++)
+        var (position, left) = (_start, _bytes);
+        for (; position < _end && left > 0 && _versions.Count < SpilledHistory.RunSizeMax; position++)
         {
             // The change is in memory, because only a later change can replace it.
             var change = _log[position].InMemory!;
@@ -103,6 +106,7 @@ public sealed class Spill
         }
 
         _end = position;
+        IsShort = left > _bytes / 2 && _versions.Count < SpilledHistory.RunSizeMax / 2;
     }
 
     private KeyVersion[] SortByKey()

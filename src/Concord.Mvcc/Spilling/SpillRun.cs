@@ -108,6 +108,10 @@ internal sealed class SpillRun
         return Bytes.TryRead(record, OffsetOf(index)) ? Decode(index, record) : Kept(index);
     }
 
+    /// <summary>Like <see cref="Read"/> for each version, but with few calls to the host.</summary>
+    public IEnumerable<KeyVersion?> ReadAll() =>
+        Enumerable.Range(0, _entries.Length - 1).Select(new RunReader(this).Read);
+
     public KeyVersion Decode(int index, byte[] record)
     {
         var version = SpillRecord.Read(record, ModRevision(index)) ?? throw Bytes.ReportDamage();
@@ -120,7 +124,7 @@ internal sealed class SpillRun
     {
         if (_kept is null)
         {
-            _kept = [.. Enumerable.Range(0, _entries.Length - 1).Select(new RunReader(this).Read)];
+            _kept = [.. ReadAll().Select((copy, index) => HeldByReader(index) ?? copy)];
             Bytes.Free();
         }
     }
@@ -149,6 +153,11 @@ internal sealed class SpillRun
         _ = Bytes.TryRead([], 0);
         return version;
     }
+
+    private KeyVersion? HeldByReader(int index) =>
+        _groups[index / _groupSize].Loaded is { } weak && weak.TryGetTarget(out var loaded)
+            ? loaded.Versions[index % _groupSize]
+            : null;
 
     private LoadedVersions LoadedOf(int group)
     {

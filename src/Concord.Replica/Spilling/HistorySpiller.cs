@@ -175,6 +175,12 @@ internal sealed class HistorySpiller(
             var bytes = node.SpilledBytes - before;
             Spills++;
 
+            // While the hub is behind, each of its steps would cause a flush and a tiny run.
+            if (spill.IsShort)
+            {
+                _spillNotBefore = After(CheckInterval);
+            }
+
             // An idle member has only one tick a second, and a restart may have loaded a long history.
             Tick();
             CountGarbage(bytes);

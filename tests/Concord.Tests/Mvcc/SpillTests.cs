@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Concord.EtcdBackend;
 using Concord.Mvcc;
 using Concord.Mvcc.Spilling;
 using CsCheck;
@@ -53,6 +54,73 @@ public sealed class SpillTests
         Snapshot();
 
         Assert.All(runs, static run => Assert.InRange(run.Reads, 1, Keys / 100));
+    }
+
+    [Fact]
+    public void The_hash_for_etcd_reads_many_versions_at_once()
+    {
+        var runs = SpillRounds(3);
+
+        Assert.Equal(StoreError.None, RevisionHash.Of(_space.View, _space.Revision, out _));
+
+        Assert.All(runs, static run => Assert.InRange(run.Reads, 1, Keys / 100));
+    }
+
+    /// <summary>Ten keys share each mod revision, so their order must come from the keys.</summary>
+    [Theory]
+    [InlineData(SortTarget.Key, SortOrder.Ascend, 0)]
+    [InlineData(SortTarget.Key, SortOrder.Descend, 0)]
+    [InlineData(SortTarget.Key, SortOrder.None, 100)]
+    [InlineData(SortTarget.ModRevision, SortOrder.Ascend, 100)]
+    [InlineData(SortTarget.ModRevision, SortOrder.Descend, 0)]
+    [InlineData(SortTarget.ModRevision, SortOrder.None, 100)]
+    public void A_sorted_or_filtered_page_reads_only_its_versions(SortTarget target, SortOrder order, long minRevision)
+    {
+        PutAll(10);
+        var page = new RangeOperation(KeyRange.All)
+        {
+            Revision = _space.Revision,
+            Limit = 15,
+            SortTarget = target,
+            SortOrder = order,
+            MinModRevision = minRevision,
+        };
+        _space.View.Range(page, out var expected);
+        var runs = SpillRounds(1);
+
+        _space.View.Range(page, out var found);
+
+        Assert.Equal(expected!.Items.Select(VersionHash.Of), found!.Items.Select(VersionHash.Of));
+        Assert.Equal((Keys, true), (found.Count, found.More));
+        Assert.Equal(page.Limit + 1, runs.Sum(static run => run.Reads));
+    }
+
+    [Fact]
+    public void A_version_that_a_reader_keeps_does_not_return_to_the_memory_as_a_copy()
+    {
+        SpillRounds(1);
+        var kept = ReadOld(70);
+
+        _space.Spilled.Keep();
+
+        Assert.Same(kept, ReadOld(70));
+    }
+
+    [Theory]
+    [InlineData(10, 100_000, true)]
+    [InlineData(Keys, 100_000, false)]
+    [InlineData(2 * Keys, int.MaxValue, false)]
+    public void A_spill_is_short_if_it_has_few_bytes_and_few_versions(int versions, int runBytes, bool isShort)
+    {
+        PutAll();
+        var revision = _space.Revision + versions;
+        PutAll();
+        PutAll();
+        var spill = _space.BeginSpill(revision, runBytes)!;
+
+        spill.Write(new SpilledBytes());
+
+        Assert.Equal(isShort, spill.IsShort);
     }
 
     [Fact]
