@@ -178,8 +178,9 @@ internal sealed class CallerAuthenticator(
         try
         {
             // A member that has applied more entries issued the token. One linearizable read makes this member catch
-            // up.
+            // up. The call then leaves the thread that completes the calls of others.
             await store.ReadAsync(cancellation).ConfigureAwait(false);
+            await Task.Yield();
             verdict = await RecogniseAsync(issuer, token, http, cancellation).ConfigureAwait(false);
             return (verdict.Caller, verdict.Refusal);
         }

@@ -146,6 +146,9 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
         if (access(store.View) != StoreError.None)
         {
             Require(access(await ReadAsync(serializable: false, cancellation).ConfigureAwait(false)));
+
+            // The caller may have long work, and this thread also completes the calls of others.
+            await Task.Yield();
         }
     }
 

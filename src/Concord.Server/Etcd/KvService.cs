@@ -28,9 +28,10 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
     {
         caller ??= store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
+        var (isSerializable, namesRevision) = (request.Serializable, request.Revision > 0);
 
         // The range is measured after the wait, because one write can make it long for all reads that wait.
-        if (FindShort(await store.ReadAsync(request.Serializable, cancellation).ConfigureAwait(false)) is { } answer)
+        if (FindShort(await ViewAsync(isSerializable, namesRevision, cancellation).ConfigureAwait(false)) is { } answer)
         {
             return answer;
         }
@@ -93,7 +94,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
         CommandResult result;
         if (OnlyReads(request))
         {
-            await store.ReadAsync(IsSerializable(request), cancellation).ConfigureAwait(false);
+            await ViewAsync(IsSerializable(request), NamesRevision(transaction), cancellation).ConfigureAwait(false);
             result =
                 LongReads.KeysOf(store.View, transaction) > LongReads.KeysWithoutPlace
                     ? await ReadLongAsync(caller, transaction, http, cancellation).ConfigureAwait(false)
@@ -193,7 +194,7 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             );
         }
 
-        await store.ReadAsync(request.Serializable, context.CancellationToken).ConfigureAwait(false);
+        await ViewAsync(request.Serializable, request.Revision > 0, context.CancellationToken).ConfigureAwait(false);
         var (found, header) = await FindLongAsync(
                 caller,
                 operation,
@@ -259,6 +260,28 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             .ProposeAsync(new CompactCommand(request.Revision) { Caller = caller }, context.CancellationToken)
             .ConfigureAwait(false);
         return new CompactionResponse { Header = store.Header(result.Revision) };
+    }
+
+    private static bool NamesRevision(Operation operation) =>
+        operation is TransactionOperation transaction
+            ? transaction.Success.Any(NamesRevision) || transaction.Failure.Any(NamesRevision)
+            : operation is RangeOperation { Revision: > 0 };
+
+    /// <summary>
+    /// A read that has waited continues on a thread that also completes the calls of others. It must leave that thread
+    /// if it may need history from the disk.
+    /// </summary>
+    private ValueTask<KeySpaceView> ViewAsync(bool isSerializable, bool namesRevision, CancellationToken cancellation)
+    {
+        var reading = store.ReadAsync(isSerializable, cancellation);
+        return namesRevision && !reading.IsCompleted ? ChangeThreadAsync(reading) : reading;
+    }
+
+    private async ValueTask<KeySpaceView> ChangeThreadAsync(ValueTask<KeySpaceView> reading)
+    {
+        await reading.ConfigureAwait(false);
+        await Task.Yield();
+        return store.View;
     }
 
     /// <summary>Reads a range that may be long. The call keeps no state of the store while it waits.</summary>
