@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Concord.Mvcc;
 using Concord.Server.Telemetry;
 
 namespace Concord.Server.Hosting;
@@ -29,5 +31,8 @@ internal static class Preloading
         _ = WebApplication
             .CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory })
             .WebHost.UseKestrelCore();
+
+        JsonDocument.Parse("""{"name":"concord"}""").Dispose();
+        _ = new KeySpace();
     }
 }

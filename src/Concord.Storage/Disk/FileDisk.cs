@@ -185,6 +185,8 @@ public sealed class FileDisk : IDisk
 
     private sealed class FileDiskFile(string path, SafeFileHandle handle, FileStream? owner = null) : IDiskFile
     {
+        private long? _endOfData;
+
         public string Path => path;
 
         /// <summary>
@@ -208,7 +210,7 @@ public sealed class FileDisk : IDisk
             }
         }
 
-        public long FindEndOfData() => (Posix.IsAvailable ? Posix.FindEndOfData(handle) : null) ?? Length;
+        public long FindEndOfData() => (_endOfData = Posix.IsAvailable ? Posix.FindEndOfData(handle) : null) ?? Length;
 
         public int Read(Span<byte> buffer, long offset)
         {
@@ -304,6 +306,12 @@ public sealed class FileDisk : IDisk
 
         public void Dispose()
         {
+            // Linux has read zeros ahead, and counts them as data from now on. So each start would read more of them.
+            if (_endOfData is { } end && !handle.IsClosed)
+            {
+                Posix.DropCacheFrom(handle, end);
+            }
+
             owner?.Dispose();
             handle.Dispose();
         }

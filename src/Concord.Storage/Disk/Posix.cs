@@ -15,6 +15,7 @@ internal static partial class Posix
     private const int ReadOnlyDirectoryCloseOnExec = 0x80000;
     private const int SeekData = 3;
     private const int SeekHole = 4;
+    private const int DontNeed = 4;
     private const uint WaitBeforeAndWrite = 1 | 2;
     private const int SetSignal = 10;
     private const int SetLease = 1024;
@@ -95,6 +96,10 @@ internal static partial class Posix
         return Marshal.GetLastPInvokeError() == NoMoreData ? end : null;
     }
 
+    /// <summary>Drops the rest of a file from the cache. This is only advice, so a failure does no harm.</summary>
+    public static void DropCacheFrom(SafeFileHandle file, long offset) =>
+        _ = posix_fadvise(file, (nint)offset, 0, DontNeed);
+
     /// <summary>Returns 0 or the error number. A length of 0 means the whole file.</summary>
     public static int StartWriteback(SafeFileHandle file, long length) =>
         sync_file_range(file, 0, length, WaitBeforeAndWrite) == 0 ? 0 : Marshal.GetLastPInvokeError();
@@ -162,6 +167,9 @@ internal static partial class Posix
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fsync(SafeFileHandle file);
+
+    [LibraryImport("libc")]
+    private static partial int posix_fadvise(SafeFileHandle file, nint offset, nint length, int advice);
 
     [LibraryImport("libc")]
     private static partial int posix_fallocate(SafeFileHandle file, nint offset, nint length);

@@ -70,6 +70,20 @@ public sealed class FileDiskTests : IDisposable
         Assert.InRange(file.FindEndOfData(), 1, 4 << 20);
     }
 
+    [Fact]
+    public void Starts_do_not_turn_the_hole_behind_the_log_into_data()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux is asked for holes.");
+        var disk = new FileDisk(_root);
+        for (int start = 0; start < 20; start++)
+        {
+            ReplicaStorage.Open(disk, Sample.Identity, Options with { SegmentBytes = 32 << 20 }, out _).Dispose();
+        }
+
+        using IDiskFile segment = disk.Open($"log/{disk.List("log")[0]}", writable: false);
+        Assert.InRange(segment.FindEndOfData(), 1, 16 << 20);
+    }
+
     /// <summary>Recovery skips the zeros at the end of a segment, but not a sector behind them.</summary>
     [Fact]
     public void Damage_far_behind_the_end_of_the_log_is_found()
