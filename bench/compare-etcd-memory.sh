@@ -29,7 +29,6 @@ row() {
 }
 
 build
-HEAD="$(machine)"
 for name in "${NAMES[@]}"; do
   PORTS[$name]="$(free_port)"
   start "$name" "$WORK/$name" "${PORTS[$name]}" "$(free_port)"
@@ -59,7 +58,7 @@ row "$REST s after a compaction of all history"
 {
   echo "# The memory of Concord and etcd after the same writes"
   echo
-  echo "$HEAD"
+  machine
   echo "- etcd: $(etcd --version | head -1)"
   [ -z "${OTHER:-}" ] || echo "- other: Concord $("$OTHER" --version)"
   echo "- one run; $KEYS keys with random values of 256 bytes; 64 clients write one key in each transaction"

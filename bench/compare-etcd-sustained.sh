@@ -18,7 +18,6 @@ OUT="${OUT:-$ROOT/bench/results/compare-etcd-sustained}"
 RESULTS="$WORK/results.jsonl"
 
 build
-HEAD="$(machine)"
 for round in $(seq "$ROUNDS"); do
   for name in concord etcd ${OTHER:+other}; do
     say "round $round of $ROUNDS: $name"
@@ -35,7 +34,7 @@ done
 {
   echo "# Concord and etcd under a long load"
   echo
-  echo "$HEAD"
+  machine
   echo "- etcd: $(etcd --version | head -1)"
   [ -z "${OTHER:-}" ] || echo "- other: Concord $("$OTHER" --version)"
   echo "- $ROUNDS turns of $SECONDS_EACH s each; each turn has a new server with $KEYS keys"

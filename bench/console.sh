@@ -121,9 +121,6 @@ done
 
 say "pages"
 {
-  echo "# The web console"
-  echo
-  machine
   echo "- pages as a browser gets them, without compression; server and load share the processors"
   echo "- limits: $PAGE_MS ms in the median ($SEARCH_MS ms for a search) and $PAGE_KB KB"
   echo
@@ -138,6 +135,12 @@ say "pages"
   page "search over $((APPLICATIONS * 100)) values, found" "search?q=value+99+of+$((APPLICATIONS - 1))" "$SEARCH_MS"
   page "search over $((APPLICATIONS * 100)) values, not found" "search?q=nothing-has-this" "$SEARCH_MS"
   echo
+} >"$WORK/pages.md"
+{
+  echo "# The web console"
+  echo
+  machine
+  cat "$WORK/pages.md"
 } >"$OUT.md"
 
 say "$PAGES open pages"

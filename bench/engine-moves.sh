@@ -33,7 +33,6 @@ await_load() {
 
 build
 [ -n "${SKIP_BUILD:-}" ] || dotnet build "$ROOT/src/Concord.Cli" -c Release -v q -p:RunAnalyzers=false >&2
-MACHINE="$(machine)"
 
 for place in "${ROUTE[@]}"; do
   [ -z "${TARGET[$place]:-}" ] || continue
@@ -65,7 +64,7 @@ done
 {
   echo "# The pause of a move"
   echo
-  echo "$MACHINE"
+  machine
   echo "- one server with $KEYS keys of 256 bytes; $SECONDS_EACH s of puts for each row; \"max ms\" is the pause"
   echo
   "$BENCH" report "$RESULTS"

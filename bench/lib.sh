@@ -8,6 +8,8 @@ BENCH="$ROOT/artifacts/publish/Concord.Benchmarks/release_$SYSTEM/concord-bench"
 WORK="$(mktemp -d "${TMPDIR:-/tmp}/concord-bench.XXXXXX")"
 SERVERS=()
 SCHEME=http
+LOAD_BEFORE="$(cut -d' ' -f1-3 /proc/loadavg)"
+TICKS_BEFORE="$(head -1 /proc/stat)"
 
 cleanup() {
   local pid
@@ -30,12 +32,14 @@ build_server() {
   [ -n "${SKIP_BUILD:-}" ] && return
   say "building"
   dotnet publish "$ROOT/src/Concord.Server" -c Release -r "$SYSTEM" -v q -p:RunAnalyzers=false >&2
+  TICKS_BEFORE="$(head -1 /proc/stat)"
 }
 
 build() {
   [ -n "${SKIP_BUILD:-}" ] && return
   build_server
   dotnet publish "$ROOT/bench/Concord.Benchmarks" -c Release -r "$SYSTEM" -v q -p:RunAnalyzers=false >&2
+  TICKS_BEFORE="$(head -1 /proc/stat)"
 }
 
 # Prints a port on which nothing listens at the moment. Linux gives ports from 32768 on to outgoing connections.
@@ -115,12 +119,20 @@ run_workload() {
   "$BENCH" "${what[@]}" --endpoint "$SCHEME://127.0.0.1:$2" --server-pid "$3" "${@:4}" >/dev/null
 }
 
+# The host of a virtual machine can give its processors to others. Such a run is much slower.
+stolen_percent() {
+  { echo "$TICKS_BEFORE"; head -1 /proc/stat; } | awk '
+    { sign = NR == 1 ? -1 : 1; stolen += sign * $9; for (i = 2; i <= 9; i++) all += sign * $i }
+    END { printf "%.1f", all ? 100 * stolen / all : 0 }'
+}
+
 machine() {
   echo "- date: $(date -u +%Y-%m-%dT%H:%MZ)"
   echo "- processors: $(nproc) × $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -1)"
   echo "- memory: $(awk '/MemTotal/ {printf "%.0f GiB", $2 / 1048576}' /proc/meminfo)"
   echo "- system: $(uname -sr), $(stat -f -c %T "$WORK") file system"
-  echo "- load before the run: $(cut -d' ' -f1-3 /proc/loadavg)"
+  echo "- load before the run: $LOAD_BEFORE"
+  echo "- processor time that the host has withheld (steal): $(stolen_percent) %"
   echo "- .NET runtime: $(dotnet --list-runtimes | awk '/Microsoft.AspNetCore.App 10/ {v=$2} END {print v}')"
   echo "- concord: $("$CONCORD" --version) ($(git -C "$ROOT" rev-parse --short HEAD 2>/dev/null || echo 'no commit'))"
 }

@@ -77,9 +77,6 @@ curl -sSf -X POST -H 'Content-Type: application/json' -d '{"targets":[{"applicat
 [ "$(redis-cli -p "$READ" HGETALL orders | sort | sha256sum)" = "$(redis-cli -p "$REDIS" HGETALL orders | sort | sha256sum)" ] || { echo "the hashes differ" >&2; exit 1; }
 
 {
-  echo "# Redis clients: HGETALL of $FIELDS settings"
-  echo
-  machine
   echo "- redis: $(redis-server --version | sed 's/ sha.*//')"
   echo "- $CLIENTS connections of redis-benchmark, $SECONDS_EACH seconds for each row, in turns, $ROUNDS times; both servers run all the time; server and load share the processors"
   echo
@@ -98,5 +95,11 @@ curl -sSf -X POST -H 'Content-Type: application/json' -d '{"targets":[{"applicat
   echo "|---:|---:|---:|---:|"
   summary 1
   summary 16
-} | tee "$OUT.md"
+} | tee "$WORK/body.md"
+{
+  echo "# Redis clients: HGETALL of $FIELDS settings"
+  echo
+  machine
+  cat "$WORK/body.md"
+} >"$OUT.md"
 say "written: $OUT.md"
