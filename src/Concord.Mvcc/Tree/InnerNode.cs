@@ -6,11 +6,22 @@ namespace Concord.Mvcc.Tree;
 /// An inner node of the key tree: its children in key order and the separators between them. Child i has the keys k
 /// with separator[i - 1] ≤ k &lt; separator[i]. The node also has the number of live keys of each child.
 /// </summary>
-internal sealed class InnerNode(long edit) : Node(edit)
+internal sealed class InnerNode : Node
 {
-    private SeparatorArray _separators;
+    private NodeArray<byte[]?> _separators;
     private ChildArray _children;
-    private LiveArray _live;
+    private NodeArray<int> _live;
+
+    public InnerNode(long edit)
+        : base(edit) => (_separators, _live) = (new(), new());
+
+    private InnerNode(long edit, InnerNode original)
+        : base(edit, original)
+    {
+        ChildCount = original.ChildCount;
+        original._children[..ChildCount].CopyTo(_children);
+        (_separators, _live) = (original._separators.Share(), original._live.Share());
+    }
 
     public int ChildCount { get; private set; }
 
@@ -22,14 +33,9 @@ internal sealed class InnerNode(long edit) : Node(edit)
         set => _children[index] = value;
     }
 
-    public override ReadOnlySpan<byte> KeyAt(int index) => _separators[index];
+    public override ReadOnlySpan<byte> KeyAt(int index) => _separators.Items[index];
 
-    public override InnerNode Clone(long edit)
-    {
-        var clone = (InnerNode)MemberwiseClone();
-        clone.Edit = edit;
-        return clone;
-    }
+    public override InnerNode Clone(long edit) => new(edit, this);
 
     /// <summary>The index of the child to which <paramref name="key"/> belongs.</summary>
     public int ChildFor(ReadOnlySpan<byte> key)
@@ -38,17 +44,17 @@ internal sealed class InnerNode(long edit) : Node(edit)
         return exact ? index + 1 : index;
     }
 
-    public void AddLive(int index, int delta) => _live[index] += delta;
+    public void AddLive(int index, int delta) => _live.Own()[index] += delta;
 
-    public void SetLive(int index, int count) => _live[index] = count;
+    public void SetLive(int index, int count) => _live.Own()[index] = count;
 
-    public int LiveAt(int index) => _live[index];
+    public int LiveAt(int index) => _live.Items[index];
 
     /// <summary>The number of live keys in the children before <paramref name="index"/>.</summary>
     public int LiveBefore(int index)
     {
         var sum = 0;
-        foreach (var count in ((ReadOnlySpan<int>)_live)[..index])
+        foreach (var count in _live.Items[..index])
         {
             sum += count;
         }
@@ -59,7 +65,7 @@ internal sealed class InnerNode(long edit) : Node(edit)
     public void AddFirst(Node child, int live)
     {
         _children[0] = child;
-        _live[0] = live;
+        _live.Own()[0] = live;
         ChildCount = 1;
     }
 
@@ -69,10 +75,10 @@ internal sealed class InnerNode(long edit) : Node(edit)
         Span<Node?> children = _children;
         children[index..ChildCount].CopyTo(children[(index + 1)..]);
         children[index] = child;
-        Span<int> lives = _live;
+        var lives = _live.Own();
         lives[index..ChildCount].CopyTo(lives[(index + 1)..]);
         lives[index] = live;
-        Span<byte[]?> separators = _separators;
+        var separators = _separators.Own();
         separators[(index - 1)..KeyCount].CopyTo(separators[index..]);
         separators[index - 1] = separator;
         ChildCount++;
@@ -86,9 +92,9 @@ internal sealed class InnerNode(long edit) : Node(edit)
         Span<Node?> children = _children;
         children[(index + 1)..ChildCount].CopyTo(children[index..]);
         children[ChildCount - 1] = null;
-        Span<int> lives = _live;
+        var lives = _live.Own();
         lives[(index + 1)..ChildCount].CopyTo(lives[index..]);
-        Span<byte[]?> separators = _separators;
+        var separators = _separators.Own();
         separators[index..KeyCount].CopyTo(separators[(index - 1)..]);
         separators[KeyCount - 1] = null;
         ChildCount--;
@@ -106,10 +112,10 @@ internal sealed class InnerNode(long edit) : Node(edit)
         Span<Node?> children = _children;
         children[index..ChildCount].CopyTo(right._children);
         children[index..ChildCount].Clear();
-        ((Span<int>)_live)[index..ChildCount].CopyTo(right._live);
-        Span<byte[]?> separators = _separators;
+        _live.Items[index..ChildCount].CopyTo(right._live.Own());
+        var separators = _separators.Own();
         separator = separators[index - 1]!;
-        separators[index..KeyCount].CopyTo(right._separators);
+        separators[index..KeyCount].CopyTo(right._separators.Own());
         separators[(index - 1)..KeyCount].Clear();
         right.ChildCount = ChildCount - index;
         right.KeyCount = right.ChildCount - 1;
@@ -124,38 +130,26 @@ internal sealed class InnerNode(long edit) : Node(edit)
     public void Absorb(InnerNode right, byte[] separator)
     {
         ((Span<Node?>)right._children)[..right.ChildCount].CopyTo(((Span<Node?>)_children)[ChildCount..]);
-        ((Span<int>)right._live)[..right.ChildCount].CopyTo(((Span<int>)_live)[ChildCount..]);
-        Span<byte[]?> separators = _separators;
+        right._live.Items[..right.ChildCount].CopyTo(_live.Own()[ChildCount..]);
+        var separators = _separators.Own();
         separators[KeyCount] = separator;
-        ((Span<byte[]?>)right._separators)[..right.KeyCount].CopyTo(separators[(KeyCount + 1)..]);
+        right._separators.Items[..right.KeyCount].CopyTo(separators[(KeyCount + 1)..]);
         ChildCount += right.ChildCount;
         KeyCount = ChildCount - 1;
         SlicesChanged();
     }
 
-    public byte[] SeparatorAt(int index) => _separators[index]!;
+    public byte[] SeparatorAt(int index) => _separators.Items[index]!;
 
     public void SetSeparator(int index, byte[] separator)
     {
-        _separators[index] = separator;
+        _separators.Own()[index] = separator;
         SlicesChanged();
-    }
-
-    [InlineArray(Capacity)]
-    private struct SeparatorArray
-    {
-        private byte[]? _first;
     }
 
     [InlineArray(Capacity)]
     private struct ChildArray
     {
         private Node? _first;
-    }
-
-    [InlineArray(Capacity)]
-    private struct LiveArray
-    {
-        private int _first;
     }
 }

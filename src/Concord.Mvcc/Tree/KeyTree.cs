@@ -18,7 +18,7 @@ internal readonly struct KeyTree(Node root)
         }
 
         var leaf = (LeafNode)node;
-        var index = leaf.LowerBound(key, out var exact);
+        var index = leaf.Find(key, out var exact);
         return exact ? leaf[index] : null;
     }
 

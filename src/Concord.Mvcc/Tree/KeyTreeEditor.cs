@@ -64,7 +64,7 @@ internal sealed class KeyTreeEditor
         }
 
         _leaf = (LeafNode)node;
-        _index = _leaf.LowerBound(key, out _found);
+        _index = _leaf.Find(key, out _found);
         return _found ? _leaf[_index] : null;
     }
 

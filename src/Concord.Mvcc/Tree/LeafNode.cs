@@ -7,10 +7,20 @@ namespace Concord.Mvcc.Tree;
 /// A leaf of the key tree: the newest versions of up to <see cref="Node.Capacity"/> adjacent keys. One bit per key
 /// tells whether it is live, so that counting does not read the versions.
 /// </summary>
-internal sealed class LeafNode(long edit) : Node(edit)
+internal sealed class LeafNode : Node
 {
     private EntryArray _entries;
     private ulong _live;
+
+    public LeafNode(long edit)
+        : base(edit) { }
+
+    private LeafNode(long edit, LeafNode original)
+        : base(edit, original)
+    {
+        original._entries[..KeyCount].CopyTo(_entries);
+        _live = original._live;
+    }
 
     /// <summary>Makes a leaf from versions in key order.</summary>
     public static LeafNode Of(ReadOnlySpan<KeyVersion> versions)
@@ -40,12 +50,7 @@ internal sealed class LeafNode(long edit) : Node(edit)
 
     public override ReadOnlySpan<byte> KeyAt(int index) => _entries[index]!.KeySpan;
 
-    public override LeafNode Clone(long edit)
-    {
-        var clone = (LeafNode)MemberwiseClone();
-        clone.Edit = edit;
-        return clone;
-    }
+    public override LeafNode Clone(long edit) => new(edit, this);
 
     /// <summary>Stores a newer version of the same key. Returns the change of the live count.</summary>
     public int Replace(int index, KeyVersion version)

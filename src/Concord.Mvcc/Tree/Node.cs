@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-
 namespace Concord.Mvcc.Tree;
 
 /// <summary>
@@ -7,12 +5,12 @@ namespace Concord.Mvcc.Tree;
 /// how many leading bytes all its keys share. It stores the next eight bytes of each key as a number in one array. A
 /// search compares these numbers, which are adjacent in memory, and reads a key only if two numbers are equal.
 /// <para>
-/// A node is one object with inline arrays, so that copying it takes one allocation and one block copy.
-/// <see cref="Edit"/> is the number of the edit that made it. During that edit, only the editor has the node and may
-/// change it in place. Afterwards readers may hold it, and it never changes.
+/// <see cref="Edit"/> is the number of the edit that made the node. During that edit, only the editor has the node and
+/// may change it in place. Afterwards readers may hold it, and it never changes. Most writes only replace a reference
+/// in each node of their path. So a copy has only the references, and it shares the rest until that changes.
 /// </para>
 /// </summary>
-internal abstract class Node(long edit)
+internal abstract class Node
 {
     /// <summary>
     /// The most entries of a leaf or children of an inner node. It cannot be above 64, because a leaf has one 64-bit
@@ -20,10 +18,20 @@ internal abstract class Node(long edit)
     /// </summary>
     public const int Capacity = 64;
 
-    private SliceArray _slices;
+    private NodeArray<ulong> _slices;
     private int _prefixLength;
 
-    public long Edit { get; protected set; } = edit;
+    protected Node(long edit) => (Edit, _slices) = (edit, new());
+
+    protected Node(long edit, Node original) =>
+        (Edit, KeyCount, _prefixLength, _slices) = (
+            edit,
+            original.KeyCount,
+            original._prefixLength,
+            original._slices.Share()
+        );
+
+    public long Edit { get; }
 
     /// <summary>
     /// The number of entries of a leaf, or of separators of an inner node (one less than its children).
@@ -33,6 +41,25 @@ internal abstract class Node(long edit)
     public abstract ReadOnlySpan<byte> KeyAt(int index);
 
     public abstract Node Clone(long edit);
+
+    /// <summary>
+    /// Gives the result of <see cref="LowerBound"/>, but is faster if the node has the key. It then does not read the
+    /// prefix from another key, which is rarely in the cache of the processor.
+    /// </summary>
+    public int Find(ReadOnlySpan<byte> key, out bool exact)
+    {
+        var slices = _slices.Items[..KeyCount];
+        var (wanted, index) = (KeyBytes.Slice(key, _prefixLength), 0);
+
+        // A binary search would wait for one cache line after the other.
+        while (index < slices.Length && slices[index] < wanted)
+        {
+            index++;
+        }
+
+        exact = index < slices.Length && slices[index] == wanted && KeyAt(index).SequenceEqual(key);
+        return exact ? index : LowerBound(key, out exact);
+    }
 
     /// <summary>The first index whose key is equal to <paramref name="key"/> or above it.</summary>
     public int LowerBound(ReadOnlySpan<byte> key, out bool exact)
@@ -50,7 +77,7 @@ internal abstract class Node(long edit)
         }
 
         var wanted = KeyBytes.Slice(key, prefixLength);
-        ReadOnlySpan<ulong> slices = _slices;
+        var slices = _slices.Items;
         var low = 0;
         var high = KeyCount;
         while (low < high)
@@ -86,7 +113,7 @@ internal abstract class Node(long edit)
     /// </summary>
     protected void SliceInserted(int index)
     {
-        Span<ulong> slices = _slices;
+        var slices = _slices.Own();
         var last = KeyCount - 1;
         var prefixLength = _prefixLength;
         if (index == 0 || index == last)
@@ -107,7 +134,7 @@ internal abstract class Node(long edit)
     /// <summary>Updates the slices after a key was removed. The common prefix stays valid.</summary>
     protected void SliceRemoved(int index)
     {
-        Span<ulong> slices = _slices;
+        var slices = _slices.Own();
         slices[(index + 1)..(KeyCount + 1)].CopyTo(slices[index..]);
         if (KeyCount == 0)
         {
@@ -119,15 +146,10 @@ internal abstract class Node(long edit)
     protected void SlicesChanged()
     {
         _prefixLength = KeyCount == 0 ? 0 : KeyAt(0).CommonPrefixLength(KeyAt(KeyCount - 1));
+        var slices = _slices.Own();
         for (var i = 0; i < KeyCount; i++)
         {
-            _slices[i] = KeyBytes.Slice(KeyAt(i), _prefixLength);
+            slices[i] = KeyBytes.Slice(KeyAt(i), _prefixLength);
         }
-    }
-
-    [InlineArray(Capacity)]
-    private struct SliceArray
-    {
-        private ulong _first;
     }
 }
