@@ -359,7 +359,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             return ValueTask.FromException<CommandResult>(StoreFailures.NoSpace(_options.QuotaBytes));
         }
 
-        var request = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, encoded, default);
+        var request = ReplicaRequest<CommandResult>.Of(RequestKind.Propose, encoded, default);
 
         // The largest transaction must still find room beside other calls.
         request.ExtraBytes = copied + Math.Min(CommandGrowth.VersionBytes(command), _options.PendingBytesMax / 2);
@@ -639,7 +639,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         ReadOnlyMemory<byte> command,
         LeaseId lease,
         CancellationToken cancellation
-    ) => Submit(ReplicaRequest<T>.Rent(kind, command, lease), cancellation);
+    ) => Submit(ReplicaRequest<T>.Of(kind, command, lease), cancellation);
 
     private ValueTask<T> Submit<T>(ReplicaRequest<T> request, CancellationToken cancellation)
     {

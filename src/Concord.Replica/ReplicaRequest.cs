@@ -33,13 +33,13 @@ internal sealed record MembershipCall(
 /// <summary>One call to the replica. It goes from the caller's thread to the loop and back.</summary>
 internal abstract class ReplicaRequest
 {
-    public RequestKind Kind { get; protected set; }
+    public RequestKind Kind { get; protected init; }
 
     /// <summary>The time on the replica's clock when the call fails with an unknown outcome.</summary>
     public long Deadline { get; set; }
 
     /// <summary>The encoded command of a proposal.</summary>
-    public ReadOnlyMemory<byte> Command { get; protected set; }
+    public ReadOnlyMemory<byte> Command { get; protected init; }
 
     /// <summary>What the command stores besides its own bytes. See <see cref="CommandGrowth"/>.</summary>
     public long ExtraBytes { get; set; }
@@ -56,7 +56,7 @@ internal abstract class ReplicaRequest
     /// <summary>The call is beyond <see cref="ReplicaOptions.PendingMax"/>.</summary>
     public bool IsSpareCall { get; set; }
 
-    public LeaseId Lease { get; protected set; }
+    public LeaseId Lease { get; protected init; }
 
     /// <summary>
     /// True if the caller's continuation takes a few microseconds and never waits, so that any thread may run it.
@@ -75,54 +75,29 @@ internal abstract class ReplicaRequest
 }
 
 /// <summary>
-/// A call with an answer of type <typeparamref name="T"/>. Objects are pooled, so that waiting for a put allocates
-/// nothing. The continuation runs on the thread that calls <see cref="Complete"/>: the completion pump runs many in a
-/// row, and one thread wakes up for a batch of answers instead of one for each.
+/// A call with an answer of type <typeparamref name="T"/>. The continuation runs on the thread that calls
+/// <see cref="Complete"/>. So one thread wakes up for a batch of answers instead of one for each.
 /// </summary>
+/// <remarks>These objects are not pooled, because the lock of a pool costs more than a new object.</remarks>
 internal sealed class ReplicaRequest<T> : ReplicaRequest, IValueTaskSource<T>
 {
-    /// <summary>
-    /// Enough for the usual number of calls in progress. Objects beyond it are left to the garbage collector.
-    /// </summary>
-    private const int PooledMax = 1024;
-
-    private static readonly Stack<ReplicaRequest<T>> Pool = new();
-    private static readonly Lock PoolLock = new();
-
     private ManualResetValueTaskSourceCore<T> _core;
     private CancellationTokenRegistration _cancellation;
     private int _isCompleted;
-
-    /// <summary>The caller gave up before the answer came, so the object must not return to the pool.</summary>
-    private bool _isAbandoned;
     private T _result = default!;
     private StoreException? _failure;
 
     private ReplicaRequest() { }
 
-    /// <summary>Not pooled, because membership changes are rare.</summary>
-    public static ReplicaRequest<T> Of(MembershipCall change) =>
+    public static ReplicaRequest<T> Of(MembershipCall change) => new() { Kind = RequestKind.Change, Change = change };
+
+    public static ReplicaRequest<T> Of(RequestKind kind, ReadOnlyMemory<byte> command, LeaseId lease) =>
         new()
         {
-            Kind = RequestKind.Change,
-            Change = change,
-            _isAbandoned = true,
+            Kind = kind,
+            Command = command,
+            Lease = lease,
         };
-
-    public static ReplicaRequest<T> Rent(RequestKind kind, ReadOnlyMemory<byte> command, LeaseId lease)
-    {
-        ReplicaRequest<T>? request;
-        lock (PoolLock)
-        {
-            Pool.TryPop(out request);
-        }
-
-        request ??= new();
-        request.Kind = kind;
-        request.Command = command;
-        request.Lease = lease;
-        return request;
-    }
 
     /// <summary>
     /// The task of the caller, to be awaited once. Call this before the request is passed to the loop.
@@ -164,16 +139,8 @@ internal sealed class ReplicaRequest<T> : ReplicaRequest, IValueTaskSource<T>
 
     T IValueTaskSource<T>.GetResult(short token)
     {
-        // This waits for a running cancellation, so that it cannot affect the next user of this object.
         _cancellation.Dispose();
-        try
-        {
-            return _core.GetResult(token);
-        }
-        finally
-        {
-            Return();
-        }
+        return _core.GetResult(token);
     }
 
     ValueTaskSourceStatus IValueTaskSource<T>.GetStatus(short token) => _core.GetStatus(token);
@@ -189,36 +156,7 @@ internal sealed class ReplicaRequest<T> : ReplicaRequest, IValueTaskSource<T>
     {
         if (Interlocked.Exchange(ref _isCompleted, 1) == 0)
         {
-            // The replica still holds this object and will answer it, so the object must not be reused.
-            _isAbandoned = true;
             _core.SetException(new OperationCanceledException(token));
-        }
-    }
-
-    private void Return()
-    {
-        if (_isAbandoned)
-        {
-            return;
-        }
-
-        _core.Reset();
-        _cancellation = default;
-        _isCompleted = 0;
-        _result = default!;
-        _failure = null;
-        Command = default;
-        ExtraBytes = 0;
-        User = "";
-        UsesSpareRoom = false;
-        IsSpareCall = false;
-        IsBrief = false;
-        lock (PoolLock)
-        {
-            if (Pool.Count < PooledMax)
-            {
-                Pool.Push(this);
-            }
         }
     }
 }

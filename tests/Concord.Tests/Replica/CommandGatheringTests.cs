@@ -300,7 +300,7 @@ public sealed class CommandGatheringTests
     }
 
     private static ReplicaRequest<CommandResult> Command(int bytes = 10) =>
-        ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[bytes], LeaseId.None);
+        ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[bytes], LeaseId.None);
 
     /// <summary>Sends a command after many others. Their callers are expected while the clock stands still.</summary>
     private async Task<Task<CommandResult>> HoldAsync(LocalReplica replica)

@@ -54,9 +54,9 @@ public sealed class LeaderCallsTests : IDisposable
     [Fact]
     public void Commands_that_were_only_collected_outlive_the_connection()
     {
-        Begin(ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[1], default));
+        Begin(ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default));
         _leader.ConnectionLost(Leader);
-        Begin(ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[1], default));
+        Begin(ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default));
         _leader.Flush();
         _leader.Retry();
         _leader.Flush();
@@ -72,8 +72,8 @@ public sealed class LeaderCallsTests : IDisposable
     [Fact]
     public void Without_an_answer_a_renewal_is_asked_for_again_and_a_command_is_not()
     {
-        Begin(ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[1], default));
-        Begin(ReplicaRequest<long?>.Rent(RequestKind.KeepAlive, default, new LeaseId(7)));
+        Begin(ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default));
+        Begin(ReplicaRequest<long?>.Of(RequestKind.KeepAlive, default, new LeaseId(7)));
         _leader.Flush();
 
         _leader.ConnectionLost(Leader);
@@ -98,7 +98,7 @@ public sealed class LeaderCallsTests : IDisposable
             _leader.Tick();
         }
 
-        Begin(ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[1], default));
+        Begin(ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default));
         _node.ReportConnectionRefused(Leader);
         _leader.Tick();
         _leader.Flush();
@@ -151,7 +151,7 @@ public sealed class LeaderCallsTests : IDisposable
         bool IsAppended()
         {
             var before = group[1].LastIndex;
-            var request = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, command.WrittenMemory, default);
+            var request = ReplicaRequest<CommandResult>.Of(RequestKind.Propose, command.WrittenMemory, default);
             (request.ExtraBytes, request.Deadline) = (BytesMax, 1);
             leader.Begin(_calls.Add(request), request);
             _calls.TimeOut(now: 2, StoreFailures.NoLeaderInTime);
@@ -165,7 +165,7 @@ public sealed class LeaderCallsTests : IDisposable
         _node.ReportConnectionRefused(Leader);
         foreach (var deadline in (long[])[1, 2, 3])
         {
-            var read = ReplicaRequest<KeySpaceView>.Rent(RequestKind.Read, default, default);
+            var read = ReplicaRequest<KeySpaceView>.Of(RequestKind.Read, default, default);
             read.Deadline = deadline;
             Begin(read);
         }
@@ -184,7 +184,7 @@ public sealed class LeaderCallsTests : IDisposable
     [InlineData(true, true)]
     public void Commands_wait_while_too_many_that_have_timed_out_are_not_applied_here(bool isReplaced, bool isReplyLate)
     {
-        var first = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[BytesMax + 1], default);
+        var first = ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[BytesMax + 1], default);
         first.Deadline = 1;
         Begin(first);
         _leader.Flush();
@@ -194,7 +194,7 @@ public sealed class LeaderCallsTests : IDisposable
         _leader.Receive(new PeerMessage.Proposed(sent.Numbers, RequestOutcome.Done, new(1), new(1)));
         _calls.TimeOut(now: 2, StoreFailures.NoLeaderInTime);
 
-        Begin(ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[1], default));
+        Begin(ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default));
         _leader.Flush();
         Assert.Single(_network.Messages.OfType<PeerMessage.Propose>());
 
@@ -214,7 +214,7 @@ public sealed class LeaderCallsTests : IDisposable
     [Fact]
     public void After_a_command_without_a_reply_further_ones_wait_until_the_leader_answers()
     {
-        var first = ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[1], default);
+        var first = ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default);
         first.Deadline = 1;
         Begin(first);
         _leader.Flush();
@@ -224,7 +224,7 @@ public sealed class LeaderCallsTests : IDisposable
             _leader.Tick();
         }
 
-        Begin(ReplicaRequest<CommandResult>.Rent(RequestKind.Propose, new byte[1], default));
+        Begin(ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default));
         _leader.Flush();
         Assert.Single(_network.Messages.OfType<PeerMessage.Propose>());
 
@@ -247,7 +247,7 @@ public sealed class LeaderCallsTests : IDisposable
         group.CutOff.Add(3);
         Assert.Equal(TransferResult.Started, group[1].TransferLeadership(new(3)));
 
-        var renewal = ReplicaRequest<long?>.Rent(RequestKind.KeepAlive, default, new LeaseId(7));
+        var renewal = ReplicaRequest<long?>.Of(RequestKind.KeepAlive, default, new LeaseId(7));
         new LeaderCalls(group[1], _calls, _network, Patience, BytesMax).Begin(_calls.Add(renewal), renewal);
         group.Settle();
         group.TickAll(10);
