@@ -68,13 +68,7 @@ internal sealed class EtcdBypass(
                 (request, caller) => calls.RangeAsync(request, null, CancellationToken.None, caller),
                 onlyReads: static _ => true
             ).With,
-            nameof(KvService.Put) => new Method<PutRequest, PutResponse, MessageWriter<PutResponse>>(
-                this,
-                count,
-                PutRequest.Parser,
-                static (request, _) => !request.PrevKv,
-                (request, caller) => calls.PutAsync(request, null, CancellationToken.None, caller)
-            ).With,
+            nameof(KvService.Put) => new PutMethod(this, count, calls, store).With,
             nameof(KvService.DeleteRange) => new Method<
                 DeleteRangeRequest,
                 DeleteRangeResponse,
@@ -193,20 +187,42 @@ internal sealed class EtcdBypass(
 
     private void Ended() => Interlocked.Decrement(ref _atOnce);
 
-    private sealed class Method<TRequest, TAnswer, TWriter>(
+    private abstract class Method<TRequest>(
         EtcdBypass owner,
         GrpcCallCount count,
         MessageParser<TRequest> parser,
-        Func<TRequest, Caller?, bool> isShort,
-        Func<TRequest, Caller?, ValueTask<TAnswer>> call,
-        Func<TRequest, bool>? onlyReads = null
+        Func<TRequest, Caller?, bool> isShort
     )
         where TRequest : class, IMessage<TRequest>
-        where TWriter : IAnswerWriter<TWriter, TAnswer>
     {
         private readonly MessageParser<TRequest> _parser = parser.WithDiscardUnknownFields(true);
 
         public IBypassMethod With(Credentials? credentials) => new OfCaller(this, credentials);
+
+        /// <summary>It must call <see cref="Refuse"/>, or call <see cref="Handled"/> and write the answer.</summary>
+        protected abstract Task AnswerAsync(TRequest request, Caller? caller, BypassOutput output, int stream);
+
+        protected void Handled(StatusCode code)
+        {
+            owner.Ended();
+            count.Handled(code);
+        }
+
+        protected void Refuse(TRequest request, Exception error, BypassOutput output, int stream)
+        {
+            var status = LeanCall.Bug;
+            if ((error is StoreException failure ? EtcdErrors.From(failure) : error) is RpcException refusal)
+            {
+                status = refusal.Status;
+            }
+            else
+            {
+                LeanCall.Failed(owner._logger, error, $"/{request.Descriptor.FullName}");
+            }
+
+            Handled(status.StatusCode);
+            output.Refuse(stream, status);
+        }
 
         private bool TryBegin(ReadOnlySpan<byte> message, Credentials? credentials, BypassOutput output, int stream)
         {
@@ -220,6 +236,7 @@ internal sealed class EtcdBypass(
                 return false;
             }
 
+            count.Started();
             _ = AnswerAsync(request, caller, output, stream);
             return true;
         }
@@ -237,48 +254,73 @@ internal sealed class EtcdBypass(
             }
         }
 
-        private async Task AnswerAsync(TRequest request, Caller? caller, BypassOutput output, int stream)
+        private sealed class OfCaller(Method<TRequest> method, Credentials? credentials) : IBypassMethod
         {
-            count.Started();
-            var (answer, size, status) = (default(TAnswer), 0, Status.DefaultSuccess);
+            public bool TryBegin(ReadOnlySpan<byte> message, BypassOutput output, int stream) =>
+                method.TryBegin(message, credentials, output, stream);
+        }
+    }
+
+    private sealed class Method<TRequest, TAnswer, TWriter>(
+        EtcdBypass owner,
+        GrpcCallCount count,
+        MessageParser<TRequest> parser,
+        Func<TRequest, Caller?, bool> isShort,
+        Func<TRequest, Caller?, ValueTask<TAnswer>> call,
+        Func<TRequest, bool>? onlyReads = null
+    ) : Method<TRequest>(owner, count, parser, isShort)
+        where TRequest : class, IMessage<TRequest>
+        where TWriter : IAnswerWriter<TWriter, TAnswer>
+    {
+        protected override async Task AnswerAsync(TRequest request, Caller? caller, BypassOutput output, int stream)
+        {
+            TAnswer answer;
+            int size;
             try
             {
                 answer = await call(request, caller).ConfigureAwait(false);
                 size = checked((int)TWriter.Size(answer));
             }
-            catch (RpcException error)
+#pragma warning disable CA1031 // As in the framework, only the call fails, not the server.
+            catch (Exception error)
+#pragma warning restore CA1031
             {
-                status = error.Status;
+                Refuse(request, error, output, stream);
+                return;
+            }
+
+            Handled(StatusCode.OK);
+            Status? noRoom =
+                onlyReads?.Invoke(request) == true ? NoRoom
+                : size > LeanCall.SmallBytes ? AppliedWithoutRoom
+                : null;
+            output.Answer<TAnswer, TWriter>(stream, answer, size, noRoom);
+        }
+    }
+
+    /// <summary>A put waits directly for the store, because each further asynchronous method needs an object.</summary>
+    private sealed class PutMethod(EtcdBypass owner, GrpcCallCount count, KvService calls, IStore store)
+        : Method<PutRequest>(owner, count, PutRequest.Parser, static (request, _) => !request.PrevKv)
+    {
+        protected override async Task AnswerAsync(PutRequest request, Caller? caller, BypassOutput output, int stream)
+        {
+            AnswerHeader answer;
+            try
+            {
+                var result = EtcdStore.Succeeded(await calls.BeginPut(request, caller).ConfigureAwait(false));
+                var status = store.Status;
+                answer = new(status.ClusterId, status.MemberId, result.Revision, status.Term);
             }
 #pragma warning disable CA1031 // As in the framework, only the call fails, not the server.
             catch (Exception error)
 #pragma warning restore CA1031
             {
-                LeanCall.Failed(owner._logger, error, $"/{request.Descriptor.FullName}");
-                status = LeanCall.Bug;
+                Refuse(request, error, output, stream);
+                return;
             }
 
-            owner.Ended();
-            count.Handled(status.StatusCode);
-            if (status.StatusCode == StatusCode.OK)
-            {
-                Status? noRoom =
-                    onlyReads?.Invoke(request) == true ? NoRoom
-                    : size > LeanCall.SmallBytes ? AppliedWithoutRoom
-                    : null;
-                output.Answer<TAnswer, TWriter>(stream, answer!, size, noRoom);
-            }
-            else
-            {
-                output.Refuse(stream, status);
-            }
-        }
-
-        private sealed class OfCaller(Method<TRequest, TAnswer, TWriter> method, Credentials? credentials)
-            : IBypassMethod
-        {
-            public bool TryBegin(ReadOnlySpan<byte> message, BypassOutput output, int stream) =>
-                method.TryBegin(message, credentials, output, stream);
+            Handled(StatusCode.OK);
+            output.Answer<AnswerHeader, AnswerHeader>(stream, answer, (int)AnswerHeader.Size(answer));
         }
     }
 }

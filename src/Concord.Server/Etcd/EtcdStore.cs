@@ -193,40 +193,32 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
     /// <param name="isBrief">The caller only writes a short answer afterwards, so any thread may continue it.</param>
     public async ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation)
     {
-        var hasLongCheck = LeaseChecks.IsLong(store.View, command);
-        if (hasLongCheck)
-        {
-            await WaitToCheckAsync(command.Caller, cancellation).ConfigureAwait(false);
-        }
-
-        if (store.View.CheckAccess(command) != StoreError.None)
-        {
-            var view = await ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
-            Require(view.CheckAccess(command));
-        }
-
-        CommandResult result;
         try
         {
-            if (command is WriteCommand write)
-            {
-                CheckPuts(write.Operation);
-            }
-
-            var proposal =
-                KeptValues.AreIn(command) ? _kept.ProposeAsync(command, cancellation)
-                : command is AuthCommand ? _authChanges.ProposeAsync(command, cancellation)
-                : hasLongCheck ? _leaseChecks.ProposeAsync(command, cancellation)
-                : store.ProposeAsync(command, isBrief, cancellation);
-            result = await proposal.ConfigureAwait(false);
+            return Succeeded(await BeginProposal(command, isBrief, cancellation).ConfigureAwait(false));
         }
         catch (StoreException exception)
         {
             throw EtcdErrors.From(exception);
         }
-
-        return result.IsOk ? result : throw EtcdErrors.From(result.Error);
     }
+
+    /// <summary>
+    /// The first part of a proposal, for a caller that waits for the store itself. That caller must convert each
+    /// <see cref="StoreException"/> and call <see cref="Succeeded"/>.
+    /// </summary>
+    public ValueTask<CommandResult> BeginProposal(Command command, bool isBrief, CancellationToken cancellation)
+    {
+        var view = store.View;
+        var hasLongCheck = LeaseChecks.IsLong(view, command);
+        return hasLongCheck || view.CheckAccess(command) != StoreError.None
+            ? CheckAndSubmitAsync(command, hasLongCheck, isBrief, cancellation)
+            : Submit(command, hasLongCheck, isBrief, cancellation);
+    }
+
+    /// <exception cref="RpcException">The key space has refused the command.</exception>
+    public static CommandResult Succeeded(CommandResult result) =>
+        result.IsOk ? result : throw EtcdErrors.From(result.Error);
 
     public async ValueTask<(TransactionResult Result, long Revision)> WriteAsync(
         Caller? caller,
@@ -237,6 +229,46 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
         var result = await ProposeAsync(new WriteCommand(transaction) { Caller = caller }, cancellation)
             .ConfigureAwait(false);
         return ((TransactionResult)result.Result!, result.Revision);
+    }
+
+    private async ValueTask<CommandResult> CheckAndSubmitAsync(
+        Command command,
+        bool hasLongCheck,
+        bool isBrief,
+        CancellationToken cancellation
+    )
+    {
+        if (hasLongCheck)
+        {
+            await WaitToCheckAsync(command.Caller, cancellation).ConfigureAwait(false);
+        }
+
+        // A short check has already failed.
+        if (!hasLongCheck || store.View.CheckAccess(command) != StoreError.None)
+        {
+            var view = await ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
+            Require(view.CheckAccess(command));
+        }
+
+        return await Submit(command, hasLongCheck, isBrief, cancellation).ConfigureAwait(false);
+    }
+
+    private ValueTask<CommandResult> Submit(
+        Command command,
+        bool hasLongCheck,
+        bool isBrief,
+        CancellationToken cancellation
+    )
+    {
+        if (command is WriteCommand write)
+        {
+            CheckPuts(write.Operation);
+        }
+
+        return KeptValues.AreIn(command) ? _kept.ProposeAsync(command, cancellation)
+            : command is AuthCommand ? _authChanges.ProposeAsync(command, cancellation)
+            : hasLongCheck ? _leaseChecks.ProposeAsync(command, cancellation)
+            : store.ProposeAsync(command, isBrief, cancellation);
     }
 
     private void CheckPuts(Operation operation)

@@ -47,20 +47,17 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
                 : new(Find(view, caller, operation, http), request.KeysOnly, store.Header(view.Revision));
     }
 
-    public async ValueTask<PutResponse> PutAsync(
-        PutRequest request,
-        HttpContext? http,
-        CancellationToken cancellation,
-        Caller? caller = null
-    )
+    public async ValueTask<PutResponse> PutAsync(PutRequest request, HttpContext? http, CancellationToken cancellation)
     {
-        caller ??= store.Enter(http);
-        var operation = EtcdRequests.Read(request, store.Limits.Operations);
         var result = await store
-            .ProposeAsync(new WriteCommand(operation) { Caller = caller }, isBrief: http is null, cancellation)
+            .ProposeAsync(CommandOf(request, store.Enter(http)), cancellation)
             .ConfigureAwait(false);
         return EtcdAnswers.ToAnswer((PutResult)result.Result!, store.Header(result.Revision));
     }
+
+    /// <inheritdoc cref="EtcdStore.BeginProposal"/>
+    public ValueTask<CommandResult> BeginPut(PutRequest request, Caller? caller) =>
+        store.BeginProposal(CommandOf(request, caller), isBrief: true, CancellationToken.None);
 
     public async ValueTask<DeleteRangeResponse> DeleteRangeAsync(
         DeleteRangeRequest request,
@@ -261,6 +258,9 @@ internal sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVB
             .ConfigureAwait(false);
         return new CompactionResponse { Header = store.Header(result.Revision) };
     }
+
+    private WriteCommand CommandOf(PutRequest request, Caller? caller) =>
+        new(EtcdRequests.Read(request, store.Limits.Operations)) { Caller = caller };
 
     private static bool NamesRevision(Operation operation) =>
         operation is TransactionOperation transaction

@@ -3,7 +3,6 @@ using System.IO.Pipelines;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
 using Concord.Server.Http.Grpc;
-using Google.Protobuf;
 using static Concord.Server.Etcd.ProtoPairs;
 
 namespace Concord.Server.Etcd;
@@ -21,7 +20,6 @@ internal readonly record struct RangeAnswer(RangeResult Result, bool KeysOnly, R
 /// <remarks>It asks for no spare bytes, because a buffer with the exact size of the answer would then double.</remarks>
 internal sealed class RangeAnswerWriter : IAnswerWriter<RangeAnswerWriter, RangeAnswer>
 {
-    private const byte HeaderTag = 1 << 3 | 2;
     private const byte PairTag = 2 << 3 | 2;
     private const byte MoreTag = 3 << 3;
     private const byte CountTag = 4 << 3;
@@ -30,8 +28,7 @@ internal sealed class RangeAnswerWriter : IAnswerWriter<RangeAnswerWriter, Range
 
     public static long Size(RangeAnswer answer)
     {
-        var header = answer.Header.CalculateSize();
-        var size = (long)1 + VarintSize((ulong)header) + header;
+        var size = AnswerHeader.Size(AnswerHeader.Of(answer.Header));
         var items = answer.Result.Items;
         for (var i = 0; i < items.Count; i++)
         {
@@ -76,12 +73,8 @@ internal sealed class RangeAnswerWriter : IAnswerWriter<RangeAnswerWriter, Range
 
     private static void WriteHeader(RangeAnswer answer, IBufferWriter<byte> output)
     {
-        var header = answer.Header.CalculateSize();
-        var span = output.GetSpan(FieldSize(header));
-        span[0] = HeaderTag;
-        var at = WriteVarint(span, 1, (ulong)header);
-        answer.Header.WriteTo(span.Slice(at, header));
-        output.Advance(at + header);
+        var header = AnswerHeader.Of(answer.Header);
+        AnswerHeader.Write(header, (int)AnswerHeader.Size(header), output);
     }
 
     private static int EndSize(RangeAnswer answer) => (answer.Result.More ? 2 : 0) + NumberSize(answer.Result.Count);

@@ -67,6 +67,11 @@ public sealed class LeaseCheckTests
         Assert.Equal(before + expected, slow.Proposed);
         slow.Answers.SetResult();
         await Task.WhenAll(calls);
+
+        // The key space would refuse this write too, but it must not reach the log.
+        var denied = write with { Operation = new PutOperation(Key(-1), default) { Lease = new(1) } };
+        var error = await Assert.ThrowsAsync<RpcException>(() => store.ProposeAsync(denied, default).AsTask());
+        Assert.Equal((StatusCode.PermissionDenied, before + calls.Length), (error.StatusCode, slow.Proposed));
     }
 
     [Fact]

@@ -599,7 +599,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         StrictHttp2Client.ConnectAsync(new(server.Url), streamWindow);
 
     /// <summary>A connection without a web server, and a method that takes each call and never answers.</summary>
-    private sealed class Wire : IBypassMethod, IDuplexPipe
+    internal sealed class Wire : IBypassMethod, IDuplexPipe
     {
         private readonly Pipe _fromClient = new();
 

@@ -55,6 +55,9 @@ internal sealed class BatchSender(
     /// <summary>The collected bytes, and those of a write that has not ended. Requires the lock.</summary>
     public long UnsentBytes => IsClosed ? 0 : (long)Outgoing.Length + _sendingBytes;
 
+    /// <summary>Bytes wait, and no thread is going to send them. Requires the lock.</summary>
+    public bool NeedsSending => !_isSending && !_isQueued && !Outgoing.IsEmpty;
+
     /// <summary>Nothing is sent any more.</summary>
     public bool IsClosed { get; private set; }
 
@@ -100,7 +103,7 @@ internal sealed class BatchSender(
     {
         lock (gate)
         {
-            if (_isSending || _isQueued || Outgoing.IsEmpty)
+            if (!NeedsSending)
             {
                 return;
             }

@@ -136,6 +136,8 @@ internal sealed class BypassOutput : PipeWriter
         where TWriter : IAnswerWriter<TWriter, TAnswer>
     {
         var length = LeanCall.PrefixBytes + size;
+        bool mustSend,
+            isLast;
         lock (_lock)
         {
             if (_credit.Remove(stream, out var credit))
@@ -166,22 +168,34 @@ internal sealed class BypassOutput : PipeWriter
                     Frame.Write(Outgoing, FrameType.Reset, stream, InternalError);
                 }
             }
+
+            mustSend = Answered(out isLast);
         }
 
-        Answered();
+        if (mustSend)
+        {
+            SendAnswers(isLast);
+        }
     }
 
     public void Refuse(int stream, Status status)
     {
+        bool mustSend,
+            isLast;
         lock (_lock)
         {
             if (_credit.Remove(stream))
             {
                 GrpcFrames.WriteRefusal(Outgoing, stream, status);
             }
+
+            mustSend = Answered(out isLast);
         }
 
-        Answered();
+        if (mustSend)
+        {
+            SendAnswers(isLast);
+        }
     }
 
     /// <summary>The client has reset a stream. What waits for it here is dropped.</summary>
@@ -377,24 +391,21 @@ internal sealed class BypassOutput : PipeWriter
         // Answers may still follow. The owner of the connection completes the transport.
     }
 
-    private void Answered()
+    /// <summary>True if the caller must send, after it has released the lock.</summary>
+    private bool Answered(out bool isLast)
     {
-        bool isLast;
-        lock (_lock)
+        isLast = --_open == 0;
+        if (isLast)
         {
-            isLast = --_open == 0;
-            if (isLast)
-            {
-                _allAnswered?.TrySetResult();
-            }
-
-            if (_isInBatch)
-            {
-                return;
-            }
+            _allAnswered?.TrySetResult();
         }
 
-        // If more answers will come, some of them can be sent in the same write.
+        return !_isInBatch && (isLast || _sender.NeedsSending);
+    }
+
+    /// <summary>If more answers will come, some of them can be sent in the same write.</summary>
+    private void SendAnswers(bool isLast)
+    {
         if (isLast)
         {
             _sender.SendNow();
