@@ -17,7 +17,8 @@ internal static class ProcessInstruments
 
     public static void Add(Meter meter, ConnectionLimit connections, CallMemory calls)
     {
-        var started = new DateTimeOffset(Process.GetCurrentProcess().StartTime).ToUnixTimeMilliseconds() / 1000.0;
+        // Reading the start time loads a library that the server needs only for metrics.
+        var started = new Lazy<double>(StartSeconds, LazyThreadSafetyMode.PublicationOnly);
         meter.CreateObservableCounter(
             "process_cpu_seconds_total",
             () => Environment.CpuUsage.TotalTime.TotalSeconds,
@@ -33,7 +34,7 @@ internal static class ProcessInstruments
         meter.CreateObservableGauge("process_virtual_memory_bytes", VirtualBytes, "By", "Addresses in use.");
         meter.CreateObservableGauge(
             "process_start_time_seconds",
-            () => started,
+            () => started.Value,
             "s",
             "When the process started, in seconds since 1970."
         );
@@ -122,6 +123,12 @@ internal static class ProcessInstruments
             () => read() is { } value ? [new Measurement<long>(value)] : [],
             description: description
         );
+
+    private static double StartSeconds()
+    {
+        using var process = Process.GetCurrentProcess();
+        return new DateTimeOffset(process.StartTime).ToUnixTimeMilliseconds() / 1000.0;
+    }
 
     private static long VirtualBytes()
     {

@@ -1,8 +1,6 @@
 using System.Text.Json.Serialization;
 using Concord.Server.Configs.Model;
 using Microsoft.AspNetCore.Http.HttpResults;
-using Microsoft.AspNetCore.OpenApi;
-using Microsoft.OpenApi;
 using Scalar.AspNetCore;
 
 namespace Concord.Server.Configs.Rest;
@@ -11,7 +9,6 @@ namespace Concord.Server.Configs.Rest;
 internal static class ConfigsRest
 {
     public const string Prefix = "/v1";
-    private const string DocumentName = "v1";
 
     public static IServiceCollection AddConfigsRest(this IServiceCollection services)
     {
@@ -24,7 +21,6 @@ internal static class ConfigsRest
             json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict;
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, RestJson.Default);
         });
-        services.AddOpenApi(DocumentName, RestDescription.Configure);
         return services;
     }
 
@@ -45,32 +41,8 @@ internal static class ConfigsRest
         ConfigurationEndpoints.Map(scope);
         ReleaseEndpoints.MapDiff(scope);
         ReleaseEndpoints.Map(v1.MapGroup("/releases"));
-        MapDescription(routes);
+        DescriptionRoute.Map(routes, RestDescription.Configure);
         MapPage(routes);
-    }
-
-    /// <summary>
-    /// Anybody may ask for the description, so the route of the framework is not used. That route makes the document
-    /// again for each request, and it keeps each unknown name of a document until the process ends.
-    /// </summary>
-    internal static void MapDescription(IEndpointRouteBuilder routes)
-    {
-        // The other callers would each block a thread if the first one did the work itself.
-        var description = new Lazy<Task<byte[]>>(() => Task.Run(() => DescribeAsync(routes.ServiceProvider)));
-        routes.MapGet($"/openapi/{DocumentName}.json", AnswerAsync).ExcludeFromDescription();
-
-        async Task AnswerAsync(HttpContext http) =>
-            await TypedResults.Bytes(await description.Value, "application/json;charset=utf-8").ExecuteAsync(http);
-    }
-
-    private static async Task<byte[]> DescribeAsync(IServiceProvider services)
-    {
-        var document = await services
-            .GetRequiredKeyedService<IOpenApiDocumentProvider>(DocumentName)
-            .GetOpenApiDocumentAsync();
-        using var json = new MemoryStream();
-        await document.SerializeAsJsonAsync(json, OpenApiSpecVersion.OpenApi3_1);
-        return json.ToArray();
     }
 
     /// <summary>

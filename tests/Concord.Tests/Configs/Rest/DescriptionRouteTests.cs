@@ -1,9 +1,7 @@
 using Concord.Server.Configs.Rest;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.OpenApi;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Tests.Configs.Rest;
@@ -52,11 +50,10 @@ public sealed class DescriptionRouteTests
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddConfigsRest();
-        builder.Services.ConfigureAll<OpenApiOptions>(openApi =>
+        var app = builder.Build();
+        DescriptionRoute.Map(app, openApi =>
             openApi.AddDocumentTransformer((_, _, _) => Task.FromResult(Interlocked.Increment(ref _made)))
         );
-        var app = builder.Build();
-        ConfigsRest.MapDescription(app);
         return app;
     }
 }
