@@ -99,6 +99,7 @@ public sealed partial class PublishedFileTests
             await http.GetStringAsync("/metrics", stop),
             StringComparison.Ordinal
         );
+        Assert.Contains("/v1/apps", await http.GetStringAsync("/openapi/v1.json", stop), StringComparison.Ordinal);
 
         await using var nobody = new ConcordClient(server.Address);
         await nobody.Users.AddUserAsync("root", "secret", cancellationToken: stop);

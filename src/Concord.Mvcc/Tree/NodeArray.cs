@@ -1,6 +1,6 @@
 namespace Concord.Mvcc.Tree;
 
-/// <summary>An array that a node shares with its copies, until one of them changes it.</summary>
+/// <summary>An array that a node shares with its copies. A copy gets its own array before a change.</summary>
 internal struct NodeArray<T>()
 {
     private T[] _items = new T[Node.Capacity];

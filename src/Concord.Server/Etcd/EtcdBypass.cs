@@ -199,7 +199,7 @@ internal sealed class EtcdBypass(
 
         public IBypassMethod With(Credentials? credentials) => new OfCaller(this, credentials);
 
-        /// <summary>It must call <see cref="Refuse"/>, or call <see cref="Handled"/> and write the answer.</summary>
+        /// <summary>An override calls <see cref="Refuse"/>, or it calls <see cref="Handled"/> and answers.</summary>
         protected abstract Task AnswerAsync(TRequest request, Caller? caller, BypassOutput output, int stream);
 
         protected void Handled(StatusCode code)

@@ -243,7 +243,7 @@ internal sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? check
             await WaitToCheckAsync(command.Caller, cancellation).ConfigureAwait(false);
         }
 
-        // A short check has already failed.
+        // If the check is short, it has already failed in BeginProposal.
         if (!hasLongCheck || store.View.CheckAccess(command) != StoreError.None)
         {
             var view = await ReadAsync(serializable: false, cancellation).ConfigureAwait(false);

@@ -107,6 +107,17 @@ public sealed class MetricsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_start_time_is_that_of_the_process()
+    {
+        using var process = System.Diagnostics.Process.GetCurrentProcess();
+        var started = (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds;
+
+        var metrics = await MetricsText.ReadAsync(Url, Patience);
+
+        Assert.Equal(started, metrics["process_start_time_seconds"], tolerance: 1);
+    }
+
+    [Fact]
     public async Task Operations_are_counted()
     {
         var patience = Patience;

@@ -17,14 +17,27 @@ internal static class DescriptionRoute
 
     public static void Map(IEndpointRouteBuilder routes, Action<OpenApiOptions> configure)
     {
-        // The other callers would each block a thread if the first one did the work itself.
-        var description = new Lazy<Task<byte[]>>(() =>
-            Task.Run(() => DescribeAsync(routes.ServiceProvider, configure))
-        );
+        var starting = new Lock();
+        Task<byte[]>? description = null;
         routes.MapGet($"/openapi/{DocumentName}.json", AnswerAsync).ExcludeFromDescription();
 
         async Task AnswerAsync(HttpContext http) =>
-            await TypedResults.Bytes(await description.Value, "application/json;charset=utf-8").ExecuteAsync(http);
+            await TypedResults.Bytes(await SharedAsync(), "application/json;charset=utf-8").ExecuteAsync(http);
+
+        // A failure is not remembered, because memory may have been short only for a moment.
+        Task<byte[]> SharedAsync()
+        {
+            lock (starting)
+            {
+                if (description is null or { IsFaulted: true })
+                {
+                    // The other callers would each block a thread if the first one did the work itself.
+                    description = Task.Run(() => DescribeAsync(routes.ServiceProvider, configure));
+                }
+
+                return description;
+            }
+        }
     }
 
     private static async Task<byte[]> DescribeAsync(IServiceProvider server, Action<OpenApiOptions> configure)

@@ -17,20 +17,23 @@ public sealed class DescriptionRouteTests
         await using var app = Describing();
         var route = RouteOf(app);
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => AskAsync()));
-        var later = await AskAsync();
+        var answers = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => AskAsync(app, route)));
+        var later = await AskAsync(app, route);
 
         Assert.Equal(1, _made);
         Assert.NotEmpty(later);
         Assert.All(answers, answer => Assert.Equal(later, answer));
+    }
 
-        async Task<byte[]> AskAsync()
-        {
-            using var body = new MemoryStream();
-            var http = new DefaultHttpContext { RequestServices = app.Services, Response = { Body = body } };
-            await route.RequestDelegate!(http);
-            return body.ToArray();
-        }
+    [Fact]
+    public async Task A_failed_description_is_made_again()
+    {
+        await using var app = Describing(failures: 1);
+        var route = RouteOf(app);
+
+        await Assert.ThrowsAsync<InsufficientMemoryException>(() => AskAsync(app, route));
+
+        Assert.NotEmpty(await AskAsync(app, route));
     }
 
     /// <summary>The services of the framework would keep each name that a caller makes up.</summary>
@@ -42,17 +45,30 @@ public sealed class DescriptionRouteTests
         Assert.Equal("/openapi/v1.json", RouteOf(app).RoutePattern.RawText);
     }
 
+    private static async Task<byte[]> AskAsync(WebApplication app, RouteEndpoint route)
+    {
+        using var body = new MemoryStream();
+        var http = new DefaultHttpContext { RequestServices = app.Services, Response = { Body = body } };
+        await route.RequestDelegate!(http);
+        return body.ToArray();
+    }
+
     private static RouteEndpoint RouteOf(IEndpointRouteBuilder app) =>
         Assert.IsType<RouteEndpoint>(Assert.Single(app.DataSources.SelectMany(static source => source.Endpoints)));
 
-    private WebApplication Describing()
+    private WebApplication Describing(int failures = 0)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddConfigsRest();
         var app = builder.Build();
         DescriptionRoute.Map(app, openApi =>
-            openApi.AddDocumentTransformer((_, _, _) => Task.FromResult(Interlocked.Increment(ref _made)))
+            openApi.AddDocumentTransformer(
+                (_, _, _) =>
+                    Interlocked.Increment(ref _made) <= failures
+                        ? throw new InsufficientMemoryException()
+                        : Task.CompletedTask
+            )
         );
         return app;
     }
