@@ -18,7 +18,7 @@ internal static class AssetFiles
         .Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal))
         .ToFrozenDictionary(
             static name => name[Prefix.Length..],
-            static name => new Lazy<Asset>(() => Asset.Read(name))
+            static name => new Lazy<Asset>(() => Asset.Read(name), LazyThreadSafetyMode.PublicationOnly)
         );
 
     private sealed record Asset(byte[] Plain, byte[] Brotli, string Hash)

@@ -24,7 +24,7 @@ public sealed class PageRoutes
     internal PageRoutes(IEndpointRouteBuilder endpoints, Func<IConsoleServer> server, ILoggerFactory logging)
     {
         _endpoints = endpoints;
-        _host = new(() => new(server(), logging));
+        _host = new(() => new(server(), logging), LazyThreadSafetyMode.PublicationOnly);
     }
 
     /// <summary>A page to read.</summary>

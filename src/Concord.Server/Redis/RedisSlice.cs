@@ -44,7 +44,10 @@ internal static class RedisSlice
                 listen.UseTls(tls ?? throw new InvalidOperationException($"{url} has no certificate."));
             }
 
-            var redisPort = new Lazy<RedisPort>(kestrel.ApplicationServices.GetRequiredService<RedisPort>);
+            var redisPort = new Lazy<RedisPort>(
+                kestrel.ApplicationServices.GetRequiredService<RedisPort>,
+                LazyThreadSafetyMode.PublicationOnly
+            );
 
             // Without a call of the next delegate, the web server never sees the connection.
             listen.Use(_ => connection => RedisConnection.RunAsync(connection, redisPort.Value));

@@ -12,14 +12,17 @@ internal sealed class PrometheusText : IDisposable
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-    private readonly Lazy<CollectorRegistry> _registry = new(static () => Metrics.NewCustomRegistry());
+    private readonly Lazy<CollectorRegistry> _registry = new(
+        static () => Metrics.NewCustomRegistry(),
+        LazyThreadSafetyMode.PublicationOnly
+    );
     private readonly MeterListener _listener = new();
     private readonly List<PrometheusFamily> _families = [];
     private readonly FairPlaces _asking = new(1);
 
     public PrometheusText(Meter meter)
     {
-        var factory = new Lazy<MetricFactory>(CreateFactory);
+        var factory = new Lazy<MetricFactory>(CreateFactory, LazyThreadSafetyMode.PublicationOnly);
         _listener.InstrumentPublished = (instrument, listener) =>
         {
             if (!ReferenceEquals(instrument.Meter, meter))

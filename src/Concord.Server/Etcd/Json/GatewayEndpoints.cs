@@ -42,8 +42,9 @@ internal static class GatewayEndpoints
     {
         foreach (var route in EtcdJsonRoutes.All)
         {
-            var method = new Lazy<GatewayMethod>(() =>
-                GatewayMethod.For(route, routes.ServiceProvider.GetRequiredService<GatewayChannel>())
+            var method = new Lazy<GatewayMethod>(
+                () => GatewayMethod.For(route, routes.ServiceProvider.GetRequiredService<GatewayChannel>()),
+                LazyThreadSafetyMode.PublicationOnly
             );
             routes.MapPost(route.Path, (RequestDelegate)(http => method.Value.AnswerPostAsync(http)));
             routes.MapGet(route.Path, (RequestDelegate)(http => AnswerGetAsync(method, http)));
