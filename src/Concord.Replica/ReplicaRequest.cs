@@ -78,7 +78,7 @@ internal abstract class ReplicaRequest
 /// A call with an answer of type <typeparamref name="T"/>. The continuation runs on the thread that calls
 /// <see cref="Complete"/>. So one thread wakes up for a batch of answers instead of one for each.
 /// </summary>
-/// <remarks>These objects are not pooled, because the lock of a pool costs more than a new object.</remarks>
+/// <remarks>These objects are not pooled, because each call would take the lock of the pool twice.</remarks>
 internal sealed class ReplicaRequest<T> : ReplicaRequest, IValueTaskSource<T>
 {
     private ManualResetValueTaskSourceCore<T> _core;

@@ -43,8 +43,8 @@ internal abstract class Node
     public abstract Node Clone(long edit);
 
     /// <summary>
-    /// Gives the result of <see cref="LowerBound"/>, but is faster if the node has the key. That method also reads
-    /// the first key for the prefix, and the first key is rarely in the cache of the processor.
+    /// Gives the result of <see cref="LowerBound"/>, but is faster if the node has the key. It then needs no second
+    /// key to check the prefix. Reading a key is slow, because it is rarely in the processor's cache.
     /// </summary>
     public int Find(ReadOnlySpan<byte> key, out bool exact)
     {
