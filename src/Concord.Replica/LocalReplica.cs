@@ -279,10 +279,6 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     /// Proposes a command. Completes when it is durable and applied. The command of a cancelled call may still be
     /// applied.
     /// </summary>
-    /// <remarks>
-    /// The continuation runs on a thread that completes many calls one after the other. It must not block. Above all,
-    /// it must not wait for another call of this replica.
-    /// </remarks>
     /// <exception cref="StoreException">The command was refused, or its outcome is unknown because the call timed
     /// out.</exception>
     public ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation) =>

@@ -30,7 +30,7 @@ internal sealed class ReplicaSharedState(
     public ReplicaInbox Inbox { get; } = new(messageBytesMax, options);
 
     public CompletionPump<ReplicaRequest> Pump { get; } =
-        new(static request => request.Complete(), options.Steps?.RunOnPool);
+        new(static request => request.Complete(), static request => request.IsBrief, options.Steps?.RunOnPool);
 
     public WatchHub Watches { get; } = watches;
 

@@ -41,16 +41,15 @@ public interface IStore
     /// Changes the key space. Completes when the change is durable and applied. The change of a cancelled call may
     /// still be applied.
     /// </summary>
-    /// <remarks>
-    /// The continuation runs on a thread that completes many calls one after the other. It must not block, and
-    /// especially must not wait for another call of this store.
-    /// </remarks>
     /// <exception cref="StoreException">The command was refused, or its outcome is unknown because the call timed
     /// out.</exception>
     ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation);
 
     /// <inheritdoc cref="ProposeAsync(Command, CancellationToken)"/>
-    /// <param name="isBrief">The caller only writes a short answer afterwards, so any thread may continue it.</param>
+    /// <param name="isBrief">
+    /// The caller only writes a short answer afterwards, so any thread may continue it. It must not block, because
+    /// other calls wait for that thread.
+    /// </param>
     ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation);
 
     /// <summary>

@@ -36,6 +36,26 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
+    public async Task A_caller_that_keeps_its_thread_after_a_write_does_not_delay_the_answers_of_others()
+    {
+        await using var replica = await StartAsync(NewDisk());
+
+        await Task.Run(WriteAndBlockAsync, Patience);
+
+        // A write that is answered before the await continues on the caller's own thread, so one is not enough.
+        async Task WriteAndBlockAsync()
+        {
+            for (var i = 0; i < 20; i++)
+            {
+                await replica.ProposeAsync(Put("a", "1"), Patience);
+                Assert.True(IsAnswered(replica.ProposeAsync(Put("b", "1"), CancellationToken.None).AsTask()));
+            }
+        }
+
+        static bool IsAnswered(Task write) => SpinWait.SpinUntil(() => write.IsCompletedSuccessfully, 30_000);
+    }
+
+    [Fact]
     public async Task A_store_that_is_full_of_compacted_tombstones_takes_the_write_that_lets_it_drop_them()
     {
         await using var replica = await StartAsync(NewDisk(), Options with { QuotaBytes = 1000 });

@@ -42,7 +42,11 @@ internal sealed class RegistryHub : IDisposable
     private readonly CallMemory _wholeViews = new(2 * RegistryLimits.WatchedViews);
     private readonly CallMemory _partialViews = new(RegistryLimits.WatchedViews);
 
-    private readonly CompletionPump<FollowerSignal> _pump = new(static signal => signal.Complete());
+    /// <summary>The followers of a view share one message. More threads would only wait until it is made.</summary>
+    private readonly CompletionPump<FollowerSignal> _pump = new(
+        static signal => signal.Complete(),
+        isBrief: static _ => true
+    );
     private readonly List<FollowerSignal> _taken = [];
     private readonly CancellationTokenSource _stopping = new();
     private readonly ITimer _timer;
