@@ -19,10 +19,10 @@ internal static class History
             ? previous
             : default;
 
-    /// <summary>The version from before the compaction that is still part of the state, or null.</summary>
-    public static KeyVersion? InForceFromBefore(KeyVersion newest, long compactedRevision)
+    /// <summary>The version from before the compaction that is still part of the state, or none.</summary>
+    public static VersionRef InForceFromBefore(KeyVersion newest, long compactedRevision)
     {
         var version = newest.AsOf(compactedRevision);
-        return version.IsLive && version.ModRevision < compactedRevision ? version.Load() : null;
+        return version.IsLive && version.ModRevision < compactedRevision ? version : default;
     }
 }

@@ -6,13 +6,14 @@ namespace Concord.Mvcc;
 /// <summary>
 /// Lists all versions in a view's history (see <see cref="History"/>) in the order in which they were written. After
 /// the compaction, that is the change log. Versions from before it are only in the tree, in key order, so they are
-/// collected and sorted by revision. That takes 16 bytes per key while they are sorted and 8 afterwards. It works on
-/// any thread. Until it is done, the key space must not trim for a compaction that is newer than the view.
+/// collected and sorted by revision. That takes up to 64 bytes per key during the sort and 16 afterwards. Spilled
+/// values stay on the disk. It works on any thread. Until it is done, the key space must not trim for a compaction that
+/// is newer than the view.
 /// </summary>
 public sealed class RevisionOrder
 {
     private readonly KeySpaceView _view;
-    private readonly KeyVersion[] _old;
+    private readonly VersionRef[] _old;
 
     public RevisionOrder(KeySpaceView view)
     {
@@ -29,7 +30,7 @@ public sealed class RevisionOrder
     /// <summary>Can be enumerated several times. Check <see cref="IsOvertaken"/> afterwards.</summary>
     public IEnumerable<KeyVersion> Versions()
     {
-        foreach (var version in _old)
+        foreach (var version in ReadOld(long.MaxValue))
         {
             yield return version;
         }
@@ -53,7 +54,7 @@ public sealed class RevisionOrder
     public IEnumerable<T> Summaries<T>(long revision, Func<KeyVersion, T> summarize)
         where T : struct
     {
-        foreach (var version in _old.TakeWhile(version => version.ModRevision <= revision))
+        foreach (var version in ReadOld(revision))
         {
             yield return summarize(version);
         }
@@ -88,21 +89,29 @@ public sealed class RevisionOrder
                 : default;
     }
 
-    private static KeyVersion[] CollectOld(KeySpaceView view)
+    private IEnumerable<KeyVersion> ReadOld(long revision) =>
+        _old.TakeWhile(version => version.ModRevision <= revision)
+            .Select(static version => version.Read())
+            .OfType<KeyVersion>();
+
+    private static VersionRef[] CollectOld(KeySpaceView view)
     {
         var compacted = view.CompactedRevision;
-        var old = new List<KeyVersion>();
+        var old = new List<VersionRef>();
         var cursor = new KeyTreeCursor(view.State.Tree, KeyRange.All);
         while (cursor.Next() is { } newest)
         {
-            if (History.InForceFromBefore(newest, compacted) is { } version)
+            if (History.InForceFromBefore(newest, compacted) is { Exists: true } version)
             {
                 old.Add(version);
             }
         }
 
         var sorted = old.ToArray();
-        Array.Sort(Array.ConvertAll(sorted, version => (version.ModRevision, version.SubRevision)), sorted);
+        var places = Array.ConvertAll(sorted, static version =>
+            (version.ModRevision, version.Read()?.SubRevision ?? 0)
+        );
+        Array.Sort(places, sorted);
         return sorted;
     }
 }

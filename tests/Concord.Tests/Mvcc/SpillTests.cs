@@ -66,6 +66,22 @@ public sealed class SpillTests
         Assert.All(runs, static run => Assert.InRange(run.Reads, 1, Keys / 100));
     }
 
+    [Fact]
+    public void A_backup_does_not_keep_spilled_versions_from_before_the_compaction()
+    {
+        PutAll(10);
+        Compact(_space.Revision);
+        var expected = new RevisionOrder(_space.Publish()).Versions().Select(VersionHash.Of).ToList();
+        SpillRounds(1);
+        var order = new RevisionOrder(_space.View);
+
+        var oldest = Weak(() => order.Versions().First());
+        GC.Collect();
+
+        Assert.False(oldest.IsAlive);
+        Assert.Equal(expected, order.Versions().Take(Keys).Select(VersionHash.Of));
+    }
+
     /// <summary>Ten keys share each mod revision, so their order must come from the keys.</summary>
     [Theory]
     [InlineData(SortTarget.Key, SortOrder.Ascend, 0)]
