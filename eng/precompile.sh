@@ -72,7 +72,7 @@ usual_calls() {
 
 say "a server at rest"
 SCHEME=http TLS=''
-serve one
+serve one --log-level warn
 retry etcd_call get greeting
 finish one
 

@@ -12,9 +12,19 @@ public readonly record struct GossipAddress(UInt128 Ip, ushort Port)
 {
     private const ulong MappedPrefix = 0xFFFF;
 
+    // .NET cannot compile a method ahead of time if it takes a type with a field of 128 bits.
+    private readonly ulong _upper = (ulong)(Ip >> 64);
+    private readonly ulong _lower = (ulong)Ip;
+
+    public UInt128 Ip
+    {
+        get => new(_upper, _lower);
+        init => (_upper, _lower) = ((ulong)(value >> 64), (ulong)value);
+    }
+
     public bool IsNone => Port == 0;
 
-    public bool IsV4 => Ip >> 32 == MappedPrefix;
+    public bool IsV4 => _upper == 0 && _lower >> 32 == MappedPrefix;
 
     public static GossipAddress V4(uint ip, ushort port) => new(((UInt128)MappedPrefix << 32) | ip, port);
 

@@ -17,14 +17,15 @@ internal readonly record struct RangeAnswer(RangeResult Result, bool KeysOnly, R
 /// Writes a <see cref="RangeResponse"/> directly from the stored versions. It creates no object for each pair and
 /// copies the bytes once. Tests compare the result with the generated message.
 /// </summary>
-/// <remarks>It asks for no spare bytes, because a buffer with the exact size of the answer would then double.</remarks>
-internal sealed class RangeAnswerWriter : IAnswerWriter<RangeAnswerWriter, RangeAnswer>
+/// <remarks>
+/// It asks for no spare bytes, because a buffer with the exact size of the answer would then double. It is a struct, so
+/// that .NET can compile its generic callers ahead of time.
+/// </remarks>
+internal readonly struct RangeAnswerWriter : IAnswerWriter<RangeAnswerWriter, RangeAnswer>
 {
     private const byte PairTag = 2 << 3 | 2;
     private const byte MoreTag = 3 << 3;
     private const byte CountTag = 4 << 3;
-
-    private RangeAnswerWriter() { }
 
     public static long Size(RangeAnswer answer)
     {

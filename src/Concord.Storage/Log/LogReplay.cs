@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
 using Concord.Raft;
 
 namespace Concord.Storage;
@@ -39,7 +38,6 @@ internal sealed class LogReplay(in SegmentHeader first, LogIndex dataAfter)
     public List<LogEntry> EntriesAfter(LogIndex index) => index >= Last ? [] : _entries[^(int)(Last - index)..];
 
     /// <summary>Applies the records of one batch. Returns what is wrong with them, or null.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public string? Apply(ReadOnlySpan<byte> payload)
     {
         while (payload.Length > 0)

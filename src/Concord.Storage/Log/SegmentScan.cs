@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Concord.Raft;
 
 namespace Concord.Storage;
@@ -90,7 +89,6 @@ internal sealed class SegmentScan
     }
 
     /// <summary>Applies the batch at <see cref="End"/> and moves past it, or returns why there is no batch.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private string? TryReadBatch()
     {
         int payload = 0;
