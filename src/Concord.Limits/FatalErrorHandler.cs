@@ -9,8 +9,8 @@ namespace Concord.Limits;
 /// </summary>
 /// <remarks>
 /// Without memory hardly any code runs. The web server and tasks catch the error like any other, and the process would
-/// look alive and do nothing. So the process ends at the first such error if the heap is full. If only a single request
-/// asks for too much memory, only that request fails.
+/// look alive and do nothing. So the process ends at the first such error if the heap is full. Otherwise it ends
+/// at a second such error within ten seconds. An await throws the same error again, so that counts too.
 /// </remarks>
 public static partial class FatalErrorHandler
 {
@@ -23,7 +23,7 @@ public static partial class FatalErrorHandler
     /// <summary>The garbage collector fails a little below the limit.</summary>
     private const double FullShare = 0.8;
 
-    /// <summary>Errors within this time do not come from a single request.</summary>
+    /// <summary>A second error within this time ends the process.</summary>
     private static readonly TimeSpan Together = TimeSpan.FromSeconds(10);
 
     private static string _program = "";

@@ -76,7 +76,10 @@ public sealed class ProcessLimitTests
         Assert.SkipUnless(Built.Long, "the server waits for a quiet minute: CONCORD_LONG=1");
         var stop = TestContext.Current.CancellationToken;
         using var folder = new TemporaryFolder();
-        await using var server = await ServerProcess.StartAsync(folder["data"], 0, "--snapshot-count", "100");
+
+        // By default, the history would move to the disk before it makes a peak.
+        string[] flags = ["--snapshot-count", "100", "--history-memory-bytes=-1"];
+        await using var server = await ServerProcess.StartAsync(folder["data"], 0, flags);
         var put = new PutRequest { Key = ByteString.CopyFromUtf8("a"), Value = ByteString.CopyFrom(new byte[50_000]) };
         var revision = 0L;
         for (var i = 0; i < 6000; i++)
@@ -212,6 +215,7 @@ public sealed class ProcessLimitTests
 
     [Theory]
     [InlineData("fault", 5, "Please report it")]
+    [InlineData("memory in a task", 8, "its memory is used up")]
     [InlineData("memory", 8, "its memory is used up")]
     public async Task A_thread_that_fails_ends_it_with_an_exit_code_that_says_why(string fault, int code, string words)
     {

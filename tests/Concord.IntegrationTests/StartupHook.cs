@@ -8,7 +8,14 @@ internal static class StartupHook
 
     private static void Fail()
     {
-        if (Console.ReadLine() == "memory")
+        var fault = Console.ReadLine();
+        if (fault == "memory in a task")
+        {
+            // The task keeps the error, so it is never unhandled.
+            Task.WhenAny(Task.Run(static async () => await Task.Run(static () => new byte[int.MaxValue]))).Wait();
+        }
+
+        if (fault == "memory")
         {
             // This is larger than any array may be.
             GC.KeepAlive(new byte[int.MaxValue]);

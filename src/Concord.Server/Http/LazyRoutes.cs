@@ -90,7 +90,7 @@ internal sealed class LazyRoutes(IServiceProvider services) : EndpointDataSource
                 ? endpoint
                 : null;
 
-        /// <summary>A failure is not remembered, because memory may have been short only for a moment.</summary>
+        /// <summary>A failure is not remembered, because its cause may be gone at the next request.</summary>
         private Mapped Map()
         {
             lock (mapping)

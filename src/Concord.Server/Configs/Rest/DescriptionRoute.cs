@@ -24,7 +24,7 @@ internal static class DescriptionRoute
         async Task AnswerAsync(HttpContext http) =>
             await TypedResults.Bytes(await SharedAsync(), "application/json;charset=utf-8").ExecuteAsync(http);
 
-        // A failure is not remembered, because memory may have been short only for a moment.
+        // A failure is not remembered, because its cause may be gone at the next request.
         Task<byte[]> SharedAsync()
         {
             lock (starting)
