@@ -77,6 +77,9 @@ for name in "${NAMES[@]}"; do
   sleep 5
   # The system counts processor time in steps of 10 ms. In five seconds, one step would be 0.2 % of a core.
   "$BENCH" idle --seconds 30 --server-pid "$PID" --label "$name" --out "$RESULTS" --name idle >/dev/null
+  "$BENCH" fill --endpoint "127.0.0.1:${PORTS[$name]}" --keys 1 >/dev/null
+  sleep 5
+  "$BENCH" idle --seconds 30 --server-pid "$PID" --label "$name" --out "$RESULTS" --name idle-after-a-write >/dev/null
   stop "$PID"
 done
 
@@ -92,6 +95,7 @@ done
   echo "- lock: a new lease, the transaction of etcd's Go client, and the end of the lease; each client has its own lock"
   echo "- each lock has a new key and nothing is compacted, so etcd gets slower from turn to turn"
   echo "- as-user: access control is on, and each call has the headers of a Go service, with a token and a deadline"
+  echo "- idle: the server has had no call since its start; the first call loads more code"
   echo "- both servers keep history in files; resident memory includes the pages that etcd has mapped, but not the system's cache of Concord's file"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd
