@@ -22,6 +22,9 @@ internal sealed class AutoCompactor(IStore store, ServerOptions options, ILogger
 
     private readonly CompactionLog _log = new(logger);
 
+    /// <summary>This is read before the ports open. A client may write before the background work begins.</summary>
+    private readonly bool _hasOldHistory = store.View is { CompactedRevision: 0, Revision: > 1 };
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var asked = Read(options.AutoCompactionMode, options.AutoCompactionRetention, "--auto-compaction-retention");
@@ -48,7 +51,7 @@ internal sealed class AutoCompactor(IStore store, ServerOptions options, ILogger
 
     private async Task KeepAsync(AutoCompaction compaction, CancellationToken stop)
     {
-        if (store.View is { CompactedRevision: 0, Revision: > 1 })
+        if (_hasOldHistory)
         {
             _log.KeepsOldHistory((int)OldHistoryGrace.TotalMinutes, options.HistoryRetention);
             await Task.Delay(OldHistoryGrace, store.Time, stop).ConfigureAwait(false);

@@ -3,6 +3,8 @@ using Concord.Server.Etcd.Compaction;
 using Concord.Server.Hosting;
 using Concord.Server.Settings;
 using Concord.Tests.Auth;
+using Concord.Tests.Client;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Etcd.Compaction;
 
@@ -65,6 +67,29 @@ public sealed class HistoryTests
 
         Assert.Equal(5, server.Replica.View.KeyCount);
         Assert.InRange(server.Replica.View.CompactedRevision, 10, last);
+    }
+
+    [Fact]
+    public async Task A_write_before_the_first_step_of_the_compactor_is_not_taken_for_old_history()
+    {
+        var options = new ServerOptions { ListenClientUrls = [new("http://127.0.0.1:0")], HistoryRetention = "0" };
+        await using var server = await ConcordServer.StartAsync(options, NullLoggerFactory.Instance);
+        using var patience = new CancellationTokenSource(EtcdServer.Patience);
+        using var compactor = new AutoCompactor(
+            server.Replica,
+            options with
+            {
+                HistoryRetention = "1s",
+            },
+            NullLogger<AutoCompactor>.Instance
+        );
+        var put = new Concord.Mvcc.WriteCommand(new Concord.Mvcc.PutOperation("k"u8.ToArray(), default));
+
+        await server.Replica.ProposeAsync(put, patience.Token);
+        await compactor.StartAsync(patience.Token);
+
+        await Wait.UntilAsync(() => server.Replica.View.CompactedRevision == 2, "the history is compacted");
+        await compactor.StopAsync(patience.Token);
     }
 
     [Fact]
