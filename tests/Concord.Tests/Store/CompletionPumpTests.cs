@@ -2,7 +2,7 @@ using Concord.Store;
 
 namespace Concord.Tests.Store;
 
-/// <summary>A continuation that runs the pool stands for one that keeps its thread while other threads work.</summary>
+/// <summary>A long call runs the queued work before it ends. This simulates the other threads of the pool.</summary>
 public sealed class CompletionPumpTests
 {
     private readonly Queue<Action> _pool = [];
