@@ -182,26 +182,16 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
             return 0;
         }
 
-        // Messages of the same size differ only in the id, and one copy is faster than three. The buffer does not
-        // grow here, because it has room for all collected bytes.
-        var model = Span<byte>.Empty;
-        foreach (var (id, _) in watches[..count])
+        for (var rest = watches[..count]; !rest.IsEmpty; )
         {
-            var (start, size) = (_length, headerSize + NumberSize(id) + eventsSize);
-            if (model.Length == LeanCall.PrefixBytes + size)
+            var (idSize, same) = (NumberSize(rest[0].WatchId), 1);
+            while (same < rest.Length && NumberSize(rest[same].WatchId) == idSize)
             {
-                model.CopyTo(_buffer.AsSpan(start));
-            }
-            else
-            {
-                var span = Message(size, size);
-                _buffer.AsSpan(_header.At, headerSize).CopyTo(span);
-                _buffer.AsSpan(_events.At, eventsSize).CopyTo(span[^eventsSize..]);
-                model = _buffer.AsSpan(start, LeanCall.PrefixBytes + size);
+                same++;
             }
 
-            WriteNumber(_buffer, start + LeanCall.PrefixBytes + headerSize, WatchIdTag, id);
-            _length = start + model.Length;
+            RepeatWithSize(rest[..same], headerSize + idSize + eventsSize);
+            rest = rest[same..];
         }
 
         return count;
@@ -237,6 +227,30 @@ internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve 
     {
         Return(_buffer);
         (_buffer, _length, _room, _header, _events, _long) = ([], 0, FreeBytes, default, default, default);
+    }
+
+    /// <summary>
+    /// Messages of the same size differ only in the id, and a few long copies are faster than many short ones.
+    /// </summary>
+    private void RepeatWithSize(ReadOnlySpan<WatchTarget> watches, int size)
+    {
+        // The buffer does not grow here, because it has room for all collected bytes.
+        var (step, idAt) = (LeanCall.PrefixBytes + size, LeanCall.PrefixBytes + _header.Length);
+        var all = _buffer.AsSpan(_length, watches.Length * step);
+        var first = Message(size, size);
+        _buffer.AsSpan(_header.At, _header.Length).CopyTo(first);
+        _buffer.AsSpan(_events.At, _events.Length).CopyTo(first[^_events.Length..]);
+        for (var done = step; done < all.Length; done *= 2)
+        {
+            all[..Math.Min(done, all.Length - done)].CopyTo(all[done..]);
+        }
+
+        for (var i = 0; i < watches.Length; i++)
+        {
+            WriteNumber(all, (i * step) + idAt, WatchIdTag, watches[i].WatchId);
+        }
+
+        _length += all.Length - LeanCall.PrefixBytes;
     }
 
     private void Write(ReadOnlySpan<byte> bytes)
