@@ -77,7 +77,9 @@ internal sealed class DeliveryMeter(int watchers, int lanes)
     private Round? RoundOf(ReadOnlySpan<byte> message)
     {
         var round = Volatile.Read(ref _round);
-        if (message.IndexOf(round.Mark) >= 0)
+
+        // A watch event ends with its value. A search in each event would take time from the server.
+        if (message.EndsWith(round.Mark) || message.IndexOf(round.Mark) >= 0)
         {
             return round;
         }

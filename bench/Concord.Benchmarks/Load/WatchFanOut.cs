@@ -122,15 +122,14 @@ internal sealed class WatchFanOut(DnsEndPoint endpoint, int watchers, int stream
         var from = System.Diagnostics.Stopwatch.GetTimestamp();
         while (System.Diagnostics.Stopwatch.GetElapsedTime(from) < duration)
         {
-            var mark = Encoding.ASCII.GetBytes($"mark-{Guid.NewGuid():n}");
             var value = new byte[ValueBytes];
-            mark.CopyTo(value, 0);
+            Encoding.ASCII.GetBytes($"mark-{Guid.NewGuid():n}", value);
             var request = new PutRequest
             {
                 Key = ByteString.CopyFromUtf8(KeyText),
                 Value = UnsafeByteOperations.UnsafeWrap(value),
             };
-            await meter.PublishAsync(mark, async () => await put.CallAsync(request), DeliveryTimeout, cancellation);
+            await meter.PublishAsync(value, async () => await put.CallAsync(request), DeliveryTimeout, cancellation);
         }
 
         return System.Diagnostics.Stopwatch.GetElapsedTime(from);
