@@ -268,6 +268,18 @@ internal sealed class ConcordServer : IAsyncDisposable
         DeleteTemporary(_temporaryDirectory);
     }
 
+    /// <summary>
+    /// In a cluster, one heartbeat interval has several ticks. When the leader dies, the members then choose their
+    /// delays from more values and collide less often. A single server does not need that, and wakes up less often.
+    /// </summary>
+    internal static (TimeSpan Tick, int PerHeartbeat) TicksOf(TimeSpan heartbeat, bool hasPeerPort)
+    {
+        var count = hasPeerPort ? (int)Math.Clamp(heartbeat / FineTick, 1, TicksPerHeartbeatMax) : 1;
+
+        // Leases count a tick in whole milliseconds. Any fraction would make them last too long.
+        return (TimeSpan.FromMilliseconds((long)heartbeat.TotalMilliseconds / count), count);
+    }
+
     private static async Task<LocalReplica> StartReplicaAsync(
         ServerOptions options,
         ClusterEngine? engine,
@@ -293,12 +305,7 @@ internal sealed class ConcordServer : IAsyncDisposable
                 Tls = tls is null ? null : new(tls.ForConnect, tls.ForAccept),
             };
 
-        // In a cluster, one heartbeat interval has several ticks. When the leader dies, the members then choose their
-        // delays from more values and collide less often. A single server does not need that, and wakes up less often.
-        var ticksPerHeartbeat = options.HasPeerPort
-            ? (int)Math.Clamp(options.HeartbeatInterval / FineTick, 1, TicksPerHeartbeatMax)
-            : 1;
-        var tick = options.HeartbeatInterval / ticksPerHeartbeat;
+        var (tick, ticksPerHeartbeat) = TicksOf(options.HeartbeatInterval, options.HasPeerPort);
 
         // This blocks while it asks the other members for its identity.
         var (founding, voter) = engine is null

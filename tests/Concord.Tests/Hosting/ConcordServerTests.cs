@@ -40,6 +40,18 @@ public sealed class ConcordServerTests : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData(100, true, 20, 5)]
+    [InlineData(104, true, 20, 5)]
+    [InlineData(45, true, 22, 2)]
+    [InlineData(10, true, 10, 1)]
+    [InlineData(104, false, 104, 1)]
+    public void A_tick_has_whole_milliseconds(int heartbeat, bool hasPeerPort, int tick, int count) =>
+        Assert.Equal(
+            (TimeSpan.FromMilliseconds(tick), count),
+            ConcordServer.TicksOf(TimeSpan.FromMilliseconds(heartbeat), hasPeerPort)
+        );
+
     [Fact]
     public async Task The_first_bytes_may_come_one_by_one()
     {
