@@ -60,7 +60,7 @@ public sealed class LogUnloading
 
         if (readableFrom <= log.Unloaded.Next)
         {
-            log.Unload(last, _state.Options.CatchUpEntries, _state.Options.CatchUpBytes);
+            log.Unload(last, _state.Options.KeptEntries, _state.Options.CatchUpBytes);
         }
     }
 

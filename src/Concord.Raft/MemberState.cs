@@ -68,7 +68,7 @@ internal sealed class MemberState
     /// Ticks since this member last heard the leader, gave a vote or started an election. On a leader: ticks since the
     /// last quorum check.
     /// </summary>
-    public int ElectionElapsed { get; set; }
+    public long ElectionElapsed { get; set; }
 
     public int ElectionTimeout { get; private set; }
 

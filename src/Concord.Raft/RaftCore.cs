@@ -293,7 +293,7 @@ public sealed class RaftCore
         }
 
         var log = _state.Log;
-        var keepFrom = log.CatchUpStart(snapshot, _state.Options.CatchUpEntries, _state.Options.CatchUpBytes);
+        var keepFrom = log.CatchUpStart(snapshot, _state.Options.KeptEntries, _state.Options.CatchUpBytes);
         var transferEntries = (int)Math.Min(_state.Options.TransferLogBytes / LogEntry.MemoryBytesMin, int.MaxValue);
         var lowest = log.CatchUpStart(snapshot, transferEntries, _state.Options.TransferLogBytes);
         var dropTo = _roles.Replication.CompactionBound(keepFrom, lowest);

@@ -109,6 +109,9 @@ public sealed record RaftOptions
     /// </summary>
     public long CatchUpBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>Even an empty entry needs memory, so <see cref="CatchUpBytes"/> also limits their number.</summary>
+    internal int KeptEntries => (int)Math.Min(CatchUpEntries, CatchUpBytes / LogEntry.MemoryBytesMin);
+
     /// <summary>
     /// The most bytes of entries that stay for a follower while it receives a snapshot. A slow transfer would otherwise
     /// fill the leader's memory. Beyond this, the follower needs another snapshot afterwards.

@@ -17,7 +17,7 @@ internal sealed class Roles
     private readonly SlowDiskDetector _disk;
     private MemberId _leaderOfTerm;
     private int _heartbeatElapsed;
-    private int _ticksSinceStart;
+    private long _ticksSinceStart;
 
     public Roles(MemberState state)
     {

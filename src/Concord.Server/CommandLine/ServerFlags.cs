@@ -191,7 +191,7 @@ internal static class ServerFlags
         new(
             "snapshot-catchup-entries",
             "N",
-            "Log entries kept for members that are behind; members further behind get a snapshot",
+            "Log entries kept for members that are behind, if memory allows; members further behind get a snapshot",
             o => FlagValue.Show(o.SnapshotCatchUpEntries),
             static (ref o, text) =>
                 FlagValue.Number(text, 0, 10_000_000, ref o, static (o, v) =>

@@ -229,6 +229,21 @@ public sealed class SnapshotAndLimitTests
     }
 
     [Fact]
+    public void Compaction_counts_the_whole_memory_of_short_entries()
+    {
+        var core = Of(1, o => o with { CatchUpEntries = 100, CatchUpBytes = 3 * LogEntry.MemoryBytesMin });
+        for (int i = 0; i < 20; i++)
+        {
+            core.Core.Propose(new byte[1]);
+        }
+
+        core.Run();
+        core.Core.Compact(core.Core.AppliedIndex);
+
+        Assert.Equal(core.Core.AppliedIndex - 2, core.Core.FirstIndex);
+    }
+
+    [Fact]
     public void Compaction_keeps_no_more_bytes_than_allowed()
     {
         var core = Of(1, o => o with { CatchUpEntries = 100, CatchUpBytes = 2_500 });
