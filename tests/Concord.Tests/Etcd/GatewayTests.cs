@@ -303,6 +303,24 @@ public sealed class GatewayTests(EtcdServer server) : IClassFixture<EtcdServer>
         Assert.Equal(HttpStatusCode.GatewayTimeout, answer.StatusCode);
     }
 
+    [Theory]
+    [InlineData("90000000n", 90)]
+    [InlineData("90000u", 90)]
+    [InlineData("90m", 90)]
+    [InlineData("2S", 2_000)]
+    [InlineData("2M", 120_000)]
+    [InlineData("2H", 7_200_000)]
+    public void A_timeout_may_have_any_unit(string text, int milliseconds)
+    {
+        var request = new Microsoft.AspNetCore.Http.DefaultHttpContext().Request;
+        request.Headers["Grpc-Timeout"] = text;
+        var before = DateTime.UtcNow;
+
+        var deadline = Concord.Server.Etcd.Json.GatewayMetadata.DeadlineOf(request)!.Value;
+
+        Assert.InRange(deadline.AddMilliseconds(-milliseconds), before, DateTime.UtcNow);
+    }
+
     [Fact]
     public async Task A_huge_timeout_counts_as_no_timeout()
     {

@@ -110,18 +110,18 @@ internal static class GatewayMetadata
             return null;
         }
 
-        TimeSpan? unit = text[^1] switch
+        double? unitTicks = text[^1] switch
         {
-            'H' => TimeSpan.FromHours(1),
-            'M' => TimeSpan.FromMinutes(1),
-            'S' => TimeSpan.FromSeconds(1),
-            'm' => TimeSpan.FromMilliseconds(1),
-            'u' => TimeSpan.FromMicroseconds(1),
-            'n' => TimeSpan.FromTicks(1) / 100,
+            'H' => TimeSpan.TicksPerHour,
+            'M' => TimeSpan.TicksPerMinute,
+            'S' => TimeSpan.TicksPerSecond,
+            'm' => TimeSpan.TicksPerMillisecond,
+            'u' => TimeSpan.TicksPerMicrosecond,
+            'n' => 1.0 / TimeSpan.NanosecondsPerTick,
             _ => null,
         };
         return
-            unit is { } one
+            unitTicks is { } one
             && text.Length <= 9
             && int.TryParse(
                 text.AsSpan(0, text.Length - 1),
@@ -129,7 +129,7 @@ internal static class GatewayMetadata
                 CultureInfo.InvariantCulture,
                 out var count
             )
-            ? DateTime.UtcNow + (count < TimeoutMax / one ? count * one : TimeoutMax)
+            ? DateTime.UtcNow.AddTicks((long)Math.Min(count * one, TimeoutMax.Ticks))
             : throw new RpcException(
                 new(
                     StatusCode.InvalidArgument,
