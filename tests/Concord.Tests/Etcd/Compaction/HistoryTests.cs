@@ -4,6 +4,8 @@ using Concord.Server.Hosting;
 using Concord.Server.Settings;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
+using Concord.Tests.Tls;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Etcd.Compaction;
@@ -90,6 +92,34 @@ public sealed class HistoryTests
 
         await Wait.UntilAsync(() => server.Replica.View.CompactedRevision == 2, "the history is compacted");
         await compactor.StopAsync(patience.Token);
+    }
+
+    [Fact]
+    public async Task History_that_was_never_compacted_gets_its_hour_after_a_restart()
+    {
+        var directory = Directory.CreateTempSubdirectory("concord-test-");
+        var options = new ServerOptions
+        {
+            ListenClientUrls = [new("http://127.0.0.1:0")],
+            DataDir = directory.FullName,
+        };
+        await using (var first = await ConcordServer.StartAsync(options, NullLoggerFactory.Instance))
+        {
+            var put = new Concord.Mvcc.WriteCommand(new Concord.Mvcc.PutOperation("k"u8.ToArray(), default));
+            await first.Replica.ProposeAsync(put, TestContext.Current.CancellationToken);
+        }
+
+        using var log = new RecordedLog();
+        using var logging = new LoggerFactory([log]);
+        await using (await ConcordServer.StartAsync(options, logging))
+        {
+            await Wait.UntilAsync(
+                () => log.Warnings.Any(static line => line.Contains("stays for 60 minutes", StringComparison.Ordinal)),
+                "the server says that it keeps the history"
+            );
+        }
+
+        directory.Delete(recursive: true);
     }
 
     [Fact]
