@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Concord.Client;
 
 /// <summary>How a <see cref="ConcordClient"/> reaches its servers. The defaults suit most clusters.</summary>
+/// <remarks>A time limit or a pause above 24 days counts as 24 days.</remarks>
 public sealed record ConcordClientOptions
 {
     /// <summary>
@@ -29,41 +30,69 @@ public sealed record ConcordClientOptions
     /// How long one connection attempt may take before the next endpoint is tried. A round trip between continents
     /// takes 0.3 s. The default of 2 s allows for a lost packet and its retransmission.
     /// </summary>
-    public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan ConnectTimeout
+    {
+        get;
+        init => field = LongTimes.ForTimer(value);
+    } = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// How long a single call may take, over all endpoints, unless it sets its own deadline. The default covers the
     /// election of a new leader.
     /// </summary>
-    public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan CallTimeout
+    {
+        get;
+        init => field = LongTimes.ForTimer(value);
+    } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The upper bound of the first wait before a stream is opened again. It doubles with each failed round over all
     /// endpoints. An endpoint that failed is avoided for the same time. The wait itself is a random part of the bound
     /// ("full jitter").
     /// </summary>
-    public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(200);
+    public TimeSpan BackoffMin
+    {
+        get;
+        init => field = LongTimes.ForTimer(value);
+    } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
     /// The largest bound of that wait. All clients find a server that is back within this time, and 10,000 clients
     /// cause at most 2,000 attempts per second until then.
     /// </summary>
-    public TimeSpan BackoffMax { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan BackoffMax
+    {
+        get;
+        init => field = LongTimes.ForTimer(value);
+    } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// If nothing arrives for this time while calls are open, the client sends an HTTP/2 ping. At least 10 s, because
     /// servers with the etcd API may treat more frequent pings as abuse.
     /// </summary>
-    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan KeepAliveInterval
+    {
+        get;
+        init => field = LongTimes.ForTimer(value);
+    } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long the answer to a ping may take before the connection counts as broken.</summary>
-    public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    /// <summary>How long the answer to a ping may take before the connection counts as broken. At least 1 s.</summary>
+    public TimeSpan KeepAliveTimeout
+    {
+        get;
+        init => field = LongTimes.ForTimer(value);
+    } = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// A configuration stream counts as broken after this time without a message. The server sends a heartbeat every 15
     /// s, so three of them may be missing.
     /// </summary>
-    public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromSeconds(45);
+    public TimeSpan SilenceLimit
+    {
+        get;
+        init => field = LongTimes.ForTimer(value);
+    } = TimeSpan.FromSeconds(45);
 
     /// <summary>The largest answer that is accepted.</summary>
     public int MaxReceiveBytes { get; init; } = 64 * 1024 * 1024;
@@ -117,7 +146,6 @@ public sealed record ConcordClientOptions
         Positive(ConnectTimeout, nameof(ConnectTimeout));
         Positive(CallTimeout, nameof(CallTimeout));
         Positive(BackoffMin, nameof(BackoffMin));
-        Positive(KeepAliveTimeout, nameof(KeepAliveTimeout));
         Positive(SilenceLimit, nameof(SilenceLimit));
         if (BackoffMax < BackoffMin)
         {
@@ -127,6 +155,11 @@ public sealed record ConcordClientOptions
         if (KeepAliveInterval < TimeSpan.FromSeconds(10))
         {
             faults.Add($"{nameof(KeepAliveInterval)} is {KeepAliveInterval}: set 10 seconds or more.");
+        }
+
+        if (KeepAliveTimeout < TimeSpan.FromSeconds(1))
+        {
+            faults.Add($"{nameof(KeepAliveTimeout)} is {KeepAliveTimeout}: set 1 second or more.");
         }
 
         if (MaxReceiveBytes <= 0)

@@ -48,7 +48,7 @@ internal sealed class RegistrationService(
     private string Id => _instance?.Id ?? settings.Id ?? Environment.MachineName.ToLowerInvariant();
 
     public Task StartingAsync(CancellationToken cancellationToken) =>
-        settings.DrainTime < host.ShutdownTimeout
+        settings.DrainTime < host.ShutdownTimeout || host.ShutdownTimeout == Timeout.InfiniteTimeSpan
             ? Task.CompletedTask
             : throw new InvalidOperationException(
                 $"DrainTime ({settings.DrainTime}) uses up the host's ShutdownTimeout ({host.ShutdownTimeout}), "

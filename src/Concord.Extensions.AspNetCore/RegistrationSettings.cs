@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using Concord.Client;
 using Concord.Client.Registry;
 using Concord.Extensions.Following;
 using Microsoft.Extensions.Configuration;
@@ -87,7 +88,7 @@ internal sealed record RegistrationSettings
             MapEndpoints = options.MapEndpoints,
             TimeToLive = options.TimeToLive ?? Time("TimeToLive", TimeSpan.FromSeconds(10)),
             DrainTime = options.DrainTime ?? Time("DrainTime", TimeSpan.FromSeconds(5)),
-            HealthPeriod = options.HealthPeriod ?? Time("HealthPeriod", TimeSpan.FromSeconds(5)),
+            HealthPeriod = LongTimes.ForTimer(options.HealthPeriod ?? Time("HealthPeriod", TimeSpan.FromSeconds(5))),
             HealthPredicate = options.HealthPredicate,
         };
         if (settings.Service.Length == 0)

@@ -72,7 +72,9 @@ internal sealed class DecayingAverage
 
     private static uint Units(TimeSpan time) => unchecked((uint)(long)(time.TotalSeconds * UnitsPerSecond));
 
-    private static double Seconds(uint from, uint to) => Math.Max(0, unchecked((int)(to - from))) / UnitsPerSecond;
+    /// <summary>Another thread may have read the clock a little later. That must not look like a wrap.</summary>
+    private static double Seconds(uint from, uint to) =>
+        unchecked(from - to) < UnitsPerSecond * TimeSpan.SecondsPerHour ? 0 : unchecked(to - from) / UnitsPerSecond;
 
     private static (float Value, uint At) Split(ulong word) =>
         (BitConverter.UInt32BitsToSingle((uint)(word >> 32)), (uint)word);

@@ -326,7 +326,7 @@ public sealed class EndpointPool : IDisposable
 
         if (_held is null)
         {
-            _heldUntil = Now + _options.EmptyGrace;
+            _heldUntil = LongTimes.After(Now, _options.EmptyGrace);
             ClientLog.EmptyHeld(_log, Service, _options.EmptyGrace);
         }
 

@@ -253,7 +253,7 @@ internal sealed class FailoverCall<TRequest, TResponse>(
     private TimeSpan TimeLeft =>
         call.Deadline is { } deadline && deadline - owner.Options.Deadlines.GetUtcNow().UtcDateTime is var left
             ? left > TimeSpan.Zero
-                ? left
+                ? LongTimes.ForTimer(left)
                 : TimeSpan.Zero
             : owner.Options.CallTimeout;
 

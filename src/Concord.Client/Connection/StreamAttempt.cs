@@ -72,7 +72,7 @@ internal sealed class StreamAttempt : IDisposable
     }
 
     /// <summary>Sets how long the server may be silent from now on.</summary>
-    public void Allow(TimeSpan silence) => _silence.CancelAfter(silence);
+    public void Allow(TimeSpan silence) => _silence.CancelAfter(LongTimes.ForTimer(silence));
 
     public void GiveUp() => _silence.Cancel();
 

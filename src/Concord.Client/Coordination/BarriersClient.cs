@@ -95,10 +95,7 @@ public sealed class BarriersClient
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(participants);
         options ??= new();
         options.Validate();
-        using var timeLimit = new CancellationTokenSource(
-            options.Wait ?? Timeout.InfiniteTimeSpan,
-            _calls.Options.TimeProvider
-        );
+        using var timeLimit = new CancellationTokenSource(options.TimeLimit, _calls.Options.TimeProvider);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(timeLimit.Token, cancellationToken);
         QueueEntry? entry = null;
         try

@@ -11,7 +11,10 @@ public sealed record LockOptions
     public TimeSpan Ttl { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>How long to wait for the lock. Null: as long as the caller's token allows. Zero: try once.</summary>
+    /// <remarks>With 50 days or more, the wait has no limit.</remarks>
     public TimeSpan? Wait { get; init; }
+
+    internal TimeSpan TimeLimit => Wait <= LongTimes.TimerMax ? Wait.Value : Timeout.InfiniteTimeSpan;
 
     internal void Validate()
     {

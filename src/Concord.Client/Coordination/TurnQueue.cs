@@ -26,7 +26,7 @@ internal sealed class TurnQueue(CoordinationCalls calls)
         // With a wait of zero there is still one check, which takes as long as a call.
         if (options.Wait > TimeSpan.Zero)
         {
-            timeLimit.CancelAfter(options.Wait.Value);
+            timeLimit.CancelAfter(options.TimeLimit);
         }
 
         QueueEntry? entry = null;

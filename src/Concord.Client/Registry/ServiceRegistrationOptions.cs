@@ -13,5 +13,9 @@ public sealed record ServiceRegistrationOptions
     /// The time between "draining" and the deregistration. In this time, callers learn that the instance stops, and
     /// finish their calls.
     /// </summary>
-    public TimeSpan DrainTime { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan DrainTime
+    {
+        get;
+        init => field = LongTimes.ForTimer(value);
+    } = TimeSpan.FromSeconds(1);
 }

@@ -91,7 +91,7 @@ internal static class SettingsResolver
                 MapValue = options.MapValue,
             },
             Optional = optional,
-            StartupBudget = budget,
+            StartupBudget = LongTimes.ForTimer(budget),
             CacheDirectory = cached
                 ? options.Cache.Directory ?? section?["Cache:Directory"] ?? ConfigCacheFile.DefaultDirectory
                 : null,

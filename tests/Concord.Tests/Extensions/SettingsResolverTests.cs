@@ -34,6 +34,14 @@ public sealed class SettingsResolverTests
     }
 
     [Fact]
+    public void The_longest_startup_budget_is_shortened_to_what_a_thread_can_wait()
+    {
+        var settings = SettingsResolver.Resolve(new() { StartupBudget = TimeSpan.MaxValue }, Configuration(), "a", "b");
+
+        Assert.Equal(TimeSpan.FromDays(24), settings.StartupBudget);
+    }
+
+    [Fact]
     public void Credentials_come_with_the_connection_string_or_the_section()
     {
         var connected = SettingsResolver.Resolve(

@@ -194,7 +194,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
         try
         {
             await ready
-                .WaitAsync(_options.FirstAnswer, _clientOptions.TimeProvider, cancellationToken)
+                .WaitAsync(LongTimes.ForTimer(_options.FirstAnswer), _clientOptions.TimeProvider, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (TimeoutException)

@@ -80,7 +80,7 @@ internal sealed class EndpointHealth
         if (!isFailure)
         {
             Interlocked.Increment(ref _successes);
-            Volatile.Write(ref _worksUntilTicks, (now + options.Interval).Ticks);
+            Volatile.Write(ref _worksUntilTicks, LongTimes.After(now, options.Interval).Ticks);
             // Written only if it changes, because all callers read this cache line.
             if (!_hasWorked || Volatile.Read(ref _failuresInARow) != 0)
             {
@@ -136,7 +136,7 @@ internal sealed class EndpointHealth
     {
         Ejections++;
         var time = Math.Min(options.BaseEjectionTime.Ticks * (double)Ejections, options.MaxEjectionTime.Ticks);
-        EjectedUntil = now + TimeSpan.FromTicks((long)time);
+        EjectedUntil = LongTimes.After(now, TimeSpan.FromTicks((long)time));
         (IsKept, IsKeptLogged) = (false, false);
         _isEjected = true;
     }

@@ -33,6 +33,18 @@ public sealed class KeptLeaseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_lease_of_a_year_is_renewed()
+    {
+        _server.Leases.Renew = static _ => Task.FromResult<long?>(365 * TimeSpan.SecondsPerDay);
+        var lease = await _client.Leases.GrantAsync(TimeSpan.FromDays(365), Stop);
+
+        _time.Advance(TimeSpan.FromDays(122));
+
+        await Wait.UntilAsync(() => lease.Remaining > TimeSpan.FromDays(350), "the renewal counts");
+        Assert.Equal(1, _server.Leases.Streams);
+    }
+
+    [Fact]
     public async Task A_lease_is_renewed_after_a_third_of_its_time_to_live()
     {
         var lease = await _client.Leases.GrantAsync(Ttl, Stop);

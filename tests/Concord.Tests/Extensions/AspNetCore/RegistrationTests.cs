@@ -15,6 +15,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
 
 namespace Concord.Tests.Extensions.AspNetCore;
 
@@ -349,8 +350,18 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
         await ThereAsync(_client!, "early", InstanceState.Passing);
     }
 
-    private static void OnlyFirstLook(ConcordRegistrationOptions options) =>
-        options.HealthPeriod = TimeSpan.FromHours(1);
+    [Fact]
+    public async Task An_application_may_have_no_time_limit_for_its_shutdown()
+    {
+        await using var app = Build("patient", new Probe());
+        app.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout = Timeout.InfiniteTimeSpan;
+
+        await app.StartAsync(Patience);
+
+        await ThereAsync(_client!, "patient", InstanceState.Passing);
+    }
+
+    private static void OnlyFirstLook(ConcordRegistrationOptions options) => options.HealthPeriod = TimeSpan.MaxValue;
 
     private static Task ThereAsync(ConcordClient client, string service, InstanceState state) =>
         Wait.UntilAsync(
