@@ -24,9 +24,11 @@ declare -A PORT PEER GOSSIP PIDS
 for name in one a b c; do PORT[$name]=$(free_port) PEER[$name]=$(free_port) GOSSIP[$name]=$(free_port); done
 
 # serve NAME FLAG…: without compiled code, .NET compiles each method that runs, and writes it into its map.
+# Without optimisation, no method is hidden inside its caller.
 serve() {
   URL=$SCHEME://127.0.0.1:${PORT[$1]}
-  DOTNET_ReadyToRun=0 DOTNET_PerfMapEnabled=3 DOTNET_PerfMapJitDumpPath=$WORK DOTNET_STARTUP_HOOKS=$RECORDER.dll \
+  DOTNET_ReadyToRun=0 DOTNET_JITMinOpts=1 DOTNET_PerfMapEnabled=3 DOTNET_PerfMapJitDumpPath=$WORK \
+    DOTNET_STARTUP_HOOKS=$RECORDER.dll \
     "$BIN/Concord.Server/release/concord-server" --name "$1" --data-dir "$1" --listen-client-urls "$URL" \
     --listen-peer-urls "$SCHEME://127.0.0.1:${PEER[$1]}" --snapshot-count 200 --snapshot-catchup-entries 10 \
     --check-private-targets 127.0.0.1/32 "${@:2}" >"$1.log" 2>&1 &

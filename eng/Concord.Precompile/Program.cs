@@ -2,9 +2,16 @@ using System.IO.Compression;
 using System.Text.Json;
 using Concord.Precompile;
 
+if (args is ["remove-hints", var assemblies])
+{
+    OptimizationHints.RemoveIn(assemblies);
+    return 0;
+}
+
 if (args is not [var folder, var path])
 {
     Console.Error.WriteLine("Usage: Concord.Precompile FOLDER_OF_RECORDINGS PROFILE.mibc");
+    Console.Error.WriteLine("       Concord.Precompile remove-hints FOLDER_OF_TRIMMED_ASSEMBLIES");
     return 2;
 }
 

@@ -69,7 +69,7 @@ public sealed partial class PublishedFileTests
         Assert.Contains("Publish 1 change", await saved.Content.ReadAsStringAsync(stop), StringComparison.Ordinal);
     }
 
-    /// <summary>A start runs almost twenty thousand methods. About two hundred cannot be compiled earlier.</summary>
+    /// <summary>A start runs almost twenty thousand methods. Fewer than a hundred cannot be compiled earlier.</summary>
     private static async Task AssertStartIsPrecompiledAsync(MemberSite site)
     {
         using var folder = new TemporaryFolder();
@@ -79,7 +79,10 @@ public sealed partial class PublishedFileTests
         var map = Assert.Single(Directory.GetFiles(folder.Path, "perf-*.map"));
         var compiled = File.ReadLines(map)
             .Count(static line => line.EndsWith("[QuickJitted]", StringComparison.Ordinal));
-        Assert.True(compiled is > 0 and < 600, $"The start has compiled {compiled} methods. Run eng/precompile.sh.");
+        Assert.True(compiled is > 0 and < 300, $"The start has compiled {compiled} methods. Run eng/precompile.sh.");
+
+        // A new version of .NET may rename the types that eng/Concord.Precompile/OptimizationHints.cs names.
+        Assert.DoesNotMatch(@"(::AwaitUnsafeOnCompleted|Kestrel\.Core\]).*\[Optimized\]", File.ReadAllText(map));
     }
 
     /// <summary>The project file trims three libraries that do not promise to work after that.</summary>
