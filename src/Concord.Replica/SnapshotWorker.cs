@@ -140,7 +140,7 @@ internal sealed class SnapshotWorker
                 // The member can continue: nothing depends on a snapshot that was not adopted.
                 _file?.Dispose();
                 worker._events.SnapshotFailed(error.Message);
-                done(error is DiskFullException ? SnapshotOutcome.NoRoom : SnapshotOutcome.Failed);
+                done(error is DiskException { LacksRoom: true } ? SnapshotOutcome.NoRoom : SnapshotOutcome.Failed);
             }
 
             return false;

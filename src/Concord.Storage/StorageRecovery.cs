@@ -189,8 +189,9 @@ internal sealed class StorageRecovery(
         SegmentHeader header = log.LastHeader;
         IDiskFile file = disk.Open(header.Name.Path, writable: true);
         CutTail(log, file);
-        MakeDurable(file, log.LastScan.End);
-        var segment = new LogSegment(file, header, Sector.Salt(identity, header.Name.Sequence), log.LastScan.End);
+        uint salt = Sector.Salt(identity, header.Name.Sequence);
+        MakeDurable(file, salt, log.LastScan);
+        var segment = new LogSegment(file, header, salt, log.LastScan.End);
         var store = new LogStore(
             disk,
             identity,
@@ -221,15 +222,28 @@ internal sealed class StorageRecovery(
     // Batches that a killed process has left may be only in the cache of the operating system, but count as durable
     // from now on. A flush alone does not ensure that: after a failed flush, Linux marks pages as written although they
     // are not on the disk, and the next flush skips them. So the bytes are written again before the flush.
-    private static void MakeDurable(IDiskFile file, int sectors)
+    private static void MakeDurable(IDiskFile file, uint salt, SegmentScan scan)
     {
-        var piece = new byte[1 << 20];
-        long end = Sector.Offset(sectors);
-        for (long offset = 0; offset < end; offset += piece.Length)
+        const int PieceSectors = 128;
+        var piece = new byte[PieceSectors * Sector.Size];
+        for (int first = scan.Flushed; first < scan.End; first += PieceSectors)
         {
-            Span<byte> bytes = piece.AsSpan(0, (int)Math.Min(piece.Length, end - offset));
-            file.Read(bytes, offset);
-            file.Write(bytes, offset);
+            int count = Math.Min(PieceSectors, scan.End - first);
+            Span<byte> bytes = piece.AsSpan(0, count * Sector.Size);
+            file.Read(bytes, Sector.Offset(first));
+            for (int i = 0; i < count; i++)
+            {
+                // The cache may have dropped such a page since the scan. Later writes would then follow a hole.
+                if (Sector.Examine(bytes.Slice(i * Sector.Size, Sector.Size), salt, first + i) != SectorState.Valid)
+                {
+                    throw new DiskException(
+                        $"'{file.Path}' changed at byte {Sector.Offset(first + i)} while it was read. "
+                            + "Check the disk, then start the server again."
+                    );
+                }
+            }
+
+            file.Write(bytes, Sector.Offset(first));
         }
 
         file.Flush();

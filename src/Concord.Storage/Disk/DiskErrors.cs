@@ -8,6 +8,9 @@ internal static class DiskErrors
     private const int NoSpace = 28;
     private const int QuotaExceededLinux = 122;
     private const int QuotaExceededMac = 69;
+    private const int WouldBlockLinux = 11;
+    private const int WouldBlockMac = 35;
+    private const int WindowsSharingViolation = unchecked((int)0x80070020);
     private const int WindowsHandleDiskFull = unchecked((int)0x80070027);
     private const int WindowsDiskFull = unchecked((int)0x80070070);
 
@@ -23,7 +26,19 @@ internal static class DiskErrors
 
     /// <summary>A failed flush cannot be repeated, whatever the reason. See <see cref="IDiskFile.Flush"/>.</summary>
     public static DiskException FailedFlush(string operation, string path, int errorNumber) =>
-        new($"Could not {operation} '{path}': {Marshal.GetPInvokeErrorMessage(errorNumber)}.");
+        new($"Could not {operation} '{path}': {Marshal.GetPInvokeErrorMessage(errorNumber)}.")
+        {
+            LacksRoom = IsFull(errorNumber),
+        };
+
+    /// <summary>Whether a file could not be opened because another process has locked it.</summary>
+    public static bool IsLocked(IOException error) =>
+        error.HResult
+        == (
+            OperatingSystem.IsWindows() ? WindowsSharingViolation
+            : OperatingSystem.IsLinux() ? WouldBlockLinux
+            : WouldBlockMac
+        );
 
     /// <summary>Whether the cause of an exception lies outside this program.</summary>
     public static bool IsEnvironmental(Exception error) => error is IOException or UnauthorizedAccessException;

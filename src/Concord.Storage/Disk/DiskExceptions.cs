@@ -5,6 +5,16 @@ public class DiskException : Exception
 {
     public DiskException(string message, Exception? inner = null)
         : base(message, inner) { }
+
+    /// <summary>
+    /// The cause is a full disk. Network file systems may report that only in a flush. The file is then unusable, but a
+    /// new file may succeed later.
+    /// </summary>
+    public bool LacksRoom
+    {
+        get => field || this is DiskFullException;
+        init;
+    }
 }
 
 /// <summary>No room left on the device, or the disk quota is used up. The operation may succeed later.</summary>

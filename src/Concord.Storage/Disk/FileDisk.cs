@@ -109,7 +109,7 @@ public sealed class FileDisk : IDisk
             // On Unix, this takes an advisory lock (flock), which the system releases when the process ends.
             return File.OpenHandle(Full(path), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException error) when (error is not (DirectoryNotFoundException or PathTooLongException))
+        catch (IOException error) when (DiskErrors.IsLocked(error))
         {
             throw new DiskInUseException(
                 $"Could not lock the data directory '{Root}': another process uses it ({error.Message}) "

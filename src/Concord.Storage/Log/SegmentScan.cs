@@ -13,7 +13,6 @@ internal sealed class SegmentScan
     private readonly uint _salt;
     private readonly LogReplay _replay;
     private byte[] _payload = new byte[4096];
-    private int _flushed = 1;
 
     private SegmentScan(SectorReader sectors, SegmentHeader header, uint salt, LogReplay replay)
     {
@@ -31,6 +30,9 @@ internal sealed class SegmentScan
     /// torn write.
     /// </summary>
     public int DirtyEnd { get; private set; } = 1;
+
+    /// <summary>How many sectors are certainly durable, because a later sector says so.</summary>
+    public int Flushed { get; private set; } = 1;
 
     private int Limit => Math.Min(_header.CapacitySectors, _sectors.Count);
 
@@ -117,7 +119,7 @@ internal sealed class SegmentScan
 
             Take(bytes[..Sector.PayloadSize], payload);
             payload += Sector.PayloadSize;
-            _flushed = Math.Max(_flushed, Sector.Flushed(bytes));
+            Flushed = Math.Max(Flushed, Sector.Flushed(bytes));
             if (!place.HasFlag(SectorPlace.Last))
             {
                 continue;
@@ -159,15 +161,15 @@ internal sealed class SegmentScan
 
             if (state == SectorState.Valid)
             {
-                _flushed = Math.Max(_flushed, Sector.Flushed(bytes));
+                Flushed = Math.Max(Flushed, Sector.Flushed(bytes));
             }
         }
 
-        if (_flushed > End)
+        if (Flushed > End)
         {
             throw Damaged(
                 End,
-                $"{problem} Later sectors prove that {_flushed} sectors were durable, so this is not a torn write."
+                $"{problem} Later sectors prove that {Flushed} sectors were durable, so this is not a torn write."
             );
         }
         // Sectors are written in order, so an empty one proves that nothing durable followed it. A file that was cut

@@ -53,7 +53,7 @@ internal sealed class SpareSegment(IDisk disk) : IDisposable
                 }
 
                 file.Write(sector, 0);
-                file.Flush();
+                Flush(file);
                 disk.Rename(SegmentName.SparePath, header.Name.Path);
             }
             catch (DiskFullException)
@@ -83,12 +83,25 @@ internal sealed class SpareSegment(IDisk disk) : IDisposable
         try
         {
             _file.Preallocate(bytes);
-            _file.Flush();
+            Flush(_file);
         }
         catch (DiskException)
         {
             Discard();
             throw;
+        }
+    }
+
+    /// <summary>A failed flush is not final here, because the file is discarded and has no entries yet.</summary>
+    private static void Flush(IDiskFile file)
+    {
+        try
+        {
+            file.Flush();
+        }
+        catch (DiskException error) when (error.LacksRoom)
+        {
+            throw new DiskFullException(error.Message, error);
         }
     }
 

@@ -17,6 +17,12 @@ public sealed class DiskFaults
     /// </summary>
     public int FailFlushNumber { get; set; }
 
+    /// <summary>Makes a failing flush name a full disk as its cause, as network file systems do.</summary>
+    public bool FlushesFailForRoom { get; set; }
+
+    /// <summary>Makes the cache drop the sectors that count as written when a file is opened for writing.</summary>
+    public bool EvictsBeforeWriting { get; set; }
+
     /// <summary>Makes flushes succeed without writing anything.</summary>
     public bool IgnoresFlushes { get; set; }
 

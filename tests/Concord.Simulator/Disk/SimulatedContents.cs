@@ -62,6 +62,19 @@ internal sealed class SimulatedContents(SimulatedDisk disk)
     /// <summary>Marks all unwritten data as written, as after a failed flush.</summary>
     public void Forget() => _dirtySectors.Clear();
 
+    /// <summary>Reads all sectors that count as written from the medium again.</summary>
+    public void Evict()
+    {
+        byte[] cache = [.. _medium];
+        Array.Resize(ref cache, _cache.Length);
+        foreach (int sector in _dirtySectors)
+        {
+            CopySector(sector, SectorSize, cache);
+        }
+
+        _cache = cache;
+    }
+
     public void Change(long offset, Action<Span<byte>> change, int count = 1)
     {
         change(_cache.AsSpan((int)offset, count));

@@ -54,6 +54,11 @@ public sealed class SimulatedDisk : IDisk
     public IDiskFile Open(string path, bool writable)
     {
         ThrowIfCrashed();
+        if (writable && Faults.EvictsBeforeWriting)
+        {
+            Find(path).Evict();
+        }
+
         return new SimulatedFile(path, Find(path), writable);
     }
 

@@ -82,7 +82,9 @@ internal sealed class SimulatedFile(string path, SimulatedContents contents, boo
         if (contents.Disk.NextFlushFails())
         {
             contents.Forget();
-            throw new DiskException($"Could not flush '{path}': input/output error.");
+            throw contents.Disk.Faults.FlushesFailForRoom
+                ? new DiskException($"Could not flush '{path}': no space left on device.") { LacksRoom = true }
+                : new DiskException($"Could not flush '{path}': input/output error.");
         }
 
         if (!contents.Disk.Faults.IgnoresFlushes)

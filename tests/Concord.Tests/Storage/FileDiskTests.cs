@@ -135,6 +135,19 @@ public sealed class FileDiskTests : IDisposable
     }
 
     [Fact]
+    public void A_lock_file_that_cannot_be_opened_is_not_blamed_on_another_process()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "needs symbolic links");
+        var disk = new FileDisk(_root);
+
+        // A link to itself gives the same kind of exception as a read-only or full volume.
+        File.CreateSymbolicLink(Path.Combine(_root, "lock"), "lock");
+
+        DiskException error = Assert.Throws<DiskException>(() => disk.Lock("lock"));
+        Assert.DoesNotContain("process", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_second_owner_is_refused_with_the_remedy()
     {
         var disk = new FileDisk(_root);

@@ -42,6 +42,107 @@ public sealed class LogFailureTests
         Sample.Equal(Sample.Entries(1, 3), Sample.Recover(_disk.CloneAfterCrash(1, CrashLoss.Everything)).Entries);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_restart_after_a_failed_flush_makes_all_that_it_finds_durable(int flushedBatches)
+    {
+        using (ReplicaStorage storage = Sample.Open(_disk))
+        {
+            for (int index = 1; index <= 6; index++)
+            {
+                storage.Log.Append(null, [Sample.Entry(index)]);
+                if (index <= flushedBatches)
+                {
+                    storage.Log.Flush();
+                }
+            }
+
+            _disk.Faults.FailNextFlush = true;
+            Assert.Throws<StorageFailedException>(storage.Log.Flush);
+        }
+
+        // The flush of the first restart fails too. The three before it are those of the directories.
+        _disk.Faults.FailFlushNumber = _disk.Flushes + 4;
+        Assert.Contains(
+            ".log",
+            Assert.Throws<DiskException>(() => Sample.Recover(_disk)).Message,
+            StringComparison.Ordinal
+        );
+
+        Sample.Equal(Sample.Entries(1, 6), Sample.Recover(_disk).Entries);
+        Sample.Equal(Sample.Entries(1, 6), Sample.Recover(_disk.CloneAfterCrash(1, CrashLoss.Everything)).Entries);
+    }
+
+    [Fact]
+    public void A_restart_does_not_continue_after_entries_that_the_cache_has_just_lost()
+    {
+        using (ReplicaStorage storage = Sample.Open(_disk))
+        {
+            storage.Log.Append(null, [Sample.Entry(1)]);
+            storage.Log.Flush();
+            storage.Log.Append(null, [Sample.Entry(2)]);
+            _disk.Faults.FailNextFlush = true;
+            Assert.Throws<StorageFailedException>(storage.Log.Flush);
+        }
+
+        _disk.Faults.EvictsBeforeWriting = true;
+
+        string message = Assert.Throws<DiskException>(() => Sample.Recover(_disk)).Message;
+        Assert.Contains("changed at byte 1024", message, StringComparison.Ordinal);
+        Sample.Equal([Sample.Entry(1)], Sample.Recover(_disk).Entries);
+    }
+
+    [Fact]
+    public void A_restart_needs_room_only_for_the_writes_of_the_last_flush()
+    {
+        using (ReplicaStorage storage = Sample.Open(_disk))
+        {
+            foreach (LogEntry entry in Sample.Entries(1, 10))
+            {
+                storage.Log.Append(null, [entry]);
+                storage.Log.Flush();
+            }
+        }
+
+        _disk.Faults.FullInNextWriteAfter = Sector.Size;
+
+        Sample.Equal(Sample.Entries(1, 10), Sample.Recover(_disk).Entries);
+    }
+
+    /// <param name="flush">The first flush is that of the allocated file, and the second that of its header.</param>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_full_disk_that_only_the_flush_of_a_new_segment_reports_is_not_final(int flush)
+    {
+        using (ReplicaStorage storage = Sample.Open(_disk))
+        {
+            FillSegment(storage.Log);
+            (_disk.Faults.FlushesFailForRoom, _disk.Faults.FailNextFlush) = (true, true);
+            Assert.Throws<DiskFullException>(storage.Log.PrepareSegment);
+            _disk.Faults.FailFlushNumber = _disk.Flushes + flush;
+            Assert.Throws<DiskFullException>(() => storage.Log.Append(null, [Sample.Entry(14)]));
+
+            storage.Log.Append(null, [Sample.Entry(14)]);
+            storage.Log.Flush();
+        }
+
+        Sample.Equal(Sample.Entries(1, 14), Sample.Recover(_disk.CloneAfterCrash(1, CrashLoss.Everything)).Entries);
+    }
+
+    [Fact]
+    public void A_failed_flush_of_entries_is_final_on_a_full_disk_too()
+    {
+        using ReplicaStorage storage = Sample.Open(_disk);
+        storage.Log.Append(null, [Sample.Entry(1)]);
+        (_disk.Faults.FlushesFailForRoom, _disk.Faults.FailNextFlush) = (true, true);
+
+        Assert.Throws<StorageFailedException>(storage.Log.Flush);
+        Assert.Throws<StorageFailedException>(storage.Log.Flush);
+    }
+
     [Fact]
     public void A_failed_write_is_final()
     {
