@@ -183,10 +183,15 @@ internal static class ServerFlags
         new(
             "snapshot-count",
             "N",
-            "Log entries between two snapshots",
+            "Log entries between two snapshots. 0: the default",
             o => FlagValue.Show(o.SnapshotCount),
             static (ref o, text) =>
-                FlagValue.Number(text, 1, 100_000_000, ref o, static (o, v) => o with { SnapshotCount = v })
+                FlagValue.Number(text, 0, 100_000_000, ref o, static (o, v) =>
+                    o with
+                    {
+                        SnapshotCount = v == 0 ? ServerOptions.DefaultSnapshotCount : v,
+                    }
+                )
         ),
         new(
             "snapshot-catchup-entries",
@@ -267,7 +272,7 @@ internal static class ServerFlags
         new(
             "max-request-bytes",
             "BYTES",
-            "Largest write",
+            "The largest write, at most 4194304",
             o => FlagValue.Show(o.MaxRequestBytes),
             static (ref o, text) =>
                 FlagValue.Number(text, 1024, 4 << 20, ref o, static (o, v) => o with { MaxRequestBytes = (int)v })
@@ -291,13 +296,14 @@ internal static class ServerFlags
         new(
             "max-concurrent-streams",
             "N",
-            "The maximum number of calls at a time on one connection; the watches in one stream count as one call",
+            "The maximum number of calls at a time on one connection; the watches in one stream count as one call. "
+                + "0: no limit",
             o => FlagValue.Show(o.MaxConcurrentStreams),
             static (ref o, text) =>
-                FlagValue.Number(text, 1, uint.MaxValue, ref o, static (o, v) =>
+                FlagValue.Number(text, 0, uint.MaxValue, ref o, static (o, v) =>
                     o with
                     {
-                        MaxConcurrentStreams = (int)Math.Min(v, int.MaxValue),
+                        MaxConcurrentStreams = v is 0 or > int.MaxValue ? int.MaxValue : (int)v,
                     }
                 )
         ),

@@ -119,7 +119,9 @@ internal sealed record ServerOptions
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(1000);
 
     /// <summary>Log entries between two snapshots. This limits the replay at start.</summary>
-    public long SnapshotCount { get; init; } = 10_000;
+    public long SnapshotCount { get; init; } = DefaultSnapshotCount;
+
+    internal const long DefaultSnapshotCount = 10_000;
 
     /// <summary>Log entries kept before a snapshot, so that a member that is a little late needs no snapshot.</summary>
     public int SnapshotCatchUpEntries { get; init; } = 5000;

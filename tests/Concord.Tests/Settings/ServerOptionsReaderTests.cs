@@ -160,6 +160,16 @@ public sealed class ServerOptionsReaderTests
     }
 
     [Fact]
+    public void Zero_means_what_it_means_in_etcd()
+    {
+        (_flags["snapshot-count"], _flags["max-concurrent-streams"]) = ("0", "0");
+
+        var options = ReadValid();
+
+        Assert.Equal((10_000, int.MaxValue), (options.SnapshotCount, options.MaxConcurrentStreams));
+    }
+
+    [Fact]
     public void A_file_that_is_not_yaml_is_refused_with_line_and_column()
     {
         var path = WriteFile("name: [a\n");
