@@ -34,7 +34,7 @@ public sealed class KvCondition
     /// <summary>No key of the range was changed after this revision. Deletions of keys are not noticed.</summary>
     public static KvCondition UnchangedSince(KeyRange range, long revision)
     {
-        var condition = ModRevision(range.Start, Comparison.Less, revision + 1);
+        var condition = ModRevision(range.Start, Comparison.Less, Math.Min(revision, long.MaxValue - 1) + 1);
         condition.Message.RangeEnd = range.End.ToByteString();
         return condition;
     }

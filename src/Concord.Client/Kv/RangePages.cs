@@ -30,7 +30,7 @@ internal sealed class RangePages(Etcd.KV.KVClient kv, KeyRange range, RangeOptio
     private bool _done;
 
     /// <summary>The revision at which the pages are read. It is known after the first page.</summary>
-    public long Revision { get; private set; } = options.Revision;
+    public long Revision { get; private set; } = Math.Max(0, options.Revision);
 
     /// <summary>The next page. Null after the last one.</summary>
     public async Task<IReadOnlyList<KeyValue>?> NextAsync(CancellationToken cancellationToken)

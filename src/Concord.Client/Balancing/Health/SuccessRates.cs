@@ -15,13 +15,13 @@ internal static class SuccessRates
         foreach (var endpoint in endpoints)
         {
             var (successes, calls) = endpoint.Health.TakeInterval();
-            if (!endpoint.IsEjected && calls >= options.SuccessRateRequests)
+            if (!endpoint.IsEjected && calls >= Math.Max(1, options.SuccessRateRequests))
             {
                 rates.Add((endpoint, (double)successes / calls));
             }
         }
 
-        if (options.SuccessRateDeviations <= 0 || rates.Count < options.SuccessRateEndpoints)
+        if (options.SuccessRateDeviations <= 0 || rates.Count < Math.Max(1, options.SuccessRateEndpoints))
         {
             return [];
         }

@@ -421,11 +421,18 @@ public sealed class EndpointPoolTests : IDisposable
     /// <summary>
     /// An instance that fails every third call never fails five times in a row. Its success rate shows the problem.
     /// </summary>
-    [Fact]
-    public void A_success_rate_far_below_the_others_ejects()
+    [Theory]
+    [InlineData(5, 100)]
+    [InlineData(0, 100)]
+    [InlineData(5, 0)]
+    public void A_success_rate_far_below_the_others_ejects(int endpoints, int requests)
     {
-        var pool = Pool();
+        var outliers = new OutlierOptions { SuccessRateEndpoints = endpoints, SuccessRateRequests = requests };
+        var pool = Pool(options => options with { Outliers = outliers });
         pool.Update(Fleet.View(Fleet.Instances(6)));
+
+        // An interval without calls has no rates. The instance that is added later has none either.
+        _time.Advance(TimeSpan.FromSeconds(10));
         var turns = 0;
         for (var i = 0; i < 1200; i++)
         {
@@ -436,6 +443,7 @@ public sealed class EndpointPoolTests : IDisposable
         }
 
         Assert.DoesNotContain(pool.GetStatus().Endpoints, one => one.IsEjected);
+        pool.Update(Fleet.View(Fleet.Instances(7)));
         _time.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal("i003", Assert.Single(pool.GetStatus().Endpoints, one => one.IsEjected).Id);
     }

@@ -39,8 +39,10 @@ public sealed class KvClientTests : KvFixture
     /// <summary>
     /// A range that is larger than a page arrives completely, in order, and at the revision of its first page.
     /// </summary>
-    [Fact]
-    public async Task A_range_comes_in_pages_of_one_revision()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(-1)]
+    public async Task A_range_comes_in_pages_of_one_revision(long newest)
     {
         for (var i = 0; i < 500; i++)
         {
@@ -51,7 +53,7 @@ public sealed class KvClientTests : KvFixture
         Server.Kv.AfterRange = () => Server.Kv.Revision++;
 
         var keys = new List<string>();
-        await foreach (var pair in Client.Kv.GetPrefixAsync("k/", cancellationToken: Stop))
+        await foreach (var pair in Client.Kv.GetPrefixAsync("k/", new() { Revision = newest }, Stop))
         {
             keys.Add(pair.Key.ToString());
         }

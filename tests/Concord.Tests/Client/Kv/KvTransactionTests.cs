@@ -108,6 +108,21 @@ public sealed class KvTransactionTests(EtcdServer server) : IClassFixture<EtcdSe
     }
 
     [Fact]
+    public async Task Nothing_has_changed_after_the_largest_revision()
+    {
+        await _client.Kv.PutAsync("largest/a", "1", cancellationToken: Stop);
+        var unchanged = KvCondition.UnchangedSince(KeyRange.Prefix("largest/"), long.MaxValue);
+
+        var result = await _client
+            .Kv.Transaction()
+            .When(unchanged)
+            .Then(KvOperation.Get("largest/a"))
+            .CommitAsync(Stop);
+
+        Assert.True(result.Succeeded);
+    }
+
+    [Fact]
     public async Task A_delete_deletes_only_what_it_expected()
     {
         var put = await _client.Kv.PutAsync("t4/a", "1", cancellationToken: Stop);
