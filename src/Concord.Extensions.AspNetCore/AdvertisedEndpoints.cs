@@ -9,12 +9,13 @@ internal static class AdvertisedEndpoints
 {
     /// <param name="isHttp2Only">Tells whether a port speaks only HTTP/2. Its endpoint is for gRPC, because a plain
     /// HTTP client fails there.</param>
-    /// <param name="localAddress">Called only if the server listens on every address.</param>
+    /// <param name="localAddress">Called only if the server listens on every address. Its argument is true if these
+    /// are only the IPv4 addresses.</param>
     public static async Task<IReadOnlyList<ServiceEndpoint>> OfAsync(
         IEnumerable<string> bound,
         Func<int, bool> isHttp2Only,
         string? advertisedHost,
-        Func<Task<string>> localAddress
+        Func<bool, Task<string>> localAddress
     )
     {
         var endpoints = new List<ServiceEndpoint>();
@@ -29,7 +30,7 @@ internal static class AdvertisedEndpoints
             var host = advertisedHost
                 ?? (
                     IsEverywhere(address.Host)
-                        ? await localAddress().ConfigureAwait(false)
+                        ? await localAddress(address.Host == "0.0.0.0").ConfigureAwait(false)
                         : address.Host.Trim('[', ']')
                 );
             var scheme =

@@ -18,8 +18,8 @@ internal sealed class LocalAddress(ConcordClient client, Func<Uri, Task<string?>
     /// <summary>An agent returns this for calls that only servers answer.</summary>
     private const string AgentsRefusal = "not_served";
 
-    public LocalAddress(ConcordClient client)
-        : this(client, TowardsAsync, Outside) { }
+    public LocalAddress(ConcordClient client, bool isIPv4Only)
+        : this(client, isIPv4Only ? IPv4TowardsAsync : TowardsAsync, Outside) { }
 
     /// <exception cref="ConcordException">No registry can be reached, so the address is not known yet. This happens to
     /// machines that start together with their network or with the registry. They cannot register before the registry
@@ -48,30 +48,52 @@ internal sealed class LocalAddress(ConcordClient client, Func<Uri, Task<string?>
         return address ?? await towards(client.CurrentEndpoint).ConfigureAwait(false) ?? Dns.GetHostName();
     }
 
+    /// <summary>The source address that the system would use.</summary>
+    internal static async Task<string?> TowardsAsync(Uri server) =>
+        (await SourcesAsync(server).ConfigureAwait(false)).FirstOrDefault()?.ToString();
+
     /// <summary>
-    /// The source address that the system would use. A datagram socket that is connected asks the routing table and
-    /// sends nothing.
+    /// Chooses the address of a server that listens only on IPv4. The registry may be reached over IPv6 all the same,
+    /// as <c>localhost</c> is on many systems.
     /// </summary>
-    internal static async Task<string?> TowardsAsync(Uri server)
+    internal static string? ChooseIPv4(List<IPAddress> sources, Func<string?> outside) =>
+        sources.Find(static one => one.AddressFamily == AddressFamily.InterNetwork) is { } own ? own.ToString()
+        : sources.Count == 0 ? null
+        : IPAddress.IsLoopback(sources[0]) ? IPAddress.Loopback.ToString()
+        : outside();
+
+    private static async Task<string?> IPv4TowardsAsync(Uri server) =>
+        ChooseIPv4(await SourcesAsync(server).ConfigureAwait(false), Outside);
+
+    /// <summary>The source address for each address of a server that has a route.</summary>
+    private static async Task<List<IPAddress>> SourcesAsync(Uri server)
     {
         try
         {
-            foreach (var address in await Dns.GetHostAddressesAsync(server.DnsSafeHost).ConfigureAwait(false))
-            {
-                using var socket = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-                await socket.ConnectAsync(new IPEndPoint(address, server.Port)).ConfigureAwait(false);
-                if (socket.LocalEndPoint is IPEndPoint local)
-                {
-                    return new IPAddress(local.Address.GetAddressBytes()).ToString();
-                }
-            }
+            var addresses = await Dns.GetHostAddressesAsync(server.DnsSafeHost).ConfigureAwait(false);
+            return [.. addresses.Select(address => SourceFor(new(address, server.Port))).OfType<IPAddress>()];
         }
         catch (SocketException)
         {
-            // The network or DNS is not available, perhaps not yet.
+            // DNS is not available, perhaps not yet.
+            return [];
         }
+    }
 
-        return null;
+    /// <summary>A datagram socket that is connected asks the routing table and sends nothing.</summary>
+    private static IPAddress? SourceFor(IPEndPoint target)
+    {
+        try
+        {
+            using var socket = new Socket(target.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Connect(target);
+            return socket.LocalEndPoint is IPEndPoint local ? new(local.Address.GetAddressBytes()) : null;
+        }
+        catch (SocketException)
+        {
+            // There is no route to this address, but there may be one to the next.
+            return null;
+        }
     }
 
     /// <summary>

@@ -314,8 +314,8 @@ internal sealed class RegistrationService(
         var registry = client.CurrentEndpoint;
         var bound = server?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
         var endpoints = await AdvertisedEndpoints
-            .OfAsync(bound, Http2OnlyPorts.Of(kestrel).Contains, settings.AdvertisedHost, () =>
-                new LocalAddress(client).FindAsync(_stop.Token)
+            .OfAsync(bound, Http2OnlyPorts.Of(kestrel).Contains, settings.AdvertisedHost, isIPv4Only =>
+                new LocalAddress(client, isIPv4Only).FindAsync(_stop.Token)
             )
             .ConfigureAwait(false);
         if (

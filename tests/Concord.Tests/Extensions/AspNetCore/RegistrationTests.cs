@@ -178,7 +178,7 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
     [InlineData("http://127.0.0.1:80", null, "http://127.0.0.1:80")]
     [InlineData("http://+:8080", null, "http://10.0.0.7:8080")]
     [InlineData("http://[::]:8080", null, "http://10.0.0.7:8080")]
-    [InlineData("http://0.0.0.0:8080;https://*:8443", null, "http://10.0.0.7:8080 https=https://10.0.0.7:8443")]
+    [InlineData("http://0.0.0.0:8080;https://*:8443", null, "http://10.0.0.4:8080 https=https://10.0.0.7:8443")]
     [InlineData("http://[::]:8080", "shop.example.com", "http://shop.example.com:8080")]
     [InlineData("http://localhost:5000", null, "http://localhost:5000")]
     [InlineData(
@@ -193,11 +193,22 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
             bound.Split(';'),
             _ => false,
             advertised,
-            () => Task.FromResult("10.0.0.7")
+            isIPv4Only => Task.FromResult(isIPv4Only ? "10.0.0.4" : "10.0.0.7")
         );
 
         Assert.Equal(expected, string.Join(' ', endpoints));
     }
+
+    [Theory]
+    [InlineData("127.0.0.1", "::1", "127.0.0.1")]
+    [InlineData("127.0.0.1", "::1")]
+    [InlineData("10.0.0.4", "fd00::4", "10.0.0.4")]
+    [InlineData("10.0.0.7", "fd00::4")]
+    [InlineData(null)]
+    public void An_application_that_listens_only_on_ipv4_gets_no_ipv6_address(
+        string? expected,
+        params string[] sources
+    ) => Assert.Equal(expected, LocalAddress.ChooseIPv4([.. sources.Select(IPAddress.Parse)], () => "10.0.0.7"));
 
     [Fact]
     public async Task The_address_towards_the_registry_is_the_systems_choice() =>
