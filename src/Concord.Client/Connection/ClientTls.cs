@@ -110,7 +110,7 @@ internal sealed class ClientTls(ConcordTlsOptions options)
     {
         try
         {
-            return X509Certificate2.CreateFromPemFile(file, keyFile);
+            return TlsKeys.ForHandshakes(X509Certificate2.CreateFromPemFile(file, keyFile));
         }
         catch (Exception error)
             when (error is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException)

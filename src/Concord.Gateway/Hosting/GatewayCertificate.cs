@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Concord.Client.Connection;
 
 namespace Concord.Gateway.Hosting;
 
@@ -95,7 +96,7 @@ internal sealed class GatewayCertificate
         // The first one is the gateway's own.
         others.RemoveAt(0);
         return SslStreamCertificateContext.Create(
-            X509Certificate2.CreateFromPem(files.Certificates, files.Key),
+            TlsKeys.ForHandshakes(X509Certificate2.CreateFromPem(files.Certificates, files.Key)),
             others,
             offline: true
         );

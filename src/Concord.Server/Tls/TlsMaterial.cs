@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Concord.Client.Connection;
 
 namespace Concord.Server.Tls;
 
@@ -27,7 +28,7 @@ internal sealed record TlsMaterial(
         X509Certificate2 certificate;
         try
         {
-            certificate = X509Certificate2.CreateFromPem(Text(certificateFile), Text(keyFile));
+            certificate = TlsKeys.ForHandshakes(X509Certificate2.CreateFromPem(Text(certificateFile), Text(keyFile)));
         }
         catch (Exception error) when (error is CryptographicException or ArgumentException)
         {
