@@ -31,6 +31,9 @@ internal static class DiskErrors
             LacksRoom = IsFull(errorNumber),
         };
 
+    public static DiskException FailedFlush(string path, IOException error) =>
+        new($"Could not flush '{path}': {error.Message}", error) { LacksRoom = IsFull(error.HResult) };
+
     /// <summary>Whether a file could not be opened because another process has locked it.</summary>
     public static bool IsLocked(IOException error) =>
         error.HResult

@@ -300,7 +300,7 @@ public sealed class FileDisk : IDisk
             }
             catch (IOException error)
             {
-                throw new DiskException($"Could not flush '{path}': {error.Message}", error);
+                throw DiskErrors.FailedFlush(path, error);
             }
         }
 

@@ -143,6 +143,19 @@ public sealed class LogFailureTests
         Assert.Throws<StorageFailedException>(storage.Log.Flush);
     }
 
+    [Theory]
+    [InlineData(28, true)]
+    [InlineData(5, false)]
+    public void A_failed_flush_says_whether_the_disk_is_full(int number, bool isFull)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "needs the error numbers of Unix");
+
+        Assert.All(
+            [DiskErrors.FailedFlush("flush", "a", number), DiskErrors.FailedFlush("a", new IOException("", number))],
+            error => Assert.Equal(isFull, Assert.IsType<DiskException>(error).LacksRoom)
+        );
+    }
+
     [Fact]
     public void A_failed_write_is_final()
     {
