@@ -19,7 +19,7 @@ internal sealed class LocalAddress(ConcordClient client, Func<Uri, Task<string?>
     private const string AgentsRefusal = "not_served";
 
     public LocalAddress(ConcordClient client, bool isIPv4Only)
-        : this(client, isIPv4Only ? IPv4TowardsAsync : TowardsAsync, Outside) { }
+        : this(client, isIPv4Only ? IPv4TowardsAsync : TowardsAsync, () => Outside(isIPv4Only)) { }
 
     /// <exception cref="ConcordException">No registry can be reached, so the address is not known yet. This happens to
     /// machines that start together with their network or with the registry. They cannot register before the registry
@@ -63,7 +63,7 @@ internal sealed class LocalAddress(ConcordClient client, Func<Uri, Task<string?>
         : outside();
 
     private static async Task<string?> IPv4TowardsAsync(Uri server) =>
-        ChooseIPv4(await SourcesAsync(server).ConfigureAwait(false), Outside);
+        ChooseIPv4(await SourcesAsync(server).ConfigureAwait(false), static () => Outside(isIPv4Only: true));
 
     /// <summary>The source address for each address of a server that has a route.</summary>
     private static async Task<List<IPAddress>> SourcesAsync(Uri server)
@@ -100,7 +100,7 @@ internal sealed class LocalAddress(ConcordClient client, Func<Uri, Task<string?>
     /// The address of the interface with the route to the outside, if there is one. IPv4 is preferred, because callers
     /// are more likely to have it.
     /// </summary>
-    private static string? Outside()
+    private static string? Outside(bool isIPv4Only)
     {
         try
         {
@@ -113,6 +113,7 @@ internal sealed class LocalAddress(ConcordClient client, Func<Uri, Task<string?>
                     one.UnicastAddresses.Select(static unicast => unicast.Address)
                         .OrderBy(static address => address.AddressFamily != AddressFamily.InterNetwork)
                 )
+                .Where(address => !isIPv4Only || address.AddressFamily == AddressFamily.InterNetwork)
                 .FirstOrDefault(static address => !IPAddress.IsLoopback(address) && !address.IsIPv6LinkLocal)
                 ?.ToString();
         }
