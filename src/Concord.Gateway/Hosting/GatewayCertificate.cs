@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Concord.Client.Connection;
+using Concord.Routing;
 
 namespace Concord.Gateway.Hosting;
 
