@@ -53,8 +53,8 @@ internal sealed class LocalAddress(ConcordClient client, Func<Uri, Task<string?>
         (await SourcesAsync(server).ConfigureAwait(false)).FirstOrDefault()?.ToString();
 
     /// <summary>
-    /// Chooses the address of a server that listens only on IPv4. The registry may be reached over IPv6 all the same,
-    /// as <c>localhost</c> is on many systems.
+    /// Chooses the address of a server that listens only on IPv4. The registry may still be reached over IPv6.
+    /// For example, many systems resolve <c>localhost</c> to <c>::1</c> first.
     /// </summary>
     internal static string? ChooseIPv4(List<IPAddress> sources, Func<string?> outside) =>
         sources.Find(static one => one.AddressFamily == AddressFamily.InterNetwork) is { } own ? own.ToString()

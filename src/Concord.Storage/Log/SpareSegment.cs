@@ -92,7 +92,7 @@ internal sealed class SpareSegment(IDisk disk) : IDisposable
         }
     }
 
-    /// <summary>A failed flush is not final here, because the file is discarded and has no entries yet.</summary>
+    /// <summary>A full disk is not final in this flush, because the file has no entries and is discarded.</summary>
     private static void Flush(IDiskFile file)
     {
         try
