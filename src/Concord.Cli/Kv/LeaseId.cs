@@ -18,7 +18,7 @@ internal static class LeaseId
                 var text = result.Tokens.Single().Value;
                 if (
                     long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var lease)
-                    && lease > 0
+                    && lease != 0
                 )
                 {
                     return lease;

@@ -17,6 +17,10 @@ internal static class CoordinationCall
     /// </summary>
     private static readonly TimeSpan LeaveTimeMax = TimeSpan.FromSeconds(5);
 
+    /// <summary>The place of a call in a queue. All calls with the same name and lease share its key.</summary>
+    /// <param name="EnterRevision">The revision at which this call has written the key.</param>
+    public sealed record Place(ReadOnlyMemory<byte> Key, long CreateRevision, long EnterRevision);
+
     public static async ValueTask<LeaseId> LeaseAsync(
         EtcdStore store,
         Caller? caller,
@@ -52,6 +56,27 @@ internal static class CoordinationCall
     ) => store.WriteAsync(caller, enter, CancellationToken.None);
 
     /// <summary>
+    /// Takes over the key that an earlier call has made. It is written again, so that the earlier call no longer
+    /// removes it. Returns null if it is gone already.
+    /// </summary>
+    /// <param name="entered">Its first result is the key.</param>
+    public static async Task<Place?> TakeOverAsync(
+        EtcdStore store,
+        Caller? caller,
+        TransactionResult entered,
+        PutOperation put,
+        CancellationToken cancellation
+    )
+    {
+        // An abandoned call must take neither the place nor the value from its retry.
+        cancellation.ThrowIfCancellationRequested();
+        var created = ((RangeResult)entered.Results[0]).Items[0].CreateRevision;
+        var (result, revision) = await EnterAsync(store, caller, new([CreatedAt(put.Key, created)], [put], []))
+            .ConfigureAwait(false);
+        return result.Succeeded ? new(put.Key, created, revision) : null;
+    }
+
+    /// <summary>
     /// Waits until it is the caller's turn. The wait also ends if the client disconnects, its permission or its lease
     /// ends, or the server stops. In these cases, the caller leaves the queue.
     /// </summary>
@@ -61,10 +86,10 @@ internal static class CoordinationCall
         IHostApplicationLifetime lifetime,
         ServerCallContext context,
         LeaseQueue queue,
-        byte[] key,
-        long createRevision
+        Place place
     )
     {
+        var (key, createRevision, _) = place;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(
             context.CancellationToken,
             lifetime.ApplicationStopping
@@ -95,7 +120,7 @@ internal static class CoordinationCall
         catch
         {
             await ending.CancelAsync().ConfigureAwait(false);
-            await LeaveAsync(store, key, createRevision).ConfigureAwait(false);
+            await LeaveAsync(store, queue, place).ConfigureAwait(false);
             throw;
         }
         finally
@@ -106,7 +131,7 @@ internal static class CoordinationCall
     }
 
     /// <summary>To stay in the queue, a caller needs the same permissions as to enter it.</summary>
-    private static void RequirePlace(KeySpaceView view, Caller? caller, LeaseQueue queue, byte[] key)
+    private static void RequirePlace(KeySpaceView view, Caller? caller, LeaseQueue queue, ReadOnlyMemory<byte> key)
     {
         EtcdStore.Require(view.CheckAccess(caller, new RangeOperation(queue.Range)));
         EtcdStore.Require(view.CheckAccess(caller, new DeleteOperation(KeyRange.Single(key))));
@@ -114,19 +139,45 @@ internal static class CoordinationCall
 
     /// <summary>
     /// The server removes the key itself. A user without permission could not do it, and would delay those behind it.
-    /// The revision shows that the key belongs to this call.
     /// </summary>
-    private static async Task LeaveAsync(EtcdStore store, byte[] key, long createRevision)
+    /// <remarks>
+    /// A client may repeat a call that has timed out, and the two can arrive in any order. The other call may have
+    /// answered that the client has the lock. So only the last call removes a shared key, and only behind another key.
+    /// </remarks>
+    private static async Task LeaveAsync(EtcdStore store, LeaseQueue queue, Place place)
     {
         using var timeout = new CancellationTokenSource(LeaveTimeMax);
-        var leave = new TransactionOperation(
-            [CreatedAt(key, createRevision)],
-            [new DeleteOperation(KeyRange.Single(key))],
-            []
-        );
+        var own = KeyRange.Single(place.Key);
+        var isLastCall = new Comparison(own, ComparisonTarget.ModRevision, ComparisonResult.Equal)
+        {
+            Number = place.EnterRevision,
+        };
+        async Task<bool> RemoveAsync(Comparison[] conditions)
+        {
+            var leave = new TransactionOperation(conditions, [new DeleteOperation(own)], []);
+            return (await store.WriteAsync(Caller.Server, leave, timeout.Token).ConfigureAwait(false)).Result.Succeeded;
+        }
+
         try
         {
-            await store.WriteAsync(Caller.Server, leave, timeout.Token).ConfigureAwait(false);
+            if (place.EnterRevision == place.CreateRevision)
+            {
+                await RemoveAsync([isLastCall]).ConfigureAwait(false);
+                return;
+            }
+
+            // The key ahead may leave before the removal is applied.
+            while (
+                await queue.FindAheadAsync(place.Key, place.CreateRevision, timeout.Token).ConfigureAwait(false)
+                    is ({ } ahead, var created, _)
+                && store.View.Get(place.Key.Span)?.ModRevision == place.EnterRevision
+            )
+            {
+                if (await RemoveAsync([isLastCall, CreatedAt(ahead, created)]).ConfigureAwait(false))
+                {
+                    return;
+                }
+            }
         }
         catch (Exception exception) when (exception is RpcException or OperationCanceledException)
         {

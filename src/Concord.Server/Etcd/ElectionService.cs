@@ -37,20 +37,20 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
             [candidate],
             [new RangeOperation(KeyRange.Single(key))]
         );
-        var (result, revision) = await CoordinationCall.EnterAsync(store, caller, enter).ConfigureAwait(false);
-        var mine = revision;
-        if (!result.Succeeded)
+        CoordinationCall.Place? place;
+        do
         {
-            // This lease is already a candidate. It keeps its place and gets the new value.
-            var present = ((RangeResult)result.Results[0]).Items[0];
-            mine = present.CreateRevision;
-            if (!present.Value.Span.SequenceEqual(request.Value.Span))
-            {
-                await PutAsLeaderAsync(caller, candidate, mine, cancellation).ConfigureAwait(false);
-            }
-        }
+            // A lease that is already a candidate keeps its place and gets the new value.
+            var (result, entered) = await CoordinationCall.EnterAsync(store, caller, enter).ConfigureAwait(false);
+            place = result.Succeeded
+                ? new(key, entered, entered)
+                : await CoordinationCall
+                    .TakeOverAsync(store, caller, result, candidate, cancellation)
+                    .ConfigureAwait(false);
+        } while (place is null);
 
-        await CoordinationCall.WaitAsync(store, caller, lifetime, context, queue, key, mine).ConfigureAwait(false);
+        var (_, mine, revision) = place;
+        await CoordinationCall.WaitAsync(store, caller, lifetime, context, queue, place).ConfigureAwait(false);
         return new CampaignResponse
         {
             Header = store.Header(revision),

@@ -81,16 +81,9 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, Htt
         CancellationToken cancellation
     )
     {
-        var before = new RangeOperation(Range)
-        {
-            SortTarget = SortTarget.CreateRevision,
-            SortOrder = SortOrder.Descend,
-            Limit = 1,
-            MaxCreateRevision = createRevision - 1,
-        };
         while (true)
         {
-            var (ahead, revision) = await LookAsync().ConfigureAwait(false);
+            var (ahead, _, revision) = await FindAheadAsync(own, createRevision, cancellation).ConfigureAwait(false);
             if (ahead is null)
             {
                 return revision;
@@ -103,16 +96,28 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, Htt
 
             await WaitForDeleteAsync([ahead, own], revision + 1, cancellation).ConfigureAwait(false);
         }
+    }
 
-        // The wait must not keep the view, because that has all values that the store drops meanwhile. The key is
-        // copied, because a stored key shares its array with its value.
-        async Task<(byte[]? Ahead, long Revision)> LookAsync()
-        {
-            await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
-            return await SortAsync(() => Look(store.View), cancellation).ConfigureAwait(false);
-        }
+    /// <summary>
+    /// Finds the key directly before the caller's, with its create revision and the revision of the store. The key is
+    /// null if the caller is at the head.
+    /// </summary>
+    /// <remarks>
+    /// A wait must not keep the view, because that has all values that the store drops meanwhile. The key is copied,
+    /// because a stored key shares its array with its value.
+    /// </remarks>
+    /// <exception cref="RpcException">The caller's own key is gone.</exception>
+    public async Task<(byte[]? Key, long CreateRevision, long Revision)> FindAheadAsync(
+        ReadOnlyMemory<byte> own,
+        long createRevision,
+        CancellationToken cancellation
+    )
+    {
+        var before = Head(Range) with { SortOrder = SortOrder.Descend, MaxCreateRevision = createRevision - 1 };
+        await store.ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
+        return await SortAsync(() => Look(store.View), cancellation).ConfigureAwait(false);
 
-        (byte[]? Ahead, long Revision) Look(KeySpaceView view)
+        (byte[]?, long, long) Look(KeySpaceView view)
         {
             if (view.Get(own.Span)?.CreateRevision != createRevision)
             {
@@ -125,7 +130,9 @@ internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, Htt
                 throw EtcdErrors.From(error);
             }
 
-            return (result!.Items.Count == 0 ? null : result.Items[0].KeySpan.ToArray(), view.Revision);
+            return result!.Items is [var ahead]
+                ? (ahead.KeySpan.ToArray(), ahead.CreateRevision, view.Revision)
+                : (null, 0, view.Revision);
         }
     }
 

@@ -34,16 +34,27 @@ internal sealed class LockService(EtcdStore store, IHostApplicationLifetime life
             LongReads.IsLong(store.View, enter)
                 ? store.LongReads.WriteAsync(http, EnterAsync, cancellation)
                 : EnterAsync();
-        var (result, revision) = await store
-            .ListingWrites.WriteAsync(passes: 0, http, MeasureAsync, cancellation)
-            .ConfigureAwait(false);
-        var mine = result.Succeeded ? revision : ((RangeResult)result.Results[0]).Items[0].CreateRevision;
+        var again = new PutOperation(key, default) { IgnoreValue = true, IgnoreLease = true };
+        TransactionResult result;
+        CoordinationCall.Place? place;
+        do
+        {
+            (result, var entered) = await store
+                .ListingWrites.WriteAsync(passes: 0, http, MeasureAsync, cancellation)
+                .ConfigureAwait(false);
+            place = result.Succeeded
+                ? new(key, entered, entered)
+                : await CoordinationCall
+                    .TakeOverAsync(store, caller, result, again, cancellation)
+                    .ConfigureAwait(false);
+        } while (place is null);
 
         // If the client has disconnected, this only leaves the queue.
+        var (_, mine, revision) = place;
         if (cancellation.IsCancellationRequested || ((RangeResult)result.Results[1]).Items[0].CreateRevision != mine)
         {
             revision = await CoordinationCall
-                .WaitAsync(store, caller, lifetime, context, queue, key, mine)
+                .WaitAsync(store, caller, lifetime, context, queue, place)
                 .ConfigureAwait(false);
         }
 

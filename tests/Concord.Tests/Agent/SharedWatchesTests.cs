@@ -178,7 +178,11 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         var (requests, answers) = (new Messages<WatchConfigRequest>(), new Messages<WatchConfigResponse>());
         var late = new ViewId { Application = "late" };
         _store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
-        var watching = new AgentConfigsService(away, _store, time, lifetime).Watch(requests, answers, new Caller(""));
+        var watching = new AgentConfigsService(away, _store, time, lifetime).Watch(
+            requests,
+            answers,
+            new TestCallContext("")
+        );
         await requests.WriteAsync(new() { Subscribe = new() }, Stop);
         await answers.NextAsync(Stop);
         await Wait.UntilAsync(
@@ -361,7 +365,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
         Task<ViewId> ReadAsync(Task<ViewId> answer)
         {
-            return _upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new Caller("one"));
+            return _upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new TestCallContext("one"));
 
             AsyncUnaryCall<ViewId> Ask(CallOptions options)
             {
@@ -389,7 +393,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
         Task ReadAsync(string peer, Task<ViewId> answer)
         {
-            return _upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new Caller(peer));
+            return _upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new TestCallContext(peer));
 
             AsyncUnaryCall<ViewId> Ask(CallOptions options)
             {
@@ -424,8 +428,8 @@ public sealed class SharedWatchesTests : IAsyncDisposable
                 places = CallRoom.Current!.Reads;
                 await (
                     isSaved
-                        ? upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new Caller(peer))
-                        : upstream.PassInTurnAsync(Ask, new Caller(peer))
+                        ? upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new TestCallContext(peer))
+                        : upstream.PassInTurnAsync(Ask, new TestCallContext(peer))
                 );
             });
 
@@ -486,25 +490,6 @@ public sealed class SharedWatchesTests : IAsyncDisposable
             Current = await NextAsync(cancellationToken);
             return true;
         }
-    }
-
-    private sealed class Caller(string peer) : ServerCallContext
-    {
-        protected override string PeerCore => peer;
-        protected override string MethodCore => "";
-        protected override string HostCore => "";
-        protected override DateTime DeadlineCore => DateTime.MaxValue;
-        protected override CancellationToken CancellationTokenCore => CancellationToken.None;
-        protected override Metadata RequestHeadersCore => [];
-        protected override Metadata ResponseTrailersCore => [];
-        protected override Status StatusCore { get; set; }
-        protected override WriteOptions? WriteOptionsCore { get; set; }
-        protected override AuthContext AuthContextCore => throw new NotSupportedException();
-
-        protected override Task WriteResponseHeadersAsyncCore(Metadata responseHeaders) => Task.CompletedTask;
-
-        protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) =>
-            throw new NotSupportedException();
     }
 
     /// <summary>Answers only the first call.</summary>
