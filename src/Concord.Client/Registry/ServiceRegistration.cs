@@ -162,6 +162,7 @@ internal sealed class RegistrationStream : ReconnectingDuplexStream<V1.RegisterR
     /// </summary>
     private readonly List<long> _given = [];
     private readonly Stack<long> _untried = [];
+    private readonly long _nonce = Random.Shared.NextInt64(1, long.MaxValue);
 
     /// <summary>Versions of the instance's state: the newest one, and the newest that a server has confirmed.</summary>
     private int _wanted = 1;
@@ -413,6 +414,7 @@ internal sealed class RegistrationStream : ReconnectingDuplexStream<V1.RegisterR
                 {
                     Instance = RegistryMapping.ToMessage(_instance),
                     Generation = _generation,
+                    Nonce = _nonce,
                     TtlSeconds = RegistryMapping.Seconds(_timeToLive),
                 },
             };

@@ -172,6 +172,7 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     }
 
     /// <param name="isOwn">The instance reports it itself, on its own stream.</param>
+    /// <param name="stream">The lease of that stream.</param>
     public Task<long?> SetStateAsync(
         string service,
         string id,
@@ -179,13 +180,19 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         InstanceState next,
         string reason,
         CancellationToken cancellation,
-        bool isOwn = false
+        bool isOwn = false,
+        LeaseId stream = default
     )
     {
         var said = InstanceStates.Said(next, "state");
         RegistryNames.Text(reason, RegistryLimits.ReasonCharacters, "reason");
         return WriteAsync(
-            state => RegistryPlanner.SetState(state, service, id, generation, said, Fit(reason), Now, isOwn),
+            state =>
+                StreamOwnership.Guard(
+                    RegistryPlanner.SetState(state, service, id, generation, said, Fit(reason), Now, isOwn),
+                    state.Instance(service, id),
+                    stream
+                ),
             $"{service}/{id}",
             cancellation
         );
@@ -256,9 +263,21 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         );
 
     /// <summary>Returns the revision of the removal. Null if there was no such instance.</summary>
-    public Task<long?> DeregisterAsync(string service, string id, long generation, CancellationToken cancellation) =>
+    /// <param name="stream">The lease of a stream that must still have the instance.</param>
+    public Task<long?> DeregisterAsync(
+        string service,
+        string id,
+        long generation,
+        CancellationToken cancellation,
+        LeaseId stream = default
+    ) =>
         WriteAsync(
-            state => RegistryPlanner.Deregister(state, service, id, generation),
+            state =>
+                StreamOwnership.Guard(
+                    RegistryPlanner.Deregister(state, service, id, generation),
+                    state.Instance(service, id),
+                    stream
+                ),
             $"{service}/{id}",
             cancellation
         );

@@ -140,6 +140,72 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         Assert.Empty(call.Refusals);
     }
 
+    [Fact]
+    public async Task A_stream_that_the_client_has_left_neither_changes_nor_removes_the_instance()
+    {
+        await using var left = new Call(this);
+        await using var present = new Call(this);
+        await present.PutAsync(await left.PutAsync());
+
+        left.Send(Critical);
+        await Wait.UntilAsync(() => !left.Refusals.IsEmpty, "it is answered");
+        await left.LeaveAsync();
+
+        Assert.Equal("expired", Assert.Single(left.Refusals)?.Code);
+        Assert.Equal(Server.Registry.Model.InstanceState.Passing, _centre.Find("orders", "a")?.State);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_write_that_arrives_after_the_client_has_moved_changes_nothing(bool isReport)
+    {
+        await using var left = new Call(this);
+        await using var present = new Call(this);
+        var again = Put;
+        again.Put.Generation = await left.PutAsync();
+        var delayed = _store.DelayedWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        left.Send(isReport ? Critical : again);
+        var write = await delayed.Task.WaitAsync(Wait.Bound);
+        await present.PutAsync(again.Put.Generation);
+        var revision = _store.Keys.Revision;
+
+        _store.Apply(write);
+
+        Assert.Equal(revision, _store.Keys.Revision);
+    }
+
+    [Fact]
+    public async Task A_late_first_attempt_does_not_supersede_its_retry_which_takes_the_instance_back()
+    {
+        await using var present = new Call(this);
+        var generation = await present.PutAsync(nonce: 7);
+        var lease = _centre.Find("orders", "a")!.Lease;
+        await using (var late = new Call(this))
+        {
+            Assert.Equal(generation, await late.PutAsync(nonce: 7));
+        }
+
+        await present.RenewAsync(2);
+        Assert.Equal("expired", present.Refusals.First().Code);
+        Assert.Equal(generation, await present.PutAsync(generation, nonce: 7));
+        Assert.Equal(lease, _centre.Find("orders", "a")!.Lease);
+
+        await using var successor = new Call(this);
+        Assert.True(await successor.PutAsync(nonce: 8) > generation);
+    }
+
+    private static RegisterRequest Critical =>
+        new()
+        {
+            Report = new()
+            {
+                Service = "orders",
+                Id = "a",
+                State = InstanceState.Critical,
+            },
+        };
+
     private static RegisterRequest Put =>
         new()
         {
@@ -199,9 +265,13 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
 
         public void Send(RegisterRequest request) => _requests.Writer.TryWrite(request);
 
-        public async Task<long> PutAsync()
+        public Task LeaveAsync() => _session.LeaveAsync(_stop.Token);
+
+        public async Task<long> PutAsync(long generation = 0, long nonce = 0)
         {
-            Send(Put);
+            var request = Put;
+            (request.Put.Generation, request.Put.Nonce) = (generation, nonce);
+            Send(request);
             return (await NextAsync()).Registered.Generation;
         }
 
@@ -292,6 +362,9 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         /// <summary>Awaited once, between a write and its answer.</summary>
         public Func<Task>? AfterWrite { get; set; }
 
+        /// <summary>Gets the next write, which fails for its caller and can still be applied.</summary>
+        public TaskCompletionSource<Command>? DelayedWrite { get; set; }
+
         public override StoreStatus Status => IsCutOff ? base.Status with { LeaderId = 0 } : base.Status;
 
         public override ValueTask<KeySpaceView> ReadAsync(CancellationToken cancellation) =>
@@ -299,6 +372,11 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
 
         public override async ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation)
         {
+            if (command is WriteCommand && DelayedWrite?.TrySetResult(command) == true)
+            {
+                throw new StoreException(StoreFailure.TimedOut, "The write is delayed.");
+            }
+
             var result = IsCutOff
                 ? throw StoreFailures.NoLeaderInTime()
                 : await base.ProposeAsync(command, cancellation);

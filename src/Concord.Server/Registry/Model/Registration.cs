@@ -31,6 +31,9 @@ internal sealed record Registration(string Service, string Id)
     /// <summary>The agent through which the instance was registered. Null if there was none.</summary>
     public string? Node { get; init; }
 
+    /// <summary>A random number that is the same in all attempts of a client. 0 if the client sends none.</summary>
+    public long Nonce { get; init; }
+
     /// <summary>True if the instance becomes critical without regular renewals.</summary>
     public bool NeedsRenewal => !Persistent || Check is { Kind: HealthCheckKind.Ttl };
 

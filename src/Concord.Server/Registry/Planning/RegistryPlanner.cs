@@ -35,6 +35,12 @@ internal static class RegistryPlanner
         var (service, id) = (registration.Service, registration.Id);
         state.Rights.RequireRegister(service, id);
         var known = state.Instance(service, id);
+        if (generation == 0 && registration.Nonce != 0 && known?.Record.Nonce == registration.Nonce)
+        {
+            // This may be an abandoned attempt. It must not supersede the one that the client has made since.
+            generation = known.Record.Generation;
+        }
+
         if (generation != 0)
         {
             Require(known, service, id, generation);
@@ -89,7 +95,9 @@ internal static class RegistryPlanner
         }
 
         return RegistryPlan.Of(
-            [RegistryPlan.At(key, present?.ModRevision ?? 0)],
+            known is null
+                ? [RegistryPlan.At(key, present?.ModRevision ?? 0)]
+                : [Unchanged(known), StreamOwnership.SameLease(known)],
             writes,
             RegistryRights.ToRegister(service, id)
         ) with
@@ -273,20 +281,9 @@ internal static class RegistryPlanner
     ) =>
         state.Instance(service, id) is { } known
         && known.Record.Generation == generation
-        && (known.BeatRevision == 0 || known.Lease == lease.Value)
+        && !StreamOwnership.HasMoved(known, lease)
         && known.Record.State != InstanceState.Draining
-        && Change(known, InstanceState.Critical, reason, now) is { } plan
-            ? plan with
-            {
-                Transaction = plan.Transaction with
-                {
-                    Comparisons =
-                    [
-                        .. plan.Transaction.Comparisons,
-                        RegistryPlan.At(RegistryKeys.Beat(service, id), known.BeatRevision),
-                    ],
-                },
-            }
+            ? StreamOwnership.Guard(Change(known, InstanceState.Critical, reason, now), known, lease)
             : null;
 
     /// <summary>Null if there is no such instance.</summary>

@@ -76,6 +76,9 @@ internal sealed record InstanceRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public InstanceState? Said { get; init; }
 
+    /// <inheritdoc cref="Registration.Nonce"/>
+    public long Nonce { get; init; }
+
     /// <summary>True if the instance is critical only because its time to live has ended.</summary>
     [JsonIgnore]
     public bool IsSilent => State == InstanceState.Critical && Reason == NoSignOfLife;
@@ -97,6 +100,7 @@ internal sealed record InstanceRecord(
             Check = registration.Check,
             Node = registration.Node,
             Said = registration.State,
+            Nonce = registration.Nonce,
         };
 }
 

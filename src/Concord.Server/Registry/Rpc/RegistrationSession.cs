@@ -3,6 +3,7 @@ using Concord.Protocol.V1;
 using Concord.Server.Calls;
 using Concord.Server.Configs.Rpc;
 using Concord.Server.Registry.Model;
+using Concord.Server.Registry.Planning;
 using Concord.Store;
 using Grpc.Core;
 
@@ -97,18 +98,7 @@ internal sealed class RegistrationSession(
         await Parallel.ForEachAsync(
             Held(),
             new ParallelOptions { MaxDegreeOfParallelism = LossesAtOnce, CancellationToken = cancellation },
-            async (one, stop) =>
-            {
-                try
-                {
-                    await server.DeregisterAsync(one.Service, one.Id, one.Generation, stop);
-                }
-                catch (RegistryException e)
-                    when (e.Error.Code is RegistryErrorCode.Superseded or RegistryErrorCode.UnknownInstance)
-                {
-                    // Another registration owns the instance now.
-                }
-            }
+            (one, stop) => RemoveIfOwnAsync(one.Service, one.Id, one.Generation, stop)
         );
         if (!_lease.IsNone)
         {
@@ -136,6 +126,23 @@ internal sealed class RegistrationSession(
                 }
             }
         );
+
+    private async ValueTask RemoveIfOwnAsync(string service, string id, long generation, CancellationToken cancellation)
+    {
+        try
+        {
+            await server.DeregisterAsync(service, id, generation, cancellation, _lease);
+        }
+        catch (RegistryException e)
+            when (e.Error.Code
+                    is RegistryErrorCode.Superseded
+                        or RegistryErrorCode.UnknownInstance
+                        or RegistryErrorCode.Expired
+            )
+        {
+            // Another registration or another stream owns the instance now.
+        }
+    }
 
     private (string Service, string Id, long Generation)[] Held()
     {
@@ -260,7 +267,7 @@ internal sealed class RegistrationSession(
         CancellationToken cancellation
     )
     {
-        var registration = RegistryRequests.Registration(put.Instance);
+        var registration = RegistryRequests.Registration(put.Instance) with { Nonce = put.Nonce };
         if (registration.Persistent)
         {
             throw new RegistryException(
@@ -368,7 +375,8 @@ internal sealed class RegistrationSession(
             InstanceStates.From((int)report.State, "report.state"),
             report.Reason,
             cancellation,
-            isOwn: true
+            isOwn: true,
+            _lease
         ) ?? store.View().Revision;
     }
 
@@ -438,7 +446,7 @@ internal sealed class RegistrationSession(
 
             foreach (var (service, id, generation) in Held())
             {
-                if (Loss(service, id, generation) is { } error && Drop(service, id, generation))
+                if (Loss(service, id, generation) is { } error && Drop(service, id, generation, error))
                 {
                     await WriteAsync(
                         new()
@@ -548,12 +556,7 @@ internal sealed class RegistrationSession(
     {
         try
         {
-            await server.DeregisterAsync(service, id, generation, cancellation);
-        }
-        catch (RegistryException e)
-            when (e.Error.Code is RegistryErrorCode.Superseded or RegistryErrorCode.UnknownInstance)
-        {
-            // Another registration owns the instance now.
+            await RemoveIfOwnAsync(service, id, generation, cancellation);
         }
         catch (StoreException e) when (e.Failure != StoreFailure.Stopped)
         {
@@ -598,15 +601,16 @@ internal sealed class RegistrationSession(
 
     /// <summary>
     /// Drops an instance that no longer belongs to the stream. False if the client has registered it again since the
-    /// check.
+    /// check. An instance that can be continued stays in the list. Otherwise a report would get
+    /// <c>unknown_instance</c>, and the client would give up its generation.
     /// </summary>
-    private bool Drop(string service, string id, long generation)
+    private bool Drop(string service, string id, long generation, RegistryError reason)
     {
         lock (_lock)
         {
             return !_putting.Contains((service, id))
                 && _held.GetValueOrDefault((service, id)) == generation
-                && _held.Remove((service, id));
+                && (reason.Code == RegistryErrorCode.Expired || _held.Remove((service, id)));
         }
     }
 
@@ -622,8 +626,9 @@ internal sealed class RegistrationSession(
 
         try
         {
-            Planning.RegistryPlanner.Require(known, service, id, generation);
-            return null;
+            // A late request of an earlier stream may have moved the instance to a lease that nobody renews.
+            known = RegistryPlanner.Require(known, service, id, generation);
+            return known.Lease == _lease.Value ? null : StreamOwnership.NotKept(known).Error;
         }
         catch (RegistryException e)
         {
