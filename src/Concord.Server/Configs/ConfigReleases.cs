@@ -1,3 +1,4 @@
+using Concord.Mvcc;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Configs.Edits;
 using Concord.Server.Configs.Model;
@@ -38,17 +39,28 @@ internal sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogg
 
     /// <summary>Publishes exactly these documents for an application in one environment.</summary>
     /// <param name="documents">A function that gets the target with the names that this cluster uses.</param>
+    /// <param name="together">Conditions and writes that become part of the transaction of the release.</param>
     /// <inheritdoc cref="AdoptionPlanner"/>
     public Task<ReleaseOutcome> AdoptAsync(
         ReleaseTarget target,
         Func<ReleaseTarget, IReadOnlyDictionary<ConfigPath, ConfigDocument>> documents,
         ReleaseRequest request,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        TransactionOperation? together = null
     )
     {
         var origin = Origin(request);
         return WriteAsync(
-            (state, spelled) => AdoptionPlanner.Plan(state, spelled[0], documents(spelled[0]), origin),
+            (state, spelled) =>
+            {
+                var plan = AdoptionPlanner.Plan(state, spelled[0], documents(spelled[0]), origin);
+                var both = plan.Transaction with
+                {
+                    Comparisons = [.. plan.Transaction.Comparisons, .. together?.Comparisons ?? []],
+                    Success = [.. plan.Transaction.Success, .. together?.Success ?? []],
+                };
+                return plan with { Transaction = both };
+            },
             [target],
             origin,
             request.DryRun,

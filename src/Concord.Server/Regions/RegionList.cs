@@ -115,6 +115,12 @@ internal sealed record SharedRelease(
     /// <summary>The name of the environment in that region. If it is null, the name of the value gives it.</summary>
     public string? Environment { get; init; }
 
+    /// <summary>The id of that region. Null if an earlier version has made the release.</summary>
+    public string? RegionId { get; init; }
+
+    /// <summary>The revision at which that region has read the documents.</summary>
+    public long Revision { get; init; }
+
     /// <summary>Null if the value is not a release. Users who may write keys can write anything there.</summary>
     public static SharedRelease? Decode(ReadOnlySpan<byte> value)
     {

@@ -61,25 +61,35 @@ internal sealed class SharedReleases(
     )
     {
         // The call may wait for other regions, so it must not keep a view of the store.
-        var (shared, content, noted) = Prepare(
+        var (shared, content, noted, revision) = Prepare(
             await store.ReadAsync(cancellation).ConfigureAwait(false),
             application,
             environment
         );
         using var room = values.RequireRoom(RegionKeys.Releases + shared, content.Length);
-        var (value, _) = await values
-            .ChangeAsync(RegionKeys.Releases + shared, _ => content, cancellation)
+        var (value, hasChanged) = await values
+            .ChangeAsync(RegionKeys.Releases + shared, present => IsOvertakenBy(present) ? null : content, cancellation)
             .ConfigureAwait(false);
         try
         {
-            await NoteAsync(shared, value.Version, noted, cancellation).ConfigureAwait(false);
+            if (hasChanged)
+            {
+                await WriteAsync(Note(shared, value.Version, noted), cancellation).ConfigureAwait(false);
+            }
         }
         catch (StoreException)
         {
-            // This region will publish its own release once more, which changes nothing.
+            // FollowAsync recognizes the release and writes the note.
         }
 
         return value;
+
+        // Another call may have spread a later state of this region while this one waited.
+        bool IsOvertakenBy(Paxos.RegisterValue present) =>
+            present.Version > 0
+            && SharedRelease.Decode(present.Data.Span) is { } other
+            && IsOwn(other)
+            && other.Revision > revision;
     }
 
     /// <summary>
@@ -104,14 +114,9 @@ internal sealed class SharedReleases(
                 continue;
             }
 
-            switch (await TryPublishAsync(target, value, cancellation).ConfigureAwait(false))
+            if (!await TryPublishAsync(target, value, NotedAt(view, target), cancellation).ConfigureAwait(false))
             {
-                case true:
-                    await NoteAsync(target, value.Version, null, cancellation).ConfigureAwait(false);
-                    break;
-                case false:
-                    _refused[target] = (value.Version, store.Time.GetTimestamp());
-                    break;
+                _refused[target] = (value.Version, store.Time.GetTimestamp());
             }
         }
     }
@@ -133,8 +138,8 @@ internal sealed class SharedReleases(
             : own;
     }
 
-    /// <returns>The shared name, the release, and the revision of the note for this name (0 for none).</returns>
-    private (string Shared, byte[] Content, long Noted) Prepare(
+    /// <returns>The shared name, the release, and the revisions of its note and of the store.</returns>
+    private (string Shared, byte[] Content, long Noted, long Revision) Prepare(
         KeySpaceView view,
         string application,
         string environment
@@ -160,6 +165,8 @@ internal sealed class SharedReleases(
         var release = new SharedRelease(regions.Here?.Name ?? "", last?.Author ?? "", last?.Message ?? "", documents)
         {
             Environment = environment,
+            RegionId = regions.Here?.Id,
+            Revision = view.Revision,
         };
         var content = JsonSerializer.SerializeToUtf8Bytes(release, RegionJson.Default.SharedRelease);
         if (content.Length > GlobalValues.BytesMax)
@@ -176,30 +183,27 @@ internal sealed class SharedReleases(
         }
 
         var shared = SharedName(state, application, environment);
-        return (shared, content, view.Get(KnownValues.Bytes(RegionKeys.Followed + shared))?.ModRevision ?? 0);
+        return (shared, content, NotedAt(view, shared), view.Revision);
     }
+
+    /// <summary>The revision of the note, or 0 if there is none.</summary>
+    private static long NotedAt(KeySpaceView view, string target) =>
+        view.Get(KnownValues.Bytes(RegionKeys.Followed + target))?.ModRevision ?? 0;
 
     /// <summary>Notes which version is published here.</summary>
     /// <param name="seen">
-    /// The note is written only if this region has published no other version since the note had this revision. With
-    /// null, it is always written.
+    /// The note is written only if this region has published no other version since the note had this revision.
     /// </param>
-    private async Task NoteAsync(string target, long version, long? seen, CancellationToken cancellation)
+    private static TransactionOperation Note(string target, long version, long seen)
     {
         var key = KnownValues.Bytes(RegionKeys.Followed + target);
-        Comparison[] conditions = seen is null ? [] : [KnownValues.Unchanged(key, seen.Value)];
-        await store
-            .ProposeAsync(
-                new WriteCommand(
-                    new TransactionOperation(conditions, [new PutOperation(key, KnownValues.Text(version))], [])
-                )
-                {
-                    Caller = Caller.Server,
-                },
-                cancellation
-            )
-            .ConfigureAwait(false);
+        return new([KnownValues.Unchanged(key, seen)], [new PutOperation(key, KnownValues.Text(version))], []);
     }
+
+    private ValueTask<CommandResult> WriteAsync(TransactionOperation note, CancellationToken cancellation) =>
+        store.ProposeAsync(new WriteCommand(note) { Caller = Caller.Server }, cancellation);
+
+    private bool IsOwn(SharedRelease release) => release.RegionId is { Length: > 0 } id && id == regions.Here?.Id;
 
     private bool IsRefused(string target, long version) =>
         _refused.TryGetValue(target, out var refused)
@@ -230,9 +234,15 @@ internal sealed class SharedReleases(
         ];
 
     /// <summary>
-    /// False if this region cannot publish the release. Null if another server of this region has done more already.
+    /// False if this region cannot publish the release. The note is part of the same transaction. Otherwise a crash or
+    /// a lost answer would make the region publish the release again, and that would undo later changes.
     /// </summary>
-    private async Task<bool?> TryPublishAsync(string target, Paxos.RegisterValue value, CancellationToken cancellation)
+    private async Task<bool> TryPublishAsync(
+        string target,
+        Paxos.RegisterValue value,
+        long noted,
+        CancellationToken cancellation
+    )
     {
         if (
             target.Split('/') is not [var application, var environment]
@@ -241,6 +251,14 @@ internal sealed class SharedReleases(
         {
             _log.Refused(target, "?", "It is not a release, or a newer version of Concord has made it.");
             return false;
+        }
+
+        var note = Note(target, value.Version, noted);
+        if (IsOwn(release) && noted <= release.Revision)
+        {
+            // The documents come from here, and no other shared release has replaced them since.
+            await WriteAsync(note, cancellation).ConfigureAwait(false);
+            return true;
         }
 
         // The message may already have the maximum length.
@@ -258,10 +276,10 @@ internal sealed class SharedReleases(
                     ReleaseTarget.From(application, release.Environment ?? environment, "", [], null),
                     known =>
                     {
-                        // This is the newest state, and the release is only written if it stays so.
+                        // Another server of this region may have done more already.
                         isOld =
                             KnownValues.Get(store.View, RegionKeys.Releases + target).Version > value.Version
-                            || KnownValues.Number(store.View, RegionKeys.Followed + target) >= value.Version;
+                            || NotedAt(store.View, target) != noted;
                         return isOld
                             ? throw PublishPlanner.Nothing("This was published before.", "No action is needed.")
                             : release.Documents.ToDictionary(
@@ -271,7 +289,8 @@ internal sealed class SharedReleases(
                             );
                     },
                     new(release.Author, $"{message}{origin}".TrimStart()),
-                    cancellation
+                    cancellation,
+                    note
                 )
                 .ConfigureAwait(false);
             _log.Released(target, release.Region);
@@ -279,7 +298,12 @@ internal sealed class SharedReleases(
         }
         catch (ConfigException error) when (error.Error.Code == ConfigErrorCode.NothingToPublish)
         {
-            return isOld ? null : true;
+            if (!isOld)
+            {
+                await WriteAsync(note, cancellation).ConfigureAwait(false);
+            }
+
+            return true;
         }
         catch (Exception error)
             when (error is ConfigException or StoreException or InvalidOperationException or ArgumentException)

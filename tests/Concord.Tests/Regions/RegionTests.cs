@@ -5,8 +5,10 @@ using Concord.Client.Cluster;
 using Concord.Client.Configs;
 using Concord.Server.Configs.Documents;
 using Concord.Server.Regions;
+using Concord.Store;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
+using Concord.Tests.Store;
 using Microsoft.Extensions.DependencyInjection;
 using ConfigKeys = Concord.Server.Configs.Releases.ConfigKeys;
 using ReleaseContent = Concord.Server.Configs.Releases.ReleaseContent;
@@ -312,6 +314,42 @@ public sealed class RegionTests
     }
 
     [Fact]
+    public async Task A_region_notes_a_shared_release_in_the_transaction_that_publishes_it()
+    {
+        await using var world = await RegionWorld.StartAsync(2);
+        await ReleaseAsync(world[1], "limit=1");
+        await Wait.UntilAsync(() => HasAsync(world[0], "1"), "region 0 has published it");
+
+        var view = world.Services(0).GetRequiredService<IStore>().View;
+        Assert.Equal(
+            view.Get("/concord/config/heads/orders/prod/application"u8)!.ModRevision,
+            view.Get("/concord/regions/followed/orders/prod"u8)?.ModRevision
+        );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_slow_release_for_all_regions_does_not_undo_a_later_one_of_its_region(bool isLaterShared)
+    {
+        await using var world = await RegionWorld.StartAsync(2);
+        await PublishAsync(world[0], "limit=1");
+        using var store = new StalledStore(world.Services(0).GetRequiredService<IStore>().View);
+        using var slow = ActivatorUtilities.CreateInstance<SharedReleases>(world.Services(0), store);
+        await (isLaterShared ? ReleaseAsync(world[0], "limit=2") : PublishAsync(world[0], "limit=2"));
+
+        var value = await slow.SpreadAsync("orders", "prod", TestContext.Current.CancellationToken);
+        await Wait.UntilAsync(
+            async () => await world[0].Kv.GetAsync("/concord/regions/followed/orders/prod") is not null,
+            "the release is noted"
+        );
+
+        Assert.Equal(1, value.Version);
+        Assert.True(await HasAsync(world[0], "2"));
+        await Wait.UntilAsync(() => HasAsync(world[1], isLaterShared ? "2" : "1"), "region 1 has the shared release");
+    }
+
+    [Fact]
     public async Task A_release_for_all_regions_is_published_in_each()
     {
         await using var world = await RegionWorld.StartAsync(3);
@@ -445,4 +483,10 @@ public sealed class RegionTests
         Text(await region.Regions.GetAsync(key, cancellationToken: TestContext.Current.CancellationToken));
 
     private static string Text(GlobalValue value) => Encoding.UTF8.GetString(value.Value.Span);
+
+    /// <summary>Its read has ended long ago, and its writes never reach the region.</summary>
+    private sealed class StalledStore(Concord.Mvcc.KeySpaceView view) : BareStore(TimeProvider.System)
+    {
+        public override ValueTask<Concord.Mvcc.KeySpaceView> ReadAsync(CancellationToken cancellation) => new(view);
+    }
 }
