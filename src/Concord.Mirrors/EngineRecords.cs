@@ -30,7 +30,12 @@ public sealed record EngineState(
     string? Error,
     string? Risks = null,
     string? Owner = null
-);
+)
+{
+    /// <summary>The leader has decided to leave this store, and may have done so already.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsLeaving { get; init; }
+}
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(EngineWish))]

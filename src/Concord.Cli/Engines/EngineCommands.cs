@@ -35,9 +35,12 @@ internal static class EngineCommands
         var wanted = wish is null ? null : EngineRecords.DecodeWish(wish.Value.Span)?.Url;
         var state = stored is null ? null : EngineRecords.DecodeState(stored.Value.Span);
         var store = state is { IsDone: true, Url.Length: > 0 } ? state.Url : null;
+
+        // A cancelled move may have gone further than its state shows.
+        var isUnderWay = state is { IsLeaving: true } or { IsDone: false, Store: > 0 };
         return new(
             store is null ? null : MirrorStores.Show(store),
-            wanted is null || wanted == (store ?? "") ? null
+            wanted is null || (wanted == (store ?? "") && !isUnderWay) ? null
                 : wanted.Length == 0 ? ""
                 : MirrorStores.Show(wanted),
             state?.Error,

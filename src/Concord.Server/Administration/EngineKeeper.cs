@@ -37,6 +37,9 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
 
     /// <summary>The revision of the state that this step has read.</summary>
     private long _stateRevision;
+
+    /// <summary>The revision of the request for a move at the beginning of this step.</summary>
+    private long _wishRevision;
     private (ClusterEngine? Engine, bool Leads, long Time) _risksFound;
 
     /// <summary>The store that this server is connected to. Null while the servers order the changes.</summary>
@@ -123,6 +126,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
 
         var stored = Get(EngineRecords.StateKey);
         _stateRevision = stored?.ModRevision ?? 0;
+        _wishRevision = Get(EngineRecords.WishKey)?.ModRevision ?? 0;
         var state = stored is null ? null : EngineRecords.DecodeState(stored.ValueSpan);
         var membership = replica.Membership;
         if (state?.Owner is { } owner && owner != ClusterId)
@@ -142,7 +146,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             // servers, or a server was forced to continue without the store. In the second case the server must not
             // return to the store by itself, because the store may be running again with another history.
             await (
-                Wish?.Url == state.Url ? ForgetAsync(cancellation)
+                Wish?.Url == state.Url && (!state.IsLeaving || options.ForceNewCluster) ? ForgetAsync(cancellation)
                 : replica.Status.Leads ? TellAsync(new("", 0, "", IsDone: true, null), state, cancellation)
                 : Task.CompletedTask
             ).ConfigureAwait(false);
@@ -296,6 +300,14 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
                     next.RequireFree(found.Record, replica.Status.ClusterId, leaving: membership.Voters[0]);
                 }
 
+                if (state is { IsLeaving: false })
+                {
+                    // Until now, the operator could cancel the move and be told that the data stays in the store.
+                    await TellAsync(state with { IsLeaving = true }, state, cancellation, needsSameWish: true)
+                        .ConfigureAwait(false);
+                    state = state with { IsLeaving = true };
+                }
+
                 await MoveToServersAsync(membership, cancellation).ConfigureAwait(false);
                 await TellAsync(new("", 0, "", IsDone: true, null), state, cancellation).ConfigureAwait(false);
             }
@@ -425,7 +437,8 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             await TellAsync(
                     new(wish.Url, id.Value, options.InitialClusterToken, IsDone: false, null),
                     state,
-                    cancellation
+                    cancellation,
+                    needsSameWish: true
                 )
                 .ConfigureAwait(false);
             return;
@@ -478,13 +491,19 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             cancellation
         );
 
-    private async Task TellAsync(EngineState state, EngineState? before, CancellationToken cancellation)
+    private async Task TellAsync(
+        EngineState state,
+        EngineState? before,
+        CancellationToken cancellation,
+        bool needsSameWish = false
+    )
     {
         state = state with { Owner = ClusterId };
         if (state != before)
         {
             await ChangeStateAsync(
                     [new PutOperation(Bytes(EngineRecords.StateKey), EngineRecords.Encode(state))],
+                    needsSameWish,
                     cancellation
                 )
                 .ConfigureAwait(false);
@@ -501,32 +520,31 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
                         new DeleteOperation(KeyRange.Single(Bytes(EngineRecords.WishKey))),
                         new DeleteOperation(KeyRange.Single(Bytes(EngineRecords.StateKey))),
                     ],
+                    needsSameWish: true,
                     cancellation
                 )
                 .ConfigureAwait(false);
         }
     }
 
-    private async Task ChangeStateAsync(Operation[] changes, CancellationToken cancellation)
+    private async Task ChangeStateAsync(Operation[] changes, bool needsSameWish, CancellationToken cancellation)
     {
         // Another leader may have continued the move. This one must not undo that.
-        var unchanged = new Comparison(
-            KeyRange.Single(Bytes(EngineRecords.StateKey)),
-            ComparisonTarget.ModRevision,
-            ComparisonResult.Equal
-        )
+        List<Comparison> unchanged = [At(EngineRecords.StateKey, _stateRevision)];
+        if (needsSameWish)
         {
-            Number = _stateRevision,
-        };
+            unchanged.Add(At(EngineRecords.WishKey, _wishRevision));
+        }
+
         var answer = await replica
             .ProposeAsync(
-                new WriteCommand(new TransactionOperation([unchanged], changes, [])) { Caller = Caller.Server },
+                new WriteCommand(new TransactionOperation(unchanged, changes, [])) { Caller = Caller.Server },
                 cancellation
             )
             .ConfigureAwait(false);
         if (answer.Result is not TransactionResult { Succeeded: true })
         {
-            throw new OperationCanceledException("another server has changed the state");
+            throw new OperationCanceledException("the state or the request has changed");
         }
 
         _stateRevision = answer.Revision;
@@ -537,6 +555,9 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         Get(EngineRecords.WishKey) is { } asked ? EngineRecords.DecodeWish(asked.ValueSpan) : null;
 
     private KeyVersion? Get(string key) => replica.View.Get(Bytes(key));
+
+    private static Comparison At(string key, long revision) =>
+        new(KeyRange.Single(Bytes(key)), ComparisonTarget.ModRevision, ComparisonResult.Equal) { Number = revision };
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 }

@@ -159,9 +159,16 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
             {
                 // A leader that removes itself has often stopped before its answer arrives. The list of members shows
                 // whether the change was made.
-                if (await HasHappenedAsync(changes, info, cancellation).ConfigureAwait(false))
+                try
                 {
-                    return;
+                    if (await HasHappenedAsync(changes, info, cancellation).ConfigureAwait(false))
+                    {
+                        return;
+                    }
+                }
+                catch (StoreException)
+                {
+                    // The error of this read could tell the client that the change was not made.
                 }
 
                 throw;

@@ -301,15 +301,16 @@ internal sealed class MirrorKeeper(
                 [new PutOperation(Encoding.UTF8.GetBytes(MirrorRecords.StatePrefix + name), MirrorRecords.Encode(now))],
                 []
             );
-            var told = await keys.ProposeAsync(new WriteCommand(tell) { Caller = Caller.Server }, cancellation)
+            await keys.ProposeAsync(new WriteCommand(tell) { Caller = Caller.Server }, cancellation)
                 .ConfigureAwait(false);
-            return told.Error == StoreError.None ? now : before;
         }
         catch (Exception error) when (error is StoreException or OperationCanceledException)
         {
-            // The next comparison stores it.
-            return before;
+            // The next comparison stores it, as after a refusal.
         }
+
+        // This is true even if it is not stored. The mirror must not forget that it has written or yielded.
+        return now;
     }
 
     private Dictionary<string, (MirrorRecord Record, long Revision)> Records()

@@ -399,6 +399,49 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Contains("noeviction", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_cancelled_move_returns_to_the_store_although_its_leader_could_not_note_that_it_has_left()
+    {
+        await using var redis = await RealStore.StartAsync("redis");
+        await using var server = await ConcordServer.StartAsync(Options(null, 1) with { HasPeerPort = true });
+        await MoveAsync(server, redis.Url);
+        await MoveAsync(server, "");
+        var (view, key) = (server.Replica.View, Encoding.UTF8.GetBytes(EngineRecords.StateKey));
+        Assert.Equal(
+            StoreError.None,
+            view.Range(new(KeyRange.Single(key)) { Revision = view.Get(key)!.ModRevision - 1 }, out var before)
+        );
+
+        Operation[] writes =
+        [
+            new PutOperation(key, before!.Items[0].Value),
+            new PutOperation(
+                Encoding.UTF8.GetBytes(EngineRecords.WishKey),
+                EngineRecords.Encode(new EngineWish(redis.Url))
+            ),
+        ];
+        await server.Replica.ProposeAsync(new WriteCommand(new TransactionOperation([], writes, [])), Cancellation);
+
+        await Wait.UntilAsync(() => server.Replica.Membership.IsDecidedByStores, "the cluster is back in the store");
+    }
+
+    [Fact]
+    public async Task The_command_confirms_that_a_move_is_cancelled_only_after_the_leader_has_ended_it()
+    {
+        await using var redis = await RealStore.StartAsync("redis");
+        await using var server = await ConcordServer.StartAsync(Options(null, 1) with { HasPeerPort = true });
+        var begun = new EngineState(redis.Url, MemberId.FirstStore, "c", IsDone: false, null);
+        await PutAsync(server, EngineRecords.StateKey, Encoding.UTF8.GetString(EngineRecords.Encode(begun)));
+
+        var run = await new CliStart
+        {
+            Endpoint = server.ClientUrls[0].ToString(),
+            Time = TimeProvider.System,
+        }.RunAsync(["engine", "move", "servers"]);
+
+        Assert.Equal((0, ""), (run.ExitCode, StateOf(server)?.Url));
+    }
+
     private static async Task<string> GetAllAsync(ConcordServer server, params string[] keys) =>
         string.Join(' ', await Task.WhenAll(keys.Select(key => GetAsync(server, key))));
 

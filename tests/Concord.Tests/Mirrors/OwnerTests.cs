@@ -1,8 +1,14 @@
 using System.Text;
 using Concord.Mirrors;
 using Concord.Mvcc;
+using Concord.Server.Mirrors;
+using Concord.Store;
 using Concord.Tests.Cli;
+using Concord.Tests.Client;
+using Concord.Tests.Configs;
 using Concord.Tests.Redis;
+using Concord.Tests.Store;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Mirrors;
 
@@ -69,6 +75,39 @@ public sealed class OwnerTests
         Assert.Equal("'orders' is the mirror of orders/prod in another Concord.", resting.Error);
         await second.ReleaseAsync("orders/prod", "a=4");
         await MirrorTests.HoldsAsync(redis.Url, "a=4");
+    }
+
+    [Fact]
+    public async Task A_mirror_whose_state_cannot_be_stored_replaces_another_one_only_once()
+    {
+        await using var redis = await RealStore.StartAsync("redis");
+        await using var first = new ConfigCentre();
+        await using var second = await RedisPortServer.StartAsync();
+        await first.ReleaseAsync("orders/prod", "a=1");
+        await second.ReleaseAsync("orders/prod", "a=2");
+        var record = new MirrorRecord(redis.Url, "orders", "prod", "orders", ":", Replaces: true);
+        await first.Store.WriteAsync(Put(MirrorRecords.Prefix + "orders", MirrorRecords.Encode(record)), [], default);
+        await first.Store.WriteAsync(Put(MirrorRecords.IdentityKey, [.. "first"u8]), [], default);
+        using var store = new ForgetfulStore();
+        using var keeper = new MirrorKeeper(
+            new(),
+            store,
+            first.Store,
+            TimeProvider.System,
+            NullLogger<MirrorKeeper>.Instance
+        );
+        await keeper.StartAsync(default);
+        await MirrorTests.HoldsAsync(redis.Url, "a=1");
+
+        await MirrorTests.AddAsync(second, redis.Url, "--replace");
+        await MirrorTests.HoldsAsync(redis.Url, "a=2");
+        await first.ReleaseAsync("orders/prod", "a=3");
+
+        await Wait.UntilAsync(() => store.Lost is { HasYielded: true }, "the first one gives way");
+        await keeper.StopAsync(default);
+        await MirrorTests.HoldsAsync(redis.Url, "a=2");
+
+        static PutOperation Put(string key, byte[] value) => new(Encoding.UTF8.GetBytes(key), value);
     }
 
     /// <summary>A restored backup has everything that the original has, except for the id of its cluster.</summary>
@@ -187,5 +226,17 @@ public sealed class OwnerTests
         Assert.Null(well.BehindSinceUnixMs);
         Assert.True(well.Revision > away.Revision);
         Assert.Contains("up to date", (await cli.RunAsync("mirror", "list")).Out, StringComparison.Ordinal);
+    }
+
+    private sealed class ForgetfulStore() : BareStore(TimeProvider.System)
+    {
+        public MirrorState? Lost { get; private set; }
+
+        public override ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation)
+        {
+            var put = (PutOperation)((TransactionOperation)((WriteCommand)command).Operation).Success[0];
+            Lost = MirrorRecords.DecodeState(put.Value.Span);
+            throw StoreFailures.DiskFull();
+        }
     }
 }
