@@ -56,6 +56,18 @@ public static partial class FatalErrorHandler
         };
         AppDomain.CurrentDomain.UnhandledException += static (_, raised) =>
         {
+            if (
+                (raised.ExceptionObject as Exception)?.GetBaseException() is OutOfMemoryException cause
+                && IsAboutThread(cause)
+            )
+            {
+                End(
+                    OutOfMemoryCode,
+                    $"{_program} ends with exit code {OutOfMemoryCode}: it cannot start a thread. Raise its limits "
+                        + "for threads (TasksMax, ulimit -u, the container's pids limit) and open files (ulimit -n).\n"
+                );
+            }
+
             if (raised.ExceptionObject is OutOfMemoryException)
             {
                 EndForMemory();

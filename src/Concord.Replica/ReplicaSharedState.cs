@@ -87,7 +87,7 @@ internal sealed class ReplicaSharedState(
         Interlocked.Add(ref _commandBytes, request.Command.Length);
 
         // Reads and renewals of leases have no bytes, so large writes must not make them fail.
-        var fits = total <= options.PendingBytesMax || count == 1 || request.Bytes == 0;
+        var fits = total <= options.PendingBytesMax || total == request.Bytes || request.Bytes == 0;
         var hasPlace = count <= options.PendingMax || _spare.TryTakeCall(request, options.PendingMax);
         if (hasPlace && (fits || _spare.TryTake(request, options.PendingBytesMax)))
         {

@@ -113,7 +113,16 @@ internal sealed class PasswordTurns(int places, int waitingMax, Action useless)
         var served = next.Work is null ? _work.TakeNext() : next;
         var work = served?.Work ?? useless;
         served?.Work = null;
-        ThreadPool.UnsafeQueueUserWorkItem(_ => Run(next, work), null);
+        try
+        {
+            // With one processor, the pool has one thread. Each step of all other calls would wait for a whole hash.
+            new Thread(() => Run(next, work)) { IsBackground = true, Name = "concord hash" }.UnsafeStart();
+        }
+        catch (OutOfMemoryException)
+        {
+            // The system has no thread left.
+            ThreadPool.UnsafeQueueUserWorkItem(_ => Run(next, work), null);
+        }
     }
 
     private void Run(Waiter waiter, Action work)

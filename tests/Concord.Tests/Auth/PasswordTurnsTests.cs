@@ -101,6 +101,10 @@ public sealed class PasswordTurnsTests : IDisposable
         await Assert.ThrowsAsync<FormatException>(() => failing);
     }
 
+    [Fact]
+    public async Task A_hash_does_not_take_a_thread_that_other_calls_need() =>
+        Assert.False(await Turns(waitingMax: 10).RunAsync("a", static () => Thread.CurrentThread.IsThreadPoolThread));
+
     private PasswordTurns Turns(int waitingMax) => new(places: 1, waitingMax, () => Work(Useless));
 
     /// <param name="who">The address, a space and the name.</param>

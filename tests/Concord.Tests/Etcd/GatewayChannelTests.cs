@@ -97,6 +97,35 @@ public sealed class GatewayChannelTests
     }
 
     [Fact]
+    public async Task A_low_limit_of_streams_refuses_no_call_and_ends_no_watch()
+    {
+        await using var server = await AuthServer.StartAsync(static options =>
+            options with
+            {
+                MaxConcurrentStreams = 1,
+            }
+        );
+        using var ending = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        var client = new Watch.WatchClient(server.Server.Services.GetRequiredService<GatewayChannel>().Invoker);
+
+        await Task.WhenAll(Enumerable.Range(0, 50).Select(WatchAsync));
+
+        async Task WatchAsync(int number)
+        {
+            using var call = client.Watch(cancellationToken: ending.Token);
+            for (var i = 0; i < 2; i++)
+            {
+                await call.RequestStream.WriteAsync(
+                    new() { CreateRequest = new() { Key = EtcdServer.Bytes($"{number}") } },
+                    ending.Token
+                );
+                Assert.True(await call.ResponseStream.MoveNext(ending.Token));
+                Assert.True(call.ResponseStream.Current.Created);
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_large_value_does_not_wait_for_all_calls_of_another_address()
     {
         await using var server = await AuthServer.StartAsync();

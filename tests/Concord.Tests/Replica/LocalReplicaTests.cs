@@ -364,6 +364,26 @@ public sealed class LocalReplicaTests
     }
 
     [Fact]
+    public void A_pending_read_does_not_keep_the_only_write_out()
+    {
+        using var store = new Store.BareStore(TimeProvider.System);
+        var options = Options with { PendingBytesMax = 10_000 };
+        var state = new ReplicaSharedState(
+            store.Watches,
+            store.View,
+            1 << 20,
+            new(Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance),
+            options
+        );
+        bool TryReserve(RequestKind kind, int bytes) =>
+            state.TryReserve(ReplicaRequest<long>.Of(kind, new byte[bytes], default), options);
+
+        Assert.True(TryReserve(RequestKind.Read, 0));
+        Assert.True(TryReserve(RequestKind.Propose, 11_000));
+        Assert.False(TryReserve(RequestKind.Propose, 11_000));
+    }
+
+    [Fact]
     public async Task A_user_who_fills_the_limit_of_pending_calls_leaves_room_for_other_users_and_for_renewals()
     {
         var disk = NewDisk();

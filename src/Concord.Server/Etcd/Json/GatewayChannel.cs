@@ -16,12 +16,17 @@ internal sealed class GatewayChannel : IDisposable
     /// </summary>
     internal const int AnswerBytesMax = 16 << 20;
 
+    /// <summary>.NET begins up to this many calls on a new connection before it has read the server's limit.</summary>
+    private const int AssumedStreams = 100;
+
     private readonly GrpcChannel _channel;
 
     public GatewayChannel(InProcessListener listener, ServerOptions options)
     {
         RequestBytesMax = options.MessageBytesMax;
-        _channel = Open(listener);
+        _channel = Open(
+            options.MaxConcurrentStreams < AssumedStreams ? new ConnectionPerCall(listener) : CreateHandler(listener)
+        );
     }
 
     /// <summary>
@@ -49,12 +54,12 @@ internal sealed class GatewayChannel : IDisposable
             UseProxy = false,
         };
 
-    private static GrpcChannel Open(InProcessListener listener) =>
+    private static GrpcChannel Open(HttpMessageHandler handler) =>
         GrpcChannel.ForAddress(
             InProcessEndPoint.Address,
             new()
             {
-                HttpHandler = CreateHandler(listener),
+                HttpHandler = handler,
                 DisposeHttpClient = true,
 
                 MaxReceiveMessageSize = AnswerBytesMax,
@@ -63,4 +68,18 @@ internal sealed class GatewayChannel : IDisposable
                 MaxSendMessageSize = null,
             }
         );
+
+    /// <summary>The web server has one limit for all addresses, and a refused stream cannot be sent again.</summary>
+    private sealed class ConnectionPerCall(InProcessListener listener) : HttpMessageHandler
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request,
+            CancellationToken cancellationToken
+        )
+        {
+            // A disposed handler closes its connection only when the call has ended.
+            using var own = new HttpMessageInvoker(CreateHandler(listener));
+            return await own.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+    }
 }
