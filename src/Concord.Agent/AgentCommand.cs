@@ -234,9 +234,8 @@ internal static class AgentCommand
         var plain = text.StartsWith("localhost", StringComparison.Ordinal)
             ? IPAddress.Loopback + text["localhost".Length..]
             : text;
-        return IPAddress.TryParse(plain, out var address) ? new(address, port)
-            : IPEndPoint.TryParse(plain, out var endPoint) ? endPoint
-            : throw new FormatException(
+        return Addresses.Parse(plain, port)
+            ?? throw new FormatException(
                 $"{option} '{text}' is not an address; "
                     + $"write ADDRESS:PORT with an IP address of this machine or localhost."
             );

@@ -1,4 +1,5 @@
 using System.CommandLine.Invocation;
+using System.Net.Sockets;
 using Concord.Limits;
 using Concord.Server.Administration;
 using Concord.Server.CommandLine;
@@ -89,18 +90,24 @@ static (string Text, int ExitCode)? Explain(Exception error, ServerOptions optio
         StorageDamagedException or StorageMismatchException => (error.Message, ExitCode.Data),
         DiskInUseException => ($"--data-dir: {error.Message}", ExitCode.Data),
         FoundingException => (error.Message, ExitCode.Settings),
-        System.Net.Sockets.SocketException => (
-            $"--listen-peer-urls: {error.Message}. Stop the other program or choose another port.",
-            ExitCode.Settings
-        ),
+        SocketException => ($"--listen-peer-urls: {error.Message}. {BindRemedy(error)}", ExitCode.Settings),
         GossipPortException => (error.Message, ExitCode.Settings),
         TlsFilesException or ExposureException => (error.Message, ExitCode.Settings),
         DiskException or StorageFailedException => ($"--data-dir '{options.DataDir}': {error.Message}", ExitCode.Data),
         IOException => (
             $"--listen-client-urls{(options.ListenRedisUrls.Count > 0 ? " or --listen-redis-urls" : "")}"
                 + $"{(options.ListenMetricsUrls.Count > 0 ? " or --listen-metrics-urls" : "")}: "
-                + $"{error.Message} Stop the other program or choose another port.",
+                + $"{error.Message} {BindRemedy(error)}",
             ExitCode.Settings
         ),
         _ => null,
+    };
+
+static string BindRemedy(Exception error) =>
+    (error.GetBaseException() as SocketException)?.SocketErrorCode switch
+    {
+        SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported =>
+            "Choose an address of this machine.",
+        SocketError.AccessDenied => "Choose a port that this user may open, usually 1024 or higher.",
+        _ => "Stop the other program or choose another port.",
     };

@@ -34,6 +34,18 @@ public static class Addresses
         return new(BinaryPrimitives.ReadUInt128BigEndian(bytes), (ushort)port);
     }
 
+    /// <summary>Reads an IP address with or without a port. Returns null for any other text.</summary>
+    public static IPEndPoint? Parse(string text, int defaultPort)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+
+        // The parser for addresses accepts a port after an IPv6 address, and drops it.
+        return !text.Contains("]:", StringComparison.Ordinal) && IPAddress.TryParse(text, out var address)
+                ? new(address, defaultPort)
+            : IPEndPoint.TryParse(text, out var endPoint) ? endPoint
+            : null;
+    }
+
     public static IPEndPoint EndPoint(GossipAddress address)
     {
         Span<byte> bytes = stackalloc byte[16];

@@ -45,10 +45,7 @@ internal sealed class PeerListener : IDisposable
         {
             foreach (var url in options.ListenUrls)
             {
-                foreach (var address in AddressesOf(url))
-                {
-                    Bind(address, url.Port);
-                }
+                Bind(url);
             }
         }
         catch
@@ -120,17 +117,47 @@ internal sealed class PeerListener : IDisposable
         }
     }
 
-    private static IPAddress[] AddressesOf(Uri url) =>
-        url.Host != "localhost" ? [IPAddress.Parse(url.DnsSafeHost)]
-        : Socket.OSSupportsIPv6 ? [IPAddress.Loopback, IPAddress.IPv6Loopback]
-        : [IPAddress.Loopback];
+    private void Bind(Uri url)
+    {
+        if (url.Host != "localhost")
+        {
+            Bind(IPAddress.Parse(url.DnsSafeHost), url.Port);
+            return;
+        }
+
+        Bind(IPAddress.Loopback, url.Port);
+        try
+        {
+            Bind(IPAddress.IPv6Loopback, url.Port);
+        }
+        catch (SocketException error)
+            when (!Socket.OSSupportsIPv6 || error.SocketErrorCode == SocketError.AddressNotAvailable)
+        {
+            // IPv6 is switched off, as in many containers.
+        }
+    }
 
     private void Bind(IPAddress address, int port)
     {
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            // [::] includes IPv4, as on the other ports. But that would collide with another address on the same port.
+            if (address.Equals(IPAddress.IPv6Any) && _options.ListenUrls.Count(url => url.Port == port) == 1)
+            {
+                socket.DualMode = true;
+            }
+
+            socket.Bind(new IPEndPoint(address, port));
+            socket.Listen();
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+
         _listeners.Add((socket, new Thread(() => Accept(socket)) { IsBackground = true, Name = "concord peer port" }));
-        socket.Bind(new IPEndPoint(address, port));
-        socket.Listen();
     }
 
     private void Accept(Socket listener)

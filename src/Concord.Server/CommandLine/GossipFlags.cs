@@ -120,13 +120,7 @@ internal static class GossipFlags
         var plain = text.StartsWith("localhost", StringComparison.Ordinal)
             ? IPAddress.Loopback + text["localhost".Length..]
             : text;
-        if (IPAddress.TryParse(plain, out var address))
-        {
-            options = set(options, new(address, GossipSeed.DefaultPort));
-            return null;
-        }
-
-        if (!IPEndPoint.TryParse(plain, out var endPoint))
+        if (Addresses.Parse(plain, GossipSeed.DefaultPort) is not { } endPoint)
         {
             return $"'{text}' is not an address to listen on; "
                 + $"write ADDRESS:PORT with an IP address of this machine, 0.0.0.0 or localhost";
@@ -138,10 +132,7 @@ internal static class GossipFlags
 
     private static string? Reached(string text, ref ServerOptions options)
     {
-        var endPoint =
-            IPAddress.TryParse(text, out var address) ? new IPEndPoint(address, 0)
-            : IPEndPoint.TryParse(text, out var parsed) ? parsed
-            : null;
+        var endPoint = Addresses.Parse(text, defaultPort: 0);
         if (endPoint is null || Addresses.From(endPoint.Address, 1) is null)
         {
             return $"'{text}' is not an address of one host; "

@@ -179,7 +179,16 @@ internal sealed class ConcordServer : IAsyncDisposable
                 }
             }
 
-            await app.StartAsync(cancellation);
+            try
+            {
+                await app.StartAsync(cancellation);
+            }
+            catch (System.Net.Sockets.SocketException error)
+            {
+                // Kestrel does this only for a port in use. Other errors would look like those of the peer port.
+                throw new IOException($"{error.Message}.", error);
+            }
+
             return new(app, options, replica, temporary);
         }
         catch

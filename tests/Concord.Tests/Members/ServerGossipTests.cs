@@ -351,6 +351,20 @@ public sealed class ServerGossipTests : IDisposable
         Assert.Equal(["a:7946", "b:9"], options.GossipJoin.Select(static seed => seed.ToString()));
     }
 
+    [Theory]
+    [InlineData("[::1]:8000", 8000, 8000)]
+    [InlineData("[::1]", 7946, 0)]
+    [InlineData("::1", 7946, 0)]
+    public void An_IPv6_address_keeps_its_port(string text, int listen, int advertise)
+    {
+        var (options, problems) = ServerOptionsReader.Read(
+            new Dictionary<string, string> { ["gossip-listen"] = text, ["gossip-advertise"] = text },
+            static _ => null
+        );
+        Assert.Empty(problems);
+        Assert.Equal((listen, advertise), (options.GossipListen!.Port, options.GossipAdvertise!.Port));
+    }
+
     private static Task<GossipBusyException> BreakAsync(GossipMember member) =>
         Assert.ThrowsAsync<GossipBusyException>(() =>
             member.OnLoopAsync(static (_, _) => throw new InsufficientMemoryException())
