@@ -140,7 +140,16 @@ internal sealed class EngineMoveCommand : CliCommand
             var engine = await EngineCommands.LookAsync(call, stop);
             if (engine.MovesTo is null && engine.Error is null)
             {
-                break;
+                if (engine.Store == (url.Length == 0 ? null : MirrorStores.Show(url)))
+                {
+                    break;
+                }
+
+                throw new CommandException(
+                    ExitCode.Failure,
+                    $"The move was cancelled, and the data is kept by {engine.Store ?? "the servers"}.",
+                    "Check whether somebody else moves the data. Then run this command again."
+                );
             }
 
             if (engine.Error is { } error && error != shown)

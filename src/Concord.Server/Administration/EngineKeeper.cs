@@ -281,6 +281,16 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         var isThere = isInStore ? wish.Url == state?.Url || wish.Url == Engine?.Address.Url : wish.Url.Length == 0;
         if (isThere && coming.IsNone)
         {
+            if (isInStore && state is { IsLeaving: true })
+            {
+                // A change of the members may still be in the log. This write is applied after it.
+                await TellAsync(state, before: null, cancellation).ConfigureAwait(false);
+                if (replica.Membership is { IsJoint: true } or { IsDecidedByStores: false })
+                {
+                    return;
+                }
+            }
+
             // The leader that made the last step may have stopped before it could report that.
             await TellAsync(Done(wish) with { Risks = isInStore ? state?.Risks : null }, state, cancellation)
                 .ConfigureAwait(false);
@@ -536,8 +546,9 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             unchanged.Add(At(EngineRecords.WishKey, _wishRevision));
         }
 
+        // A full key space must not keep the cluster in a store that it has to leave.
         var answer = await replica
-            .ProposeAsync(
+            .ProposeOverQuotaAsync(
                 new WriteCommand(new TransactionOperation(unchanged, changes, [])) { Caller = Caller.Server },
                 cancellation
             )

@@ -68,7 +68,7 @@ internal static class CoordinationCall
         CancellationToken cancellation
     )
     {
-        // An abandoned call must take neither the place nor the value from its retry.
+        // A call that is known to be abandoned leaves the place and the value to its retry.
         cancellation.ThrowIfCancellationRequested();
         var created = ((RangeResult)entered.Results[0]).Items[0].CreateRevision;
         var (result, revision) = await EnterAsync(store, caller, new([CreatedAt(put.Key, created)], [put], []))
