@@ -312,7 +312,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
 
                 if (state is { IsLeaving: false })
                 {
-                    // Until now, the operator could cancel the move and be told that the data stays in the store.
+                    // Without this mark, the command line would confirm a cancellation while the data leaves the store.
                     await TellAsync(state with { IsLeaving = true }, state, cancellation, needsSameWish: true)
                         .ConfigureAwait(false);
                     state = state with { IsLeaving = true };

@@ -168,7 +168,7 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
                 }
                 catch (StoreException)
                 {
-                    // The error of this read could tell the client that the change was not made.
+                    // The client gets the first error. This one could wrongly say that the change was not made.
                 }
 
                 throw;

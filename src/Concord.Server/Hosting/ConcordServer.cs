@@ -185,7 +185,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             }
             catch (System.Net.Sockets.SocketException error)
             {
-                // Kestrel does this only for a port in use. Other errors would look like those of the peer port.
+                // Kestrel wraps only the error of a port in use. The others would be reported for the peer port.
                 throw new IOException($"{error.Message}.", error);
             }
 

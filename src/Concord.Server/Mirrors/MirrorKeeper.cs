@@ -306,10 +306,10 @@ internal sealed class MirrorKeeper(
         }
         catch (Exception error) when (error is StoreException or OperationCanceledException)
         {
-            // The next comparison stores it, as after a refusal.
+            // The next comparison tries to store the state again.
         }
 
-        // This is true even if it is not stored. The mirror must not forget that it has written or yielded.
+        // The mirror must remember that it has written or yielded, even if its state could not be stored.
         return now;
     }
 
