@@ -133,6 +133,9 @@ internal static class ClientPort
         );
         var input = new Bypass(new AuthorityRepair(connection.Transport.Input), output, TimeProvider.System);
         using var closed = connection.ConnectionClosed.Register(output.Bodies.CloseAll);
+        connection
+            .Features.Get<IConnectionHeartbeatFeature>()
+            ?.OnHeartbeat(static held => ((HeldStreams)held).Expire(), streams);
         connection.Features.Set(input);
         InlineSockets.ReadOnEventThreadWhenAlone(connection);
         connection.Transport = new Http2Transport(input, output);

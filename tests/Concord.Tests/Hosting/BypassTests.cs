@@ -358,6 +358,18 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
         Assert.Equal((true, (last.Stream, 0)), (last.HasBypassed, client.GoAways[^1]));
     }
 
+    /// <summary>A socket closes when it receives bytes for a pipe without a reader.</summary>
+    [Fact]
+    public async Task The_transport_takes_frames_after_Kestrel_has_stopped_reading()
+    {
+        var fromClient = new Pipe();
+        var bypass = new Bypass(fromClient.Reader, new Wire().Output, TimeProvider.System);
+
+        await bypass.CompleteAsync();
+
+        Assert.False((await fromClient.Writer.WriteAsync(new byte[Frame.HeaderBytes])).IsCompleted);
+    }
+
     [Fact]
     public async Task The_end_of_a_connection_waits_for_the_calls_that_were_taken()
     {

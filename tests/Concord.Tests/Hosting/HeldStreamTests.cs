@@ -70,6 +70,21 @@ public sealed class HeldStreamTests
     }
 
     [Fact]
+    public async Task The_ended_streams_of_a_silent_client_stop_counting()
+    {
+        await using var server = await AuthServer.StartAsync();
+        var memory = server.Server.Services.GetRequiredService<CallGate>().OfStreams;
+        using var client = await ConnectAsync(new(server.Url));
+        ForEach(_ => client.Begin(Block("Unknown")));
+        await client.PingAsync();
+        Assert.NotEqual(0, memory.Taken);
+
+        await Wait.UntilAsync(() => memory.Taken == 0, "the streams no longer count");
+
+        await client.PingAsync();
+    }
+
+    [Fact]
     public async Task A_body_counts_while_its_call_does_not_read_it()
     {
         await using var server = await AuthServer.StartAsync();

@@ -159,7 +159,11 @@ internal sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider
 
     public override void CancelPendingRead() => input.CancelPendingRead();
 
-    public override void Complete(Exception? exception = null) => input.Complete(exception);
+    public override void Complete(Exception? exception = null)
+    {
+        // The owner of the connection completes the transport. Otherwise the next frame of the client would close the
+        // socket, and the calls that were taken would lose their answers.
+    }
 
     private bool Show(ref ReadResult result)
     {

@@ -239,7 +239,7 @@ internal sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
         }
     }
 
-    /// <summary>Forgets the streams that Kestrel no longer waits for. Kestrel reads at least once a second.</summary>
+    /// <summary>Forgets the streams that Kestrel no longer waits for. It runs at least once a second.</summary>
     public void Expire()
     {
         lock (_lock)
