@@ -24,6 +24,7 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
     /// <summary>Ends the stream when its reader stops.</summary>
     private CancellationTokenRegistration _stopping;
     private TimeSpan _pause;
+    private volatile TaskCompletionSource _pauseEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _hasMessage;
     private volatile bool _wasHeard;
 
@@ -92,7 +93,10 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
         if (_open is null)
         {
             stop.ThrowIfCancellationRequested();
-            await Task.Delay(_pause, Options.TimeProvider, stop).ConfigureAwait(false);
+            await _pauseEnded
+                .Task.WaitAsync(_pause, Options.TimeProvider, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stop.ThrowIfCancellationRequested();
             _pause = TimeSpan.Zero;
         }
 
@@ -133,6 +137,9 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
         ObjectDisposedException.ThrowIf(invoker.IsDisposed, typeof(ConcordClient));
         return (null, await LoseAsync(reason).ConfigureAwait(false));
     }
+
+    /// <summary>If the reader waits to open the stream again, it does so at once. Any thread may call this.</summary>
+    protected void EndPause() => _pauseEnded.TrySetResult();
 
     /// <summary>Ends the stream because the reader cannot use its last message.</summary>
     protected Task<LostStream> LeaveAsync(ConcordException reason, CancellationToken stop) =>
@@ -181,6 +188,7 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
         var needsToken = MaySignInAgain && end.Reason is ConcordServerException { IsTokenRefusal: true };
         await EndAsync().ConfigureAwait(false);
         (_hasMessage, Failures) = (false, Failures + 1);
+        _pauseEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // With a new token the stream opens again at once. Meanwhile it looks broken to the server, and so do the
         // instances that are registered on it.

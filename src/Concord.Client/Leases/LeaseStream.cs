@@ -25,6 +25,7 @@ internal sealed class LeaseStream(FailoverInvoker invoker, ConcordClientOptions 
     private readonly Etcd.Lease.LeaseClient _calls = new(invoker);
     private readonly SemaphoreSlim _revoking = new(RevocationsMax);
     private readonly Dictionary<long, KeptLease> _leases = [];
+    private readonly HashSet<Task> _revocations = [];
 
     /// <summary>
     /// The leases that wait for their next renewal, by its time. Entries of ended or rescheduled leases are skipped.
@@ -71,16 +72,16 @@ internal sealed class LeaseStream(FailoverInvoker invoker, ConcordClientOptions 
         var lease = new KeptLease(this, Time, answer.ID, TimeSpan.FromSeconds(answer.TTL), sent);
         lock (Gate)
         {
-            // If the grant took longer than the time to live, the lease is already lost.
-            if (!lease.IsOver)
+            if (!_isEnding)
             {
-                _leases.Add(lease.Id, lease);
-                _due.Enqueue(lease, lease.NextDue);
-                Start_NeedsGate();
+                Keep_NeedsGate(lease);
+                return lease;
             }
         }
 
-        return lease;
+        // Nothing would renew this lease.
+        await lease.DisposeAsync().ConfigureAwait(false);
+        throw new ObjectDisposedException(typeof(ConcordClient).FullName);
     }
 
     public void Remove(KeptLease lease)
@@ -106,6 +107,12 @@ internal sealed class LeaseStream(FailoverInvoker invoker, ConcordClientOptions 
     /// <summary>Never throws: a lease that cannot be revoked ends by itself, and the log says so.</summary>
     public async Task RevokeAsync(KeptLease lease)
     {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (Gate)
+        {
+            _revocations.Add(done.Task);
+        }
+
         await _revoking.WaitAsync().ConfigureAwait(false);
         try
         {
@@ -126,6 +133,12 @@ internal sealed class LeaseStream(FailoverInvoker invoker, ConcordClientOptions 
         finally
         {
             _revoking.Release();
+            lock (Gate)
+            {
+                _revocations.Remove(done.Task);
+            }
+
+            done.SetResult();
         }
     }
 
@@ -147,6 +160,15 @@ internal sealed class LeaseStream(FailoverInvoker invoker, ConcordClientOptions 
         }
 
         await Task.WhenAll(held.Select(lease => lease.DisposeAsync().AsTask())).ConfigureAwait(false);
+
+        // Other tasks may have begun to revoke their leases, and they need the connections too.
+        Task revoked;
+        lock (Gate)
+        {
+            revoked = Task.WhenAll(_revocations);
+        }
+
+        await revoked.ConfigureAwait(false);
         await base.DisposeAsync().ConfigureAwait(false);
     }
 
@@ -165,6 +187,22 @@ internal sealed class LeaseStream(FailoverInvoker invoker, ConcordClientOptions 
         }
 
         Queue_NeedsGate();
+    }
+
+    private void Keep_NeedsGate(KeptLease lease)
+    {
+        // If the grant took longer than the time to live, the lease is already lost.
+        if (lease.IsOver)
+        {
+            return;
+        }
+
+        _leases.Add(lease.Id, lease);
+        _due.Enqueue(lease, lease.NextDue);
+        Start_NeedsGate();
+
+        // The grant shows that a server answers. The pause after an outage may be longer than the new lease.
+        EndPause();
     }
 
     private void Queue_NeedsGate()

@@ -26,15 +26,19 @@ internal sealed class FakeLeases : Lease.LeaseBase
     /// </summary>
     public Func<long, Task<long?>> Renew { get; set; } = _ => Task.FromResult<long?>(60);
 
+    /// <summary>The answer to the revocation of a lease waits for this task.</summary>
+    public Func<long, Task> Revoke { get; set; } = _ => Task.CompletedTask;
+
     public void EndAll() => _end.Cancel();
 
     public override Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context) =>
         Task.FromResult(new LeaseGrantResponse { ID = Interlocked.Increment(ref _lastId), TTL = request.TTL });
 
-    public override Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
+    public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
     {
         Revoked.Enqueue(request.ID);
-        return Task.FromResult(new LeaseRevokeResponse());
+        await Revoke(request.ID);
+        return new();
     }
 
     public override async Task LeaseKeepAlive(

@@ -1,7 +1,9 @@
 using Concord.Client;
 using Concord.Client.Leases;
 using Concord.Tests.Cli;
+using Concord.Tests.Tls;
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Client.Leases;
@@ -283,6 +285,52 @@ public sealed class KeptLeaseTests : IAsyncLifetime
         Assert.Equal(0, revokedBefore);
         Assert.Null(lease.LostReason);
         Assert.Equal([lease.Id], _server.Leases.Revoked);
+    }
+
+    [Fact]
+    public async Task A_new_lease_ends_the_pause_after_an_outage()
+    {
+        var log = new RecordedLog();
+        using var logging = new LoggerFactory([log]);
+        var pause = TimeSpan.FromHours(1);
+        await using var client = new ConcordClient(
+            TestClients.Options(new Uri(_server.Endpoint)) with
+            {
+                TimeProvider = _time,
+                BackoffMin = pause,
+                BackoffMax = pause,
+                LoggerFactory = logging,
+            }
+        );
+        _server.Leases.Renew = static _ => throw new RpcException(new(StatusCode.Unavailable, "gone"));
+        await client.Leases.GrantAsync(TimeSpan.FromDays(3), Stop);
+        _time.Advance(TimeSpan.FromDays(1));
+        await Wait.UntilAsync(
+            () => log.Warnings.Any(static line => line.Contains("lease", StringComparison.Ordinal)),
+            "the stream is lost"
+        );
+        _server.Leases.Renew = static _ => Task.FromResult<long?>(60);
+
+        await client.Leases.GrantAsync(Ttl, Stop);
+
+        await Wait.UntilAsync(() => _server.Leases.Streams == 2, "the stream is open again");
+    }
+
+    [Fact]
+    public async Task A_client_that_ends_waits_for_a_revocation_and_revokes_a_late_grant()
+    {
+        var (leases, answer) = (_client.Leases, new TaskCompletionSource());
+        var lease = await leases.GrantAsync(Ttl, Stop);
+        _server.Leases.Revoke = id => id == lease.Id ? answer.Task.WaitAsync(Wait.Bound, Stop) : Task.CompletedTask;
+        var revoking = lease.DisposeAsync().AsTask();
+        await Wait.UntilAsync(() => !_server.Leases.Revoked.IsEmpty, "the revocation has arrived");
+
+        var ending = _client.DisposeAsync().AsTask();
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => leases.GrantAsync(Ttl, Stop));
+        Assert.Equal((false, 2), (ending.IsCompleted, _server.Leases.Revoked.Count));
+        answer.SetResult();
+        await Task.WhenAll(revoking, ending);
     }
 
     [Fact]
