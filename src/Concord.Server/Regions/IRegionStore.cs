@@ -8,6 +8,9 @@ internal class RegionException(string message, Exception? inner = null) : Except
 /// <summary>The request cannot be fulfilled, however often it is repeated. The message says what to do.</summary>
 internal sealed class RegionRefusalException(string message) : RegionException(message);
 
+/// <summary>A step is longer than the largest write of the region.</summary>
+internal sealed class StepTooLargeException(string message, Exception inner) : RegionException(message, inner);
+
 /// <summary>Too few regions take part to decide anything.</summary>
 internal sealed class NoMajorityException(string message) : RegionException(message);
 

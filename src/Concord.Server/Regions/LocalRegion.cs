@@ -38,6 +38,10 @@ internal sealed class LocalRegion(IStore store) : IRegionStore
                 )
                 : throw new RegionException($"This region refuses: {answer.Error}.");
         }
+        catch (StoreException error) when (error.Failure == StoreFailure.RequestTooLarge)
+        {
+            throw new StepTooLargeException(error.Message, error);
+        }
         catch (StoreException error)
         {
             throw new RegionException(error.Message, error);

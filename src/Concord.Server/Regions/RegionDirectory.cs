@@ -147,8 +147,9 @@ internal sealed class RegionDirectory : IDisposable
             }
             catch (RegionException) when (isFounder)
             {
-                // The other region cannot be added, so this cluster does not become a region either.
-                await LeaveAsync(cancellation).ConfigureAwait(false);
+                // The other region cannot be added, so this cluster does not become a region either. But a call on
+                // another server may have added a third one meanwhile.
+                await LeaveAsync(static now => now is { Before: 0, Next: null }, cancellation).ConfigureAwait(false);
                 throw;
             }
             catch (NoMajorityException error)
@@ -197,12 +198,26 @@ internal sealed class RegionDirectory : IDisposable
     /// be more than it has learned.
     /// </summary>
     /// <returns>False if the cluster was not in a group of regions.</returns>
-    public async Task<bool> LeaveAsync(CancellationToken cancellation)
+    public Task<bool> LeaveAsync(CancellationToken cancellation) => LeaveAsync(static _ => true, cancellation);
+
+    private async Task<bool> LeaveAsync(Func<RegionList, bool> shouldLeave, CancellationToken cancellation)
     {
         await _leaving.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            return await LeaveAloneAsync(cancellation).ConfigureAwait(false);
+            // A move may take this region into the next list meanwhile.
+            for (var lists = 0; lists <= MovesMax; lists++)
+            {
+                var view = await _store.ReadAsync(cancellation).ConfigureAwait(false);
+                if (HereIn(view) is not { } here || !shouldLeave(ListIn(view)))
+                {
+                    return lists > 0;
+                }
+
+                await LeaveListAsync(here, ListIn(view), cancellation).ConfigureAwait(false);
+            }
+
+            throw new RegionsChangedException();
         }
         finally
         {
@@ -210,15 +225,8 @@ internal sealed class RegionDirectory : IDisposable
         }
     }
 
-    private async Task<bool> LeaveAloneAsync(CancellationToken cancellation)
+    private async Task LeaveListAsync(Region here, RegionList list, CancellationToken cancellation)
     {
-        var view = await _store.ReadAsync(cancellation).ConfigureAwait(false);
-        if (HereIn(view) is not { } here)
-        {
-            return false;
-        }
-
-        var list = ListIn(view);
         await RegionMover.StopAsync(here, _local, list, cancellation).ConfigureAwait(false);
         var prefix = RegionKeys.Accepted(list.Number);
         var (items, _) = await _local.ListAsync(prefix, 0, cancellation).ConfigureAwait(false);
@@ -229,7 +237,6 @@ internal sealed class RegionDirectory : IDisposable
         }
 
         await RegionMover.LeaveAsync(_local, here, list.Number, cancellation).ConfigureAwait(false);
-        return true;
     }
 
     /// <summary>Brings this region or another one up to date, if one has missed a change of the list.</summary>

@@ -15,11 +15,6 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     /// <summary>How often a step is tried again because the region has changed meanwhile.</summary>
     private const int AttemptsMax = 10;
 
-    /// <summary>For one transaction, with two keys each. etcd's limits are 128 operations and 1.5 MiB.</summary>
-    private const int ValuesPerStep = 25;
-
-    private const int BytesPerStep = 1 << 20;
-
     /// <summary>Makes this region the first one of a list.</summary>
     /// <param name="values">The shared values that it knows from earlier. Their versions continue.</param>
     /// <exception cref="RegionsChangedException">Somebody else does so at the same time.</exception>
@@ -102,6 +97,7 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
             return RegionList.Decode(pending.Data.Span);
         }
 
+        await RequireFitAsync(group, regions, cancellation).ConfigureAwait(false);
         var number = list.Number;
         var named = new List<Region>();
         foreach (var region in regions)
@@ -311,6 +307,66 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
 
     private static string NewId() => RandomNumberGenerator.GetHexString(16, lowercase: true);
 
+    /// <summary>
+    /// A region that cannot store all values never begins the next list. If the majority needed that region, no value
+    /// could be changed any more, not even the large one.
+    /// </summary>
+    private async Task RequireFitAsync(RegionGroup group, IReadOnlyList<Region> regions, CancellationToken cancellation)
+    {
+        var newest = await CollectFromMajorityAsync(group, cancellation).ConfigureAwait(false);
+        if (newest.Count == 0)
+        {
+            return;
+        }
+
+        var (name, stored) = newest.MaxBy(static one => one.Value.Length);
+        var problems = (await Task.WhenAll(regions.Select(TryAsync)).ConfigureAwait(false)).OfType<string>().ToList();
+        if (regions.Count - problems.Count < Majority(regions.Count))
+        {
+            throw new RegionException(
+                $"Too few regions can store the values now, so the list has not changed. {string.Join(" ", problems)}"
+            );
+        }
+
+        async Task<string?> TryAsync(Region region)
+        {
+            using var store = open(region);
+            return await RegionCopy
+                .TrySizeAsync(region, store, name, stored.Length, cancellation)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>It does not wait for the other regions, because one of them may be lost.</summary>
+    private static async Task<Dictionary<string, byte[]>> CollectFromMajorityAsync(
+        RegionGroup group,
+        CancellationToken cancellation
+    )
+    {
+        var newest = new Dictionary<string, byte[]>(StringComparer.Ordinal);
+        var missing = Majority(group.Stores.Count);
+        using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        await Task.WhenAll(group.List.Regions.Zip(group.Stores, AskAsync)).ConfigureAwait(false);
+        cancellation.ThrowIfCancellationRequested();
+        return newest;
+
+        async Task AskAsync(Region region, IRegionStore store)
+        {
+            try
+            {
+                await CollectAsync(region, store, group.List.Number, newest, enough.Token).ConfigureAwait(false);
+                if (Interlocked.Decrement(ref missing) == 0)
+                {
+                    await enough.CancelAsync().ConfigureAwait(false);
+                }
+            }
+            catch (Exception error) when (error is RegionException or OperationCanceledException)
+            {
+                // The decision that follows reports it if too few regions answer.
+            }
+        }
+    }
+
     /// <summary>Gives a cluster the id of a new region. From then on, it can be distinguished from others.</summary>
     /// <returns>The region, and the number of the last list that it belonged to.</returns>
     private async Task<(Region Region, long Number)> InviteAsync(
@@ -461,13 +517,13 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
             epoch => Known(epoch, region).Number >= list.Number,
             async (number, present) =>
             {
-                foreach (var some in Steps(values))
+                if (
+                    !await RegionCopy
+                        .TryCopyAsync(store, Unchanged(number), list.Number, values, cancellation)
+                        .ConfigureAwait(false)
+                )
                 {
-                    var copied = await CopyAsync(store, number, list.Number, some, cancellation).ConfigureAwait(false);
-                    if (!copied.Succeeded)
-                    {
-                        return copied;
-                    }
+                    return new(false, []);
                 }
 
                 // Moves from the present list may still be in progress, and read what was accepted for it. Older lists
@@ -496,71 +552,6 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
             },
             cancellation
         );
-
-    /// <summary>
-    /// Stores the values that the region lacks. All regions may copy to it at once, and any of their copies is good
-    /// enough. If each wrote all values, the earlier versions would fill its key space.
-    /// </summary>
-    /// <returns>A failure if the number of the region has changed.</returns>
-    private static async Task<RegionStepResult> CopyAsync(
-        IRegionStore store,
-        byte[]? number,
-        long list,
-        List<(string Name, byte[] Stored)> values,
-        CancellationToken cancellation
-    )
-    {
-        var (promised, accepted) = (RegionKeys.Promised(list), RegionKeys.Accepted(list));
-        while (true)
-        {
-            var found = await store
-                .RunAsync(new([Unchanged(number)], [.. values.Select(one => promised + one.Name)], []), cancellation)
-                .ConfigureAwait(false);
-            values = [.. values.Where((_, index) => found.Values[index] is null)];
-            if (!found.Succeeded || values.Count == 0)
-            {
-                return found;
-            }
-
-            var step = new RegionStep(
-                [
-                    Unchanged(number),
-                    .. values.Select(one => new RegionCondition(promised + one.Name, ComparisonResult.Equal, null)),
-                ],
-                [],
-                [
-                    .. values.Select(one => (accepted + one.Name, one.Stored)),
-                    .. values.Select(one => (promised + one.Name, one.Stored[..Ballot.Bytes])),
-                ]
-            );
-            if (await store.RunAsync(step, cancellation).ConfigureAwait(false) is { Succeeded: true } copied)
-            {
-                return copied;
-            }
-        }
-    }
-
-    private static IEnumerable<List<(string Name, byte[] Stored)>> Steps(Dictionary<string, byte[]> values)
-    {
-        var some = new List<(string Name, byte[] Stored)>();
-        var bytes = 0;
-        foreach (var (name, stored) in values)
-        {
-            if (some.Count >= ValuesPerStep || bytes + stored.Length > BytesPerStep && some.Count > 0)
-            {
-                yield return some;
-                (some, bytes) = ([], 0);
-            }
-
-            some.Add((name, stored));
-            bytes += stored.Length;
-        }
-
-        if (some.Count > 0)
-        {
-            yield return some;
-        }
-    }
 
     /// <exception cref="RegionException">Another cluster answers.</exception>
     private static RegionEpoch Known(RegionEpoch epoch, Region region) =>

@@ -227,6 +227,12 @@ internal sealed class RemoteRegion : IRegionStore
                 _headers = null;
                 cancellation.ThrowIfCancellationRequested();
                 _server = server = (server + 1) % _channels.Length;
+                // gRPC has the same text for an answer that is too large, but only a list can have such an answer.
+                if (typeof(T) == typeof(TxnResponse) && IsTooLarge(error))
+                {
+                    throw new StepTooLargeException(Problem(error), error);
+                }
+
                 if (IsWrongPassword(error))
                 {
                     _wrongPasswordTime = Stopwatch.GetTimestamp();
@@ -246,6 +252,11 @@ internal sealed class RemoteRegion : IRegionStore
 
     private static bool IsWrongPassword(RpcException error) =>
         error.Status.Detail.Contains("authentication failed", StringComparison.Ordinal);
+
+    /// <summary>The second text comes from gRPC, for a message that is far above the limit.</summary>
+    private static bool IsTooLarge(RpcException error) =>
+        error.Status.Detail.Contains("request is too large", StringComparison.Ordinal)
+        || error.Status.Detail.Contains("exceeds the maximum", StringComparison.Ordinal);
 
     private string Problem(RpcException error)
     {

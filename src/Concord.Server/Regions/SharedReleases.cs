@@ -74,7 +74,7 @@ internal sealed class SharedReleases(
         {
             if (hasChanged)
             {
-                await WriteAsync(Note(shared, value.Version, noted), cancellation).ConfigureAwait(false);
+                await WriteAsync(noted.Own(value.Version), cancellation).ConfigureAwait(false);
             }
         }
         catch (StoreException)
@@ -114,7 +114,8 @@ internal sealed class SharedReleases(
                 continue;
             }
 
-            if (!await TryPublishAsync(target, value, NotedAt(view, target), cancellation).ConfigureAwait(false))
+            var noted = ReleaseNote.Read(view, target);
+            if (!await TryPublishAsync(target, value, noted, cancellation).ConfigureAwait(false))
             {
                 _refused[target] = (value.Version, store.Time.GetTimestamp());
             }
@@ -138,8 +139,8 @@ internal sealed class SharedReleases(
             : own;
     }
 
-    /// <returns>The shared name, the release, and the revisions of its note and of the store.</returns>
-    private (string Shared, byte[] Content, long Noted, long Revision) Prepare(
+    /// <returns>The shared name, the release, its note, and the revision of the store.</returns>
+    private (string Shared, byte[] Content, ReleaseNote Noted, long Revision) Prepare(
         KeySpaceView view,
         string application,
         string environment
@@ -183,21 +184,7 @@ internal sealed class SharedReleases(
         }
 
         var shared = SharedName(state, application, environment);
-        return (shared, content, NotedAt(view, shared), view.Revision);
-    }
-
-    /// <summary>The revision of the note, or 0 if there is none.</summary>
-    private static long NotedAt(KeySpaceView view, string target) =>
-        view.Get(KnownValues.Bytes(RegionKeys.Followed + target))?.ModRevision ?? 0;
-
-    /// <summary>Notes which version is published here.</summary>
-    /// <param name="seen">
-    /// The note is written only if this region has published no other version since the note had this revision.
-    /// </param>
-    private static TransactionOperation Note(string target, long version, long seen)
-    {
-        var key = KnownValues.Bytes(RegionKeys.Followed + target);
-        return new([KnownValues.Unchanged(key, seen)], [new PutOperation(key, KnownValues.Text(version))], []);
+        return (shared, content, ReleaseNote.Read(view, shared), view.Revision);
     }
 
     private ValueTask<CommandResult> WriteAsync(TransactionOperation note, CancellationToken cancellation) =>
@@ -240,7 +227,7 @@ internal sealed class SharedReleases(
     private async Task<bool> TryPublishAsync(
         string target,
         Paxos.RegisterValue value,
-        long noted,
+        ReleaseNote noted,
         CancellationToken cancellation
     )
     {
@@ -253,11 +240,10 @@ internal sealed class SharedReleases(
             return false;
         }
 
-        var note = Note(target, value.Version, noted);
-        if (IsOwn(release) && noted <= release.Revision)
+        if (IsOwn(release) && noted.ReplacedAt <= release.Revision)
         {
             // The documents come from here, and no other shared release has replaced them since.
-            await WriteAsync(note, cancellation).ConfigureAwait(false);
+            await WriteAsync(noted.Own(value.Version), cancellation).ConfigureAwait(false);
             return true;
         }
 
@@ -268,6 +254,7 @@ internal sealed class SharedReleases(
             release.Message.Length <= room
                 ? release.Message
                 : release.Message[..(char.IsLowSurrogate(release.Message[room]) ? room - 1 : room)];
+        var note = noted.Adopted(value.Version);
         var isOld = false;
         try
         {
@@ -279,7 +266,7 @@ internal sealed class SharedReleases(
                         // Another server of this region may have done more already.
                         isOld =
                             KnownValues.Get(store.View, RegionKeys.Releases + target).Version > value.Version
-                            || NotedAt(store.View, target) != noted;
+                            || ReleaseNote.Read(store.View, target) != noted;
                         return isOld
                             ? throw PublishPlanner.Nothing("This was published before.", "No action is needed.")
                             : release.Documents.ToDictionary(

@@ -41,9 +41,7 @@ public sealed class RegionTests
     [Fact]
     public async Task A_value_that_is_too_large_for_a_region_does_not_hold_back_the_others()
     {
-        await using var world = await RegionWorld.StartAsync(3, configure: static (region, options) =>
-            region == 2 ? options with { MaxRequestBytes = 20_000 } : options
-        );
+        await using var world = await StartWithSmallRegionAsync();
 
         await SetAsync(world[0], "large", new('x', 30_000));
         await SetAsync(world[0], "switch", "off");
@@ -54,6 +52,53 @@ public sealed class RegionTests
             "the region has the short value"
         );
         await Wait.UntilAsync(() => HasAsync(world[2], "10"), "the region has the release");
+    }
+
+    [Fact]
+    public async Task A_region_with_a_low_limit_gets_the_values_of_a_new_list_in_smaller_steps()
+    {
+        await using var world = await StartWithSmallRegionAsync();
+        await SetAsync(world[0], "first", new('x', 12_000));
+        await SetAsync(world[0], "second", new('y', 12_000));
+
+        await world[0].Regions.RemoveAsync(RegionWorld.Name(1));
+
+        await SetAsync(world[0], "first", "changed");
+        Assert.Equal(new('y', 12_000), await GetAsync(world[2], "second"));
+    }
+
+    [Theory]
+    [InlineData(0, 30_000)]
+    [InlineData(0, 900_000)]
+    [InlineData(2, 30_000)]
+    public async Task The_regions_do_not_change_while_one_of_them_cannot_store_a_value(int asked, int bytes)
+    {
+        await using var world = await StartWithSmallRegionAsync();
+        await SetAsync(world[0], "large", new('x', bytes));
+
+        var error = await Assert.ThrowsAnyAsync<ConcordException>(() =>
+            world[asked].Regions.RemoveAsync(RegionWorld.Name(1))
+        );
+
+        Assert.Matches("'large'.*'region2'.*--max-request-bytes", error.Message);
+        await SetAsync(world[0], "large", "small");
+        await world[asked].Regions.RemoveAsync(RegionWorld.Name(1));
+        Assert.Equal("small", await GetAsync(world[2], "large"));
+    }
+
+    [Fact]
+    public async Task The_regions_do_not_change_if_the_new_majority_cannot_confirm_that_a_value_fits()
+    {
+        await using var world = await StartWithSmallRegionAsync();
+        await SetAsync(world[0], "large", new('x', 30_000));
+        await world.StopAsync(2);
+
+        var error = await Assert.ThrowsAnyAsync<ConcordException>(() =>
+            world[0].Regions.RemoveAsync(RegionWorld.Name(1))
+        );
+
+        Assert.Contains("the list has not changed", error.Message, StringComparison.Ordinal);
+        await SetAsync(world[0], "large", "small");
     }
 
     [Fact]
@@ -350,6 +395,33 @@ public sealed class RegionTests
     }
 
     [Fact]
+    public async Task Two_overlapping_releases_for_all_regions_do_not_undo_a_later_local_one()
+    {
+        await using var world = await RegionWorld.StartAsync(2);
+        await PublishAsync(world[0], "limit=1");
+        using var first = new StalledStore(world.Services(0).GetRequiredService<IStore>().View);
+        await PublishAsync(world[0], "limit=2");
+        using var second = new StalledStore(world.Services(0).GetRequiredService<IStore>().View);
+        await PublishAsync(world[0], "limit=3");
+
+        foreach (var store in (StalledStore[])[first, second])
+        {
+            using var slow = ActivatorUtilities.CreateInstance<SharedReleases>(world.Services(0), store);
+            var value = await slow.SpreadAsync("orders", "prod", TestContext.Current.CancellationToken);
+            await Wait.UntilAsync(() => Noted() == value.Version, "the release is noted");
+        }
+
+        Assert.True(await HasAsync(world[0], "3"));
+        await Wait.UntilAsync(() => HasAsync(world[1], "2"), "region 1 has the second shared release");
+
+        long Noted() =>
+            KnownValues.Number(
+                world.Services(0).GetRequiredService<IStore>().View,
+                "/concord/regions/followed/orders/prod"
+            );
+    }
+
+    [Fact]
     public async Task A_release_for_all_regions_is_published_in_each()
     {
         await using var world = await RegionWorld.StartAsync(3);
@@ -431,6 +503,11 @@ public sealed class RegionTests
 
         await Wait.UntilAsync(() => HasAsync(world[1], "1"), "the other region has published it");
     }
+
+    private static Task<RegionWorld> StartWithSmallRegionAsync() =>
+        RegionWorld.StartAsync(3, configure: static (region, options) =>
+            region == 2 ? options with { MaxRequestBytes = 20_000 } : options
+        );
 
     private static async Task PublishAsync(
         ConcordClient region,
