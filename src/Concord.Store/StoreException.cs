@@ -53,4 +53,8 @@ public enum StoreFailure
 public sealed class StoreException(StoreFailure failure, string message) : Exception(message)
 {
     public StoreFailure Failure { get; } = failure;
+
+    /// <summary>The command may have been applied, or it may be applied later.</summary>
+    public bool IsOutcomeUnknown =>
+        Failure is StoreFailure.LeaderFailed or StoreFailure.ConnectionLost or StoreFailure.TimedOut;
 }

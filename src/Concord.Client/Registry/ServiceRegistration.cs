@@ -415,6 +415,7 @@ internal sealed class RegistrationStream : ReconnectingDuplexStream<V1.RegisterR
                     Instance = RegistryMapping.ToMessage(_instance),
                     Generation = _generation,
                     Nonce = _nonce,
+                    Attempt = _stream,
                     TtlSeconds = RegistryMapping.Seconds(_timeToLive),
                 },
             };

@@ -155,7 +155,7 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
             {
                 await Task.Delay(options.HeartbeatInterval, replica.Time, cancellation).ConfigureAwait(false);
             }
-            catch (StoreException error) when (LeavesFateOpen(error.Failure) && !leaves)
+            catch (StoreException error) when (error.IsOutcomeUnknown && !leaves)
             {
                 // A leader that removes itself has often stopped before its answer arrives. The list of members shows
                 // whether the change was made.
@@ -214,7 +214,7 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
                     .ConfigureAwait(false)
             ).ConfigureAwait(false);
         }
-        catch (StoreException error) when (LeavesFateOpen(error.Failure))
+        catch (StoreException error) when (error.IsOutcomeUnknown)
         {
             // The others may have closed the connection because of the change, or for another reason.
             var timeLimit = Task.Delay(2 * options.ElectionTimeout, replica.Time, cancellation);
@@ -272,9 +272,6 @@ internal sealed class MemberEditor(LocalReplica replica, ServerOptions options)
             await Task.Delay(options.HeartbeatInterval, replica.Time, cancellation).ConfigureAwait(false);
         }
     }
-
-    private static bool LeavesFateOpen(StoreFailure failure) =>
-        failure is StoreFailure.LeaderFailed or StoreFailure.ConnectionLost or StoreFailure.TimedOut;
 
     private static bool IsAboutHeard(StoreFailure failure) =>
         failure is StoreFailure.Unhealthy or StoreFailure.NotEnoughStarted or StoreFailure.LearnerNotReady;

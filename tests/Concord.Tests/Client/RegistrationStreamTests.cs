@@ -64,6 +64,33 @@ public sealed class RegistrationStreamTests
     }
 
     [Fact]
+    public async Task Each_stream_has_the_same_nonce_and_a_higher_attempt()
+    {
+        var puts = new ConcurrentQueue<RegisterRequest.Types.Put>();
+        await using var stream = Stream(request =>
+        {
+            if (request.Put is { } put)
+            {
+                puts.Enqueue(put);
+            }
+
+            return [new() { Refused = new() { Code = "stopped" } }];
+        });
+
+        await Wait.UntilAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromMilliseconds(10));
+                return puts.Count >= 2;
+            },
+            "it tries again"
+        );
+
+        Assert.NotEqual(0, Assert.Single(puts.Select(static put => put.Nonce).Distinct()));
+        Assert.InRange(puts.First().Attempt, 1, puts.Last().Attempt - 1);
+    }
+
+    [Fact]
     public async Task A_temporary_server_error_does_not_end_the_registration()
     {
         var puts = 0;

@@ -41,6 +41,23 @@ public sealed class ExpiryTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_write_that_times_out_counts_towards_the_share()
+    {
+        await RegisterAsync(5);
+        _centre.EndLeases("orders", "i0", "i1");
+        _centre.BeforeApply = static () => throw StoreFailures.TimedOut(isDiskFull: false);
+        await Assert.ThrowsAsync<StoreException>(() => _centre.Sweeper.RunOnceAsync(default));
+        var revision = _centre.View.Revision;
+
+        await _centre.Sweeper.RunOnceAsync(default);
+        Assert.Equal(revision, _centre.View.Revision);
+
+        _centre.Time.Advance(Rules.Interval);
+        await _centre.Sweeper.RunOnceAsync(default);
+        Assert.Equal(InstanceState.Critical, _centre.Find("orders", "i0")!.State);
+    }
+
+    [Fact]
     public async Task A_silent_instance_becomes_critical_first_and_is_removed_later()
     {
         await RegisterAsync(5);

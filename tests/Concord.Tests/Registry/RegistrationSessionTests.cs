@@ -175,6 +175,29 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         Assert.Equal(revision, _store.Keys.Revision);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_late_put_does_not_take_the_instance_from_a_later_stream(bool hasGeneration)
+    {
+        await using var present = new Call(this);
+        var generation = await present.PutAsync(nonce: 7, attempt: 10);
+        var before = _centre.Find("orders", "a")!;
+        await using var late = new Call(this);
+        var request = Put;
+        (request.Put.Generation, request.Put.Nonce, request.Put.Attempt) = (hasGeneration ? generation : 0, 7, 9);
+
+        late.Send(request);
+
+        await Wait.UntilAsync(() => !late.Refusals.IsEmpty, "the put is refused");
+        Assert.Equal(before.Lease, _centre.Find("orders", "a")!.Lease);
+        await using var next = new Call(this);
+        Assert.Equal(generation, await next.PutAsync(generation, nonce: 7, attempt: 11));
+        Assert.Equal(before.Revision, _centre.Find("orders", "a")!.Revision);
+        await using var successor = new Call(this);
+        Assert.True(await successor.PutAsync(nonce: 8, attempt: 1) > generation);
+    }
+
     [Fact]
     public async Task A_late_first_attempt_does_not_supersede_its_retry_which_takes_the_instance_back()
     {
@@ -267,10 +290,10 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
 
         public Task LeaveAsync() => _session.LeaveAsync(_stop.Token);
 
-        public async Task<long> PutAsync(long generation = 0, long nonce = 0)
+        public async Task<long> PutAsync(long generation = 0, long nonce = 0, long attempt = 0)
         {
             var request = Put;
-            (request.Put.Generation, request.Put.Nonce) = (generation, nonce);
+            (request.Put.Generation, request.Put.Nonce, request.Put.Attempt) = (generation, nonce, attempt);
             Send(request);
             return (await NextAsync()).Registered.Generation;
         }

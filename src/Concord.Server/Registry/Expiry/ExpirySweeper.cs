@@ -220,9 +220,18 @@ internal sealed class ExpirySweeper(
 
         async Task<bool> IsWrittenAsync(RegistryPlan plan, int turned = 0, int removed = 0)
         {
-            if (await store.TryWriteAsync(plan, cancellation) is null)
+            try
             {
-                return false;
+                if (await store.TryWriteAsync(plan, cancellation) is null)
+                {
+                    return false;
+                }
+            }
+            catch (StoreException e) when (e.IsOutcomeUnknown)
+            {
+                // Otherwise each write that times out would expire one more share of the instances.
+                _book.Charge(service, Clock, turned, removed);
+                throw;
             }
 
             _book.Charge(service, Clock, turned, removed);

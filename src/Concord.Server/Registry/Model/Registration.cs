@@ -34,6 +34,9 @@ internal sealed record Registration(string Service, string Id)
     /// <summary>A random number that is the same in all attempts of a client. 0 if the client sends none.</summary>
     public long Nonce { get; init; }
 
+    /// <summary>A number that grows with each stream of the client. 0 if the client sends none.</summary>
+    public long Attempt { get; init; }
+
     /// <summary>True if the instance becomes critical without regular renewals.</summary>
     public bool NeedsRenewal => !Persistent || Check is { Kind: HealthCheckKind.Ttl };
 

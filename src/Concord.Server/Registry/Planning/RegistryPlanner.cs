@@ -35,10 +35,11 @@ internal static class RegistryPlanner
         var (service, id) = (registration.Service, registration.Id);
         state.Rights.RequireRegister(service, id);
         var known = state.Instance(service, id);
-        if (generation == 0 && registration.Nonce != 0 && known?.Record.Nonce == registration.Nonce)
+        if (registration.Nonce != 0 && known?.Record.Nonce == registration.Nonce)
         {
             // This may be an abandoned attempt. It must not supersede the one that the client has made since.
-            generation = known.Record.Generation;
+            StreamOwnership.RequireNewest(state, known, registration.Attempt);
+            generation = generation == 0 ? known.Record.Generation : generation;
         }
 
         if (generation != 0)
@@ -87,7 +88,7 @@ internal static class RegistryPlanner
 
         if (registration.NeedsRenewal)
         {
-            writes.Add(new PutOperation(RegistryKeys.Beat(service, id), default) { Lease = lease });
+            writes.Add(StreamOwnership.Take(registration, lease));
         }
         else if (known is { BeatRevision: > 0 })
         {

@@ -1,6 +1,9 @@
+using System.Globalization;
+using System.Text;
 using Concord.Mvcc;
 using Concord.Server.Registry.Model;
 using Concord.Server.Registry.Records;
+using Concord.Server.Registry.Views;
 
 namespace Concord.Server.Registry.Planning;
 
@@ -15,6 +18,30 @@ internal static class StreamOwnership
 
     public static Comparison SameLease(RegistryInstance known) =>
         RegistryPlan.At(RegistryKeys.Beat(known.Service, known.Id), known.BeatRevision);
+
+    /// <summary>The attempt is not part of the record, because all followers would hear of each new stream.</summary>
+    public static PutOperation Take(Registration registration, LeaseId lease)
+    {
+        var attempt = registration.Attempt > 0 ? registration.Attempt.ToString(CultureInfo.InvariantCulture) : "";
+        return new(RegistryKeys.Beat(registration.Service, registration.Id), Encoding.ASCII.GetBytes(attempt))
+        {
+            Lease = lease,
+        };
+    }
+
+    /// <exception cref="RegistryException">A later stream of the same client keeps the instance.</exception>
+    public static void RequireNewest(RegistryState state, RegistryInstance known, long attempt)
+    {
+        if (
+            attempt > 0
+            && state.Get(RegistryKeys.Beat(known.Service, known.Id)) is { } beat
+            && long.TryParse(beat.ValueSpan, CultureInfo.InvariantCulture, out var newest)
+            && newest > attempt
+        )
+        {
+            throw NotKept(known);
+        }
+    }
 
     /// <summary>The result does nothing if the instance moves to another stream before it is applied.</summary>
     /// <param name="lease">The lease of the stream. Without a lease, the plan stays as it is.</param>

@@ -267,7 +267,11 @@ internal sealed class RegistrationSession(
         CancellationToken cancellation
     )
     {
-        var registration = RegistryRequests.Registration(put.Instance) with { Nonce = put.Nonce };
+        var registration = RegistryRequests.Registration(put.Instance) with
+        {
+            Nonce = put.Nonce,
+            Attempt = put.Attempt,
+        };
         if (registration.Persistent)
         {
             throw new RegistryException(
