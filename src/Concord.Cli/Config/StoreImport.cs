@@ -115,14 +115,28 @@ internal sealed partial class StoreImport
         }
 
         ConfigurationDraft? draft = null;
-        foreach (var part in settings.Chunk(KeysPerEdit))
+        var written = 0;
+        try
         {
-            draft = await call.Client.Configs.EditDraftAsync(
-                path,
-                new DraftEdit { Set = part.ToDictionary() },
-                call.Author,
-                stop
+            foreach (var part in settings.Chunk(KeysPerEdit))
+            {
+                draft = await call.Client.Configs.EditDraftAsync(
+                    path,
+                    new DraftEdit { Set = part.ToDictionary() },
+                    call.Author,
+                    stop
+                );
+                written += part.Length;
+            }
+        }
+        catch when (settings.Count > KeysPerEdit)
+        {
+            call.ErrorScreen.Line(
+                new Ink("note: ", Palette.Warning),
+                $"The import stopped after {written} of {settings.Count} settings. A part may be in the draft. "
+                    + $"Repeat the import or discard the draft before you publish."
             );
+            throw;
         }
 
         return await DraftReport.WriteAsync(call, draft!, stop);

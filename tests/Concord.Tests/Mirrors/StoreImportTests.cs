@@ -44,6 +44,22 @@ public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
         );
     }
 
+    [Fact]
+    public async Task An_import_that_stops_says_that_a_part_is_in_the_draft()
+    {
+        await using var redis = await RealStore.StartAsync("redis");
+        using var root = await RawRedisClient.ConnectAsync(new Uri(redis.Url));
+        var valid = string.Join(' ', Enumerable.Range(0, 1000).Select(static number => $"a{number} 1"));
+        await root.AskAsync($"HSET orders {valid} {new string('z', 600)} 1");
+        await using var concord = await RedisPortServer.StartAsync();
+        var cli = new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() };
+
+        var run = await cli.RunAsync("config", "import", redis.Url, "orders/dev");
+
+        Assert.NotEqual(0, run.ExitCode);
+        Assert.Contains("after 1000 of 1001 settings", run.Error, StringComparison.Ordinal);
+    }
+
     /// <summary>
     /// A user who only imports settings needs no permission to write there. Perhaps the store is being replaced because
     /// it loses keys.
