@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Concord.Limits;
 
 namespace Concord.Checks;
 
@@ -102,19 +103,15 @@ public sealed class CheckTargets(
             );
         }
 
-        SocketException? last = null;
-        foreach (var address in allowed)
+        return await AddressTurns.ConnectAsync(allowed, OpenAsync, cancellation);
+
+        async ValueTask<Socket> OpenAsync(IPAddress address, CancellationToken turn)
         {
             var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {
-                await socket.ConnectAsync(address, port, cancellation);
+                await socket.ConnectAsync(address, port, turn);
                 return socket;
-            }
-            catch (SocketException error)
-            {
-                socket.Dispose();
-                last = error;
             }
             catch
             {
@@ -122,8 +119,6 @@ public sealed class CheckTargets(
                 throw;
             }
         }
-
-        throw last!;
     }
 
     /// <summary>

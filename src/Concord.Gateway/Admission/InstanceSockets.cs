@@ -92,20 +92,13 @@ internal sealed class InstanceSockets(int most)
             var addresses = await Lookups
                 .FindAsync(context.DnsEndPoint.Host, context.InitialRequestMessage, cancellation)
                 .ConfigureAwait(false);
-            SocketException? failure = null;
-            foreach (var address in Networks.Choose(context.DnsEndPoint.Host, addresses))
-            {
-                try
-                {
-                    return await ConnectAsync(context, address, ended, cancellation).ConfigureAwait(false);
-                }
-                catch (SocketException error) when (error.SocketErrorCode != SocketError.OperationAborted)
-                {
-                    failure = error;
-                }
-            }
-
-            throw failure ?? new((int)SocketError.HostNotFound);
+            return await AddressTurns
+                .ConnectAsync(
+                    Networks.Choose(context.DnsEndPoint.Host, addresses),
+                    (address, turn) => ConnectAsync(context, address, ended, turn, cancellation),
+                    cancellation
+                )
+                .ConfigureAwait(false);
         }
         catch (Exception error) when (!WasClosedForRoom(error))
         {
@@ -122,6 +115,7 @@ internal sealed class InstanceSockets(int most)
         SocketsHttpConnectionContext context,
         IPAddress address,
         Action? ended,
+        CancellationToken turn,
         CancellationToken cancellation
     )
     {
@@ -156,7 +150,7 @@ internal sealed class InstanceSockets(int most)
                 KeepAlive.LimitUnacknowledged(use.Socket);
             }
 
-            await use.Socket.ConnectAsync(address, context.DnsEndPoint.Port, cancellation).ConfigureAwait(false);
+            await use.Socket.ConnectAsync(address, context.DnsEndPoint.Port, turn).ConfigureAwait(false);
             use.Ends = Tuple.Create((IPEndPoint)use.Socket.LocalEndPoint!, context.DnsEndPoint.Port);
             return new UsedStream(this, use, NameLookups.ServiceOf(context.InitialRequestMessage), ended)
             {
