@@ -12,7 +12,10 @@ internal static class RegionCopy
 
     private const int BytesPerStep = 1 << 20;
 
-    /// <summary>A region needs such writes for its list too. A trial would only wait for lost regions.</summary>
+    /// <summary>
+    /// Values up to this size are not tested. Each region can store them, because its list of regions is about as long.
+    /// A test would delay each change of the list while a region is down.
+    /// </summary>
     private const int AlwaysFitsBytes = 1024;
 
     /// <summary>No stored epoch is this long.</summary>
@@ -93,7 +96,8 @@ internal static class RegionCopy
         {
             throw new RegionRefusalException(
                 $"The value '{name}' takes {bytes} bytes, which is too much for one write in region '{region.Name}'. "
-                    + $"Make the value smaller, or raise --max-request-bytes there. Then change the regions."
+                    + $"Make the value smaller, then change the regions. You can also raise --max-request-bytes there, "
+                    + $"but not above the limit of the region's engine (docs/engines.md)."
             );
         }
         catch (RegionException error)

@@ -338,31 +338,39 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     }
 
     /// <summary>It does not wait for the other regions, because one of them may be lost.</summary>
+    /// <exception cref="RegionException">No majority has answered, so a decided value may be missing.</exception>
     private static async Task<Dictionary<string, byte[]>> CollectFromMajorityAsync(
         RegionGroup group,
         CancellationToken cancellation
     )
     {
         var newest = new Dictionary<string, byte[]>(StringComparer.Ordinal);
-        var missing = Majority(group.Stores.Count);
+        var (needed, answered) = (Majority(group.Stores.Count), 0);
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        await Task.WhenAll(group.List.Regions.Zip(group.Stores, AskAsync)).ConfigureAwait(false);
+        var problems = await Task.WhenAll(group.List.Regions.Zip(group.Stores, AskAsync)).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
-        return newest;
+        return answered >= needed
+            ? newest
+            : throw new RegionException(
+                $"{answered} of {group.Stores.Count} regions have sent their values, and {needed} are needed. "
+                    + $"The list has not changed. {string.Join(" ", problems.OfType<string>())}"
+            );
 
-        async Task AskAsync(Region region, IRegionStore store)
+        async Task<string?> AskAsync(Region region, IRegionStore store)
         {
             try
             {
                 await CollectAsync(region, store, group.List.Number, newest, enough.Token).ConfigureAwait(false);
-                if (Interlocked.Decrement(ref missing) == 0)
+                if (Interlocked.Increment(ref answered) == needed)
                 {
                     await enough.CancelAsync().ConfigureAwait(false);
                 }
+
+                return null;
             }
             catch (Exception error) when (error is RegionException or OperationCanceledException)
             {
-                // The decision that follows reports it if too few regions answer.
+                return error.Message;
             }
         }
     }

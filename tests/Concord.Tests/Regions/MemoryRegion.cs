@@ -19,6 +19,9 @@ internal sealed class MemoryRegion(Random random)
     /// <summary>Returns true for requests that are lost.</summary>
     public Func<RegionStep, bool> Loses { get; set; } = static _ => false;
 
+    /// <summary>Requests for all keys of a prefix are lost, as on a link that is too slow for long answers.</summary>
+    public bool LosesLists { get; set; }
+
     /// <summary>Each request waits for this.</summary>
     public Func<Task> Arrives { get; set; } = static () => Task.CompletedTask;
 
@@ -141,7 +144,10 @@ internal sealed class MemoryRegion(Random random)
             string prefix,
             long after,
             CancellationToken cancellation
-        ) => region.AnswerAsync(() => region.List(prefix, after));
+        ) =>
+            region.AnswerAsync(() =>
+                region.LosesLists ? throw new RegionException("slow") : region.List(prefix, after)
+            );
 
         public void Dispose() { }
     }

@@ -64,6 +64,26 @@ public sealed class RegionMoverTests
     }
 
     [Fact]
+    public async Task The_list_stays_if_no_majority_sends_its_values_for_the_check_of_their_size()
+    {
+        _world = new(_random, Names);
+        await _world.FoundAsync("a", "b", "c");
+        await _world.SetAsync("a", Key, "before");
+        _world["b"].LosesLists = _world["c"].LosesLists = true;
+
+        var error = await Assert.ThrowsAsync<RegionException>(() => _world.MoveAsync("a", ["a", "b"]));
+
+        Assert.Equal(
+            "1 of 3 regions have sent their values, and 2 are needed. The list has not changed. slow slow",
+            error.Message
+        );
+        Assert.True((await _world.SetAsync("a", Key, "after")).HasChanged);
+        _world["b"].LosesLists = false;
+        await _world.MoveAsync("a", ["a", "b"]);
+        Assert.Equal("after", await _world.GetAsync("b", Key));
+    }
+
+    [Fact]
     public async Task A_region_that_was_away_stores_each_value_once_although_several_others_copy_it()
     {
         const int Count = 4;
