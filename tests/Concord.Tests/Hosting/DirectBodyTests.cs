@@ -83,6 +83,22 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
     }
 
     [Fact]
+    public async Task Data_waits_for_the_final_headers_after_a_100_Continue()
+    {
+        using var client = await ConnectAsync(Large);
+        for (var i = 0; i < 5; i++)
+        {
+            var stream = client.Begin([.. WatchBlock, .. Header("expect", "100-continue")]);
+            await client.ReadUntilAsync(() => stream.MayContinue);
+
+            Create(client, stream, "continue");
+
+            await client.ReadUntilAsync(() => Answers(stream).Count == 1);
+            Assert.True(Answers(stream)[0].Created);
+        }
+    }
+
+    [Fact]
     public async Task A_setting_with_a_larger_window_lets_a_waiting_stream_go_on()
     {
         using var client = await ConnectAsync(streamWindow: 1_000);

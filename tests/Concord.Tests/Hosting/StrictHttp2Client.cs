@@ -199,6 +199,12 @@ internal sealed class StrictHttp2Client : IDisposable
     {
         Assert.False(call.IsOver, $"stream {call.Stream} has ended");
         call.IsOver = frame.Flags.HasFlag(FrameOptions.EndStream);
+        if (frame.Type == FrameType.Headers && payload is [.., 0x08, 3, (byte)'1', (byte)'0', (byte)'0'])
+        {
+            call.MayContinue = true;
+            return;
+        }
+
         if (frame.Type == FrameType.Headers)
         {
             call.Headers.Add(payload);
@@ -226,6 +232,9 @@ internal sealed class StrictHttp2Client : IDisposable
         public long Credit { get; set; }
 
         public bool IsOver { get; set; }
+
+        /// <summary>The server has sent the status 100. That block is not in <see cref="Headers"/>.</summary>
+        public bool MayContinue { get; set; }
 
         /// <summary>Kestrel adds the date to each answer.</summary>
         public bool HasBypassed

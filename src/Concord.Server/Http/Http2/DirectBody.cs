@@ -43,7 +43,8 @@ internal sealed class DirectBody : PipeWriter, IDisposable
     /// </summary>
     public static PipeWriter For(HttpContext http)
     {
-        if (http.Features.Get<Bypass>() is not { } bypass)
+        // Kestrel may answer "Expect" with an extra block of headers. The data would then not wait for the final ones.
+        if (http.Features.Get<Bypass>() is not { } bypass || http.Request.Headers.Expect.Count > 0)
         {
             return http.Response.BodyWriter;
         }
