@@ -27,8 +27,7 @@ internal sealed class UnappliedCommands(NodeCore node, long bytesMax)
     {
         get
         {
-            // The log of a later leader may never reach the index of an earlier leader's entry.
-            while (_accepted.TryPeek(out var oldest) && (oldest.Index <= node.AppliedIndex || oldest.Term < node.Term))
+            while (_accepted.TryPeek(out var oldest) && IsOver(oldest.Index, oldest.Term))
             {
                 _accepted.Dequeue();
                 _bytes -= oldest.Bytes;
@@ -54,10 +53,19 @@ internal sealed class UnappliedCommands(NodeCore node, long bytesMax)
 
     public void Add(LogIndex index, Term term, long bytes)
     {
+        // Such a command would count until all commands before it in the queue are applied.
+        if (IsOver(index, term))
+        {
+            return;
+        }
+
         _accepted.Enqueue((index, term, bytes + OverheadBytes));
         _bytes += bytes + OverheadBytes;
         _excessBytes += Excess(bytes + OverheadBytes);
     }
+
+    /// <summary>The log of a later leader may never reach the index of an earlier leader's entry.</summary>
+    private bool IsOver(LogIndex index, Term term) => index <= node.AppliedIndex || term < node.Term;
 
     private long Excess(long bytes) => Math.Max(0, bytes - bytesMax);
 }

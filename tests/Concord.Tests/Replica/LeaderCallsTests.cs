@@ -211,6 +211,23 @@ public sealed class LeaderCallsTests : IDisposable
         Assert.Equal(2, _network.Messages.OfType<PeerMessage.Propose>().Count());
     }
 
+    /// <summary>The earlier leader was frozen, and still believes that it leads when it wakes up.</summary>
+    [Fact]
+    public void The_late_reply_of_an_earlier_leader_does_not_hold_back_the_commands_for_the_present_one()
+    {
+        _node.Receive(new RaftMessage.Heartbeat(Leader, _node.Id, new(2), LogIndex.Zero, 0));
+        Begin(ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default));
+        _leader.Flush();
+        var sent = Assert.Single(_network.Messages.OfType<PeerMessage.Propose>());
+        _leader.Receive(new PeerMessage.Proposed(sent.Numbers, RequestOutcome.Done, new(1), new(2)));
+
+        _leader.Receive(new PeerMessage.Proposed([-1, -2], RequestOutcome.Done, new(5), new(1)));
+
+        Begin(ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default));
+        _leader.Flush();
+        Assert.Equal(2, _network.Messages.OfType<PeerMessage.Propose>().Count());
+    }
+
     [Fact]
     public void After_a_command_without_a_reply_further_ones_wait_until_the_leader_answers()
     {
