@@ -24,6 +24,7 @@ internal sealed class LogWriter
     private readonly Action<Exception> _failed;
     private readonly ReplicaSteps? _steps;
     private readonly Thread _thread;
+    private readonly DedicatedThread _preparer;
 
     private readonly Lock _lock = new();
     private readonly Sleeper _sleeper = new();
@@ -74,6 +75,7 @@ internal sealed class LogWriter
         _failed = failed;
         _steps = options.Steps;
         _thread = new Thread(Run) { IsBackground = true, Name = "concord log" };
+        _preparer = new("concord segment", ThreadPriority.Normal, _steps?.RunOnThread);
     }
 
     /// <summary>True while the disk has no room for the waiting writes.</summary>
@@ -181,6 +183,7 @@ internal sealed class LogWriter
 
         _sleeper.Wake();
         _thread.Join();
+        _preparer.Stop(waits: true);
     }
 
     /// <summary>
@@ -491,21 +494,13 @@ internal sealed class LogWriter
         }
     }
 
-    /// <summary>Allocates the next segment early, on a thread that may block.</summary>
+    /// <summary>Allocates the next segment early. The pool cannot do that, because it may have only one thread.</summary>
     private void PrepareSegment()
     {
-        if (!(_log.NeedsSegment || _isDiskShort) || Interlocked.Exchange(ref _isPreparing, 1) != 0)
+        if ((_log.NeedsSegment || _isDiskShort) && Interlocked.Exchange(ref _isPreparing, 1) == 0)
         {
-            return;
+            _preparer.Do(PrepareNow);
         }
-
-        if (_steps is not null)
-        {
-            _steps.RunOnPool(PrepareNow);
-            return;
-        }
-
-        ThreadPool.UnsafeQueueUserWorkItem(static writer => writer.PrepareNow(), this, preferLocal: false);
     }
 
     private void PrepareNow()

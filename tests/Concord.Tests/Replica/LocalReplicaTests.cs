@@ -55,6 +55,26 @@ public sealed class LocalReplicaTests
         static bool IsAnswered(Task write) => SpinWait.SpinUntil(() => write.IsCompletedSuccessfully, 30_000);
     }
 
+    /// <summary>With one processor, the pool has one thread. All reads would then wait for the disk.</summary>
+    [Fact]
+    public async Task The_next_segment_of_the_log_is_not_made_on_a_pool_thread()
+    {
+        var disk = NewDisk();
+        await using var replica = await StartAsync(disk);
+        var isOnPool = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        disk.Creating = path =>
+        {
+            if (path == SegmentName.SparePath)
+            {
+                isOnPool.TrySetResult(Thread.CurrentThread.IsThreadPoolThread);
+            }
+        };
+
+        await replica.ProposeAsync(Put("a", new('x', 40 << 10)), Patience);
+
+        Assert.False(await isOnPool.Task.WaitAsync(Patience));
+    }
+
     [Fact]
     public async Task A_store_that_is_full_of_compacted_tombstones_takes_the_write_that_lets_it_drop_them()
     {
