@@ -241,6 +241,66 @@ public sealed class KeySpaceView
         return next;
     }
 
+    /// <summary>
+    /// Like <see cref="ReadChanges"/>, but it searches the keys of the range instead of the changes of all keys. If it
+    /// returns 0, it has appended nothing, and the caller must use <see cref="ReadChanges"/>. That happens if the steps
+    /// are not enough, or if the key space has begun to drop these changes.
+    /// </summary>
+    /// <param name="steps">The work that is allowed. The <see cref="ChangeSearch"/> subtracts what it has used.</param>
+    public long SearchChanges(
+        KeyRange range,
+        long fromRevision,
+        int changesMax,
+        List<KeyVersion> changes,
+        long bytesMax,
+        ref long steps
+    )
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(changesMax, 1);
+        if (fromRevision < CompactedRevision)
+        {
+            return 0;
+        }
+
+        var search = new ChangeSearch(range, fromRevision, steps);
+        var found = search.ListIn(_state.Tree);
+        steps = search.StepsLeft;
+        if (found is null)
+        {
+            return 0;
+        }
+
+        var (piece, bytes, next) = (new List<KeyVersion>(), 0L, Math.Max(fromRevision, Revision + 1));
+        foreach (var change in found)
+        {
+            if ((piece.Count >= changesMax || bytes >= bytesMax) && change.ModRevision != piece[^1].ModRevision)
+            {
+                next = change.ModRevision;
+                break;
+            }
+
+            if (change.Load() is not { } loaded)
+            {
+                return 0;
+            }
+
+            piece.Add(loaded);
+            bytes += loaded.Length + LiveBefore(loaded, CompactedRevision).Length;
+        }
+
+        if (fromRevision < _state.Horizon.Revision)
+        {
+            return 0;
+        }
+
+        // The place of a spilled version within its revision is known only now.
+        piece.Sort(
+            static (one, other) => (one.ModRevision, one.SubRevision).CompareTo((other.ModRevision, other.SubRevision))
+        );
+        changes.AddRange(piece);
+        return next;
+    }
+
     /// <summary>The previous version of a changed key, or null if there was none or it was compacted.</summary>
     public KeyVersion? Before(KeyVersion change) => Before(change, CompactedRevision);
 

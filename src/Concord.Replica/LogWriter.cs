@@ -494,7 +494,7 @@ internal sealed class LogWriter
         }
     }
 
-    /// <summary>Allocates the next segment early. The pool cannot do that, because it may have only one thread.</summary>
+    /// <summary>Allocates the next segment early. That waits for the disk, so it must not use the pool.</summary>
     private void PrepareSegment()
     {
         if ((_log.NeedsSegment || _isDiskShort) && Interlocked.Exchange(ref _isPreparing, 1) == 0)

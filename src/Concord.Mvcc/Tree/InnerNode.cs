@@ -67,6 +67,7 @@ internal sealed class InnerNode : Node
         _children[0] = child;
         _live.Own()[0] = live;
         ChildCount = 1;
+        NoteChange(child.ChangedAt);
     }
 
     /// <summary>Inserts a child and the separator before it. <paramref name="index"/> must be at least 1.</summary>
@@ -83,6 +84,7 @@ internal sealed class InnerNode : Node
         separators[index - 1] = separator;
         ChildCount++;
         KeyCount++;
+        NoteChange(child.ChangedAt);
         SliceInserted(index - 1);
     }
 
@@ -109,6 +111,7 @@ internal sealed class InnerNode : Node
     public InnerNode Split(int index, out byte[] separator)
     {
         var right = new InnerNode(Edit);
+        right.NoteChange(ChangedAt);
         Span<Node?> children = _children;
         children[index..ChildCount].CopyTo(right._children);
         children[index..ChildCount].Clear();
@@ -136,6 +139,7 @@ internal sealed class InnerNode : Node
         right._separators.Items[..right.KeyCount].CopyTo(separators[(KeyCount + 1)..]);
         ChildCount += right.ChildCount;
         KeyCount = ChildCount - 1;
+        NoteChange(right.ChangedAt);
         SlicesChanged();
     }
 

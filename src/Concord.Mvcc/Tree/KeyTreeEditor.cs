@@ -72,6 +72,12 @@ internal sealed class KeyTreeEditor
     public void Put(KeyVersion version)
     {
         Own();
+        _leaf.NoteChange(version.ModRevision);
+        for (var level = 0; level < _depth; level++)
+        {
+            _path[level].NoteChange(version.ModRevision);
+        }
+
         if (_found)
         {
             AddLive(_leaf.Replace(_index, version));

@@ -30,6 +30,7 @@ internal sealed class LeafNode : Node
         {
             leaf._entries[i] = versions[i];
             leaf.SetLive(i, !versions[i].IsTombstone);
+            leaf.NoteChange(versions[i].ModRevision);
         }
 
         leaf.KeyCount = versions.Length;
@@ -86,6 +87,7 @@ internal sealed class LeafNode : Node
     public LeafNode Split(int index)
     {
         var right = new LeafNode(Edit);
+        right.NoteChange(ChangedAt);
         Span<KeyVersion?> entries = _entries;
         entries[index..KeyCount].CopyTo(right._entries);
         entries[index..KeyCount].Clear();
@@ -105,6 +107,7 @@ internal sealed class LeafNode : Node
         ((Span<KeyVersion?>)right._entries)[..right.KeyCount].CopyTo(entries[KeyCount..]);
         _live |= KeyCount == Capacity ? 0 : right._live << KeyCount;
         KeyCount += right.KeyCount;
+        NoteChange(right.ChangedAt);
         SlicesChanged();
     }
 

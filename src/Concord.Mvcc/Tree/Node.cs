@@ -24,14 +24,18 @@ internal abstract class Node
     protected Node(long edit) => (Edit, _slices) = (edit, new());
 
     protected Node(long edit, Node original) =>
-        (Edit, KeyCount, _prefixLength, _slices) = (
+        (Edit, ChangedAt, KeyCount, _prefixLength, _slices) = (
             edit,
+            original.ChangedAt,
             original.KeyCount,
             original._prefixLength,
             original._slices.Share()
         );
 
     public long Edit { get; }
+
+    /// <summary>No version in this node or below it has a higher revision. It may be too high after a split.</summary>
+    public long ChangedAt { get; private set; }
 
     /// <summary>
     /// The number of entries of a leaf, or of separators of an inner node (one less than its children).
@@ -41,6 +45,8 @@ internal abstract class Node
     public abstract ReadOnlySpan<byte> KeyAt(int index);
 
     public abstract Node Clone(long edit);
+
+    public void NoteChange(long revision) => ChangedAt = Math.Max(ChangedAt, revision);
 
     /// <summary>
     /// Gives the result of <see cref="LowerBound"/>, but is faster if the node has the key. It then needs no second

@@ -40,6 +40,9 @@ internal sealed class Watch(WatchStream stream, long id, WatchOptions options, l
     /// </summary>
     public long BehindAfter { get; set; }
 
+    /// <summary>Only the reader uses it. See <see cref="WatchHistory.Read"/>.</summary>
+    public long ChangesUntilSearch { get; set; }
+
     /// <summary>
     /// True if the reader got a notice since the last round of progress notices. The creation counts as one. The events
     /// of the group count only after <see cref="WatchShare.NoteEvents"/>.

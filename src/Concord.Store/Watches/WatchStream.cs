@@ -23,20 +23,8 @@ public sealed class WatchStream : IDisposable
     /// </summary>
     private const int LiveBurst = 32;
 
-    /// <summary>The most changes that are read from the history at once. This limits the size of a message.</summary>
-    private const int HistoryChangesMax = 1000;
-
-    /// <summary>
-    /// After so many bytes, a piece of history ends with the present revision. A request has 1.5 MiB at most, and an
-    /// event may have the previous value too. So nearly all messages stay below 4 MiB, the limit of many clients.
-    /// </summary>
-    private const long HistoryBytesMax = 512 << 10;
-
-    /// <summary>
-    /// After so many changes of any keys, the reader lets other work use its thread. Each watch that is behind searches
-    /// the whole history, even if it finds nothing.
-    /// </summary>
-    private const long ExaminedMax = 10_000;
+    /// <summary>The hub can move on between a look at its view and a try to join it. That is rare.</summary>
+    private const int JoinTriesMax = 3;
 
     /// <summary>
     /// The keys and values of the events that may wait. They stay in memory even after a compaction has dropped them.
@@ -61,8 +49,8 @@ public sealed class WatchStream : IDisposable
     private readonly WakeSignal _room;
     private Func<Exception>? _closed;
 
-    /// <summary>The changes that the reader has examined since it last gave its thread away.</summary>
-    private long _examined;
+    /// <summary>The reader's work on the history since it last gave its thread away.</summary>
+    private long _work;
 
     /// <summary>A watch that is far behind. Its next piece of history is read after <see cref="TakeTurn"/>.</summary>
     private Watch? _farBehind;
@@ -178,24 +166,24 @@ public sealed class WatchStream : IDisposable
     {
         while (true)
         {
-            if (TakeTurn is not null && (_farBehind is not null || _examined >= ExaminedMax))
+            if (TakeTurn is not null && (_farBehind is not null || _work >= WatchHistory.WorkMax))
             {
                 await TakeTurn(cancellation).ConfigureAwait(false);
                 cancellation.ThrowIfCancellationRequested();
-                (var far, _farBehind, _examined) = (_farBehind, null, 0);
+                (var far, _farBehind, _work) = (_farBehind, null, 0);
                 if (far is not null && CatchUp(far, hasTurn: true) is { } history)
                 {
                     return new(history);
                 }
             }
-            else if (_examined >= ExaminedMax)
+            else if (_work >= WatchHistory.WorkMax)
             {
-                _examined = 0;
+                _work = 0;
                 await Task.Yield();
                 cancellation.ThrowIfCancellationRequested();
             }
 
-            if (TryRead(ExaminedMax, out var notice))
+            if (TryRead(WatchHistory.WorkMax, out var notice))
             {
                 return notice;
             }
@@ -230,8 +218,8 @@ public sealed class WatchStream : IDisposable
     /// </summary>
     public void TryReadShared(List<WatchDelivery> notices, int max)
     {
-        var (changes, bytes, examinedMax) = (0L, 0L, _examined + ExaminedMax);
-        while (max > 0 && _examined < examinedMax && _farBehind is null)
+        var (changes, bytes, workMax) = (0L, 0L, _work + WatchHistory.WorkMax);
+        while (max > 0 && _work < workMax && _farBehind is null)
         {
             Watch? behind;
             lock (_gate)
@@ -249,7 +237,7 @@ public sealed class WatchStream : IDisposable
                 max--;
                 changes += history.Changes.Count;
                 bytes += history.Changes.Sum(static change => (long)change.KeySpan.Length + change.ValueSpan.Length);
-                if (changes >= HistoryChangesMax || bytes >= HistoryBytesMax)
+                if (changes >= WatchHistory.ChangesMax || bytes >= WatchHistory.BytesMax)
                 {
                     return;
                 }
@@ -544,9 +532,9 @@ public sealed class WatchStream : IDisposable
         _behind.Enqueue(watch);
     }
 
-    private bool TryRead(long examinedMax, out WatchDelivery notice)
+    private bool TryRead(long workMax, out WatchDelivery notice)
     {
-        while (_examined < examinedMax && _farBehind is null)
+        while (_work < workMax && _farBehind is null)
         {
             Watch? behind;
             lock (_gate)
@@ -649,7 +637,7 @@ public sealed class WatchStream : IDisposable
     private WatchNotice.Events? CatchUp(Watch watch, bool hasTurn = false)
     {
         var view = _hub.View;
-        if (!hasTurn && TakeTurn is not null && view.CountChanges(watch.Next, view.Revision + 1) > ExaminedMax)
+        if (!hasTurn && TakeTurn is not null && view.CountChanges(watch.Next, view.Revision + 1) > WatchHistory.WorkMax)
         {
             _farBehind = watch;
             return null;
@@ -659,14 +647,7 @@ public sealed class WatchStream : IDisposable
         var next = watch.Next;
         if (next <= view.Revision)
         {
-            next = view.ReadChanges(
-                watch.Options.Range,
-                next,
-                HistoryChangesMax,
-                changes,
-                HistoryBytesMax,
-                ExaminedMax
-            );
+            next = WatchHistory.Read(view, watch, changes, ref _work);
             if (next == 0 && watch.Next < view.CompactedRevision)
             {
                 _hub.CancelCompacted(watch, view);
@@ -675,7 +656,6 @@ public sealed class WatchStream : IDisposable
 
             // A later compaction may have freed spilled history. The next view tells the revision of that compaction.
             next = next == 0 ? watch.Next : next;
-            _examined += view.CountChanges(watch.Next, next);
             var filter = WatchFilter.Of(watch.Options);
             changes.RemoveAll(change => !filter.Admits(change));
 
@@ -698,7 +678,7 @@ public sealed class WatchStream : IDisposable
 
         // The watch joins the groups before its history is returned. This keeps the order, because the hub's next
         // notices are read later.
-        if (next <= view.Revision || !_hub.TryJoin(watch))
+        if (next <= view.Revision || !TryJoin(watch))
         {
             lock (_gate)
             {
@@ -719,6 +699,29 @@ public sealed class WatchStream : IDisposable
                 View = watch.Options.WithViews ? view : null,
                 IsFromHistory = true,
             };
+    }
+
+    /// <summary>
+    /// Passes over the writes to other keys that came during the last piece. Otherwise the watch would wait for the
+    /// turns of all other watches, and be just as far behind again.
+    /// </summary>
+    private bool TryJoin(Watch watch)
+    {
+        for (var tries = 1; !_hub.TryJoin(watch); tries++)
+        {
+            var view = _hub.View;
+            if (tries == JoinTriesMax || !WatchHistory.HasNothingNew(view, watch))
+            {
+                return false;
+            }
+
+            lock (_gate)
+            {
+                watch.Next = view.Revision + 1;
+            }
+        }
+
+        return true;
     }
 
     private long LowestFree()

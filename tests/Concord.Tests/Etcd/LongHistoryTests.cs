@@ -98,7 +98,8 @@ public sealed class LongHistoryTests
         }
 
         using var stream = _store.Watches.OpenStream();
-        stream.Create(new WatchOptions(KeyRange.Single("k/49999"u8.ToArray()), 1));
+        _store.Apply(new WriteCommand(new DeleteOperation(KeyRange.Single("k/49999"u8.ToArray()))));
+        stream.Create(new WatchOptions(Keys, 1, NoPut: true));
         var notices = new List<WatchNotice>();
 
         stream.TryRead(notices, 100);

@@ -273,6 +273,25 @@ public sealed class KeySpaceOracleTests
                 // Previous values may be compacted meanwhile. The changes must be there unless they were spilled.
                 Assert.Equal(WithoutBefore(expected), WithoutBefore(actual));
             }
+
+            CheckSearch(real, changes, next, mayBeTrimmed: From < pair.Real.CompactedRevision);
+        }
+
+        /// <summary>The piece of a search ends right before the next change of the range.</summary>
+        private void CheckSearch(KeySpaceView view, List<KeyVersion> fromLog, long nextInLog, bool mayBeTrimmed)
+        {
+            var (found, steps) = (new List<KeyVersion>(), long.MaxValue);
+            var next = view.SearchChanges(Range, From, Max, found, long.MaxValue, ref steps);
+            if (next == 0 && mayBeTrimmed)
+            {
+                Assert.Empty(found);
+                return;
+            }
+
+            Assert.Equal(fromLog.Select(Text.Of), found.Select(Text.Of));
+            List<KeyVersion> rest = [];
+            view.ReadChanges(Range, nextInLog, 1, rest);
+            Assert.Equal(rest.FirstOrDefault()?.ModRevision ?? Math.Max(From, view.Revision + 1), next);
         }
 
         private static string WithoutBefore(string text) =>

@@ -1,0 +1,116 @@
+using System.Text;
+using Concord.Mvcc;
+using Concord.Store;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Concord.Tests.Replica;
+
+/// <summary>Watches resume from an old revision while other keys are written.</summary>
+public sealed class WatchResumeTests : IDisposable
+{
+    private readonly KeySpace _space = new();
+    private readonly WatchHub _hub;
+    private readonly WatchStream _stream;
+    private readonly List<WatchNotice> _notices = [];
+
+    public WatchResumeTests()
+    {
+        _hub = WatchHub.Stepped(_space.View, new FakeTimeProvider(), TimeSpan.FromMinutes(10), 10_000, false);
+        _stream = _hub.OpenStream();
+    }
+
+    public void Dispose() => _hub.Dispose();
+
+    /// <summary>Each read does a limited amount of work. So the reads stand for the time.</summary>
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(500, true)]
+    public void Many_watches_of_quiet_keys_catch_up_under_steady_writes(int keysEach, bool isPrefix)
+    {
+        const int Watches = 100;
+        for (var watch = 0; watch < Watches; watch++)
+        {
+            Put($"quiet/{watch}/", keysEach);
+        }
+
+        var from = _space.Revision + 1;
+        for (var watch = 0; watch < Watches; watch++)
+        {
+            Put("busy/", 200);
+            Put($"quiet/{watch}/", 1);
+        }
+
+        for (var watch = 0; watch < Watches; watch++)
+        {
+            var range = isPrefix
+                ? KeyRange.Prefix(Bytes($"quiet/{watch}/"))
+                : KeyRange.Single(Bytes($"quiet/{watch}/0"));
+            _stream.Create(new(range, from), watch);
+        }
+
+        for (var reads = 0; reads < 100; reads++)
+        {
+            _stream.TryRead(_notices, int.MaxValue);
+            Put("busy/", 200);
+        }
+
+        Assert.Equal(0, _hub.State.Behind);
+        Assert.Equal(
+            Enumerable.Range(0, Watches).Select(watch => ((long)watch, from + (2 * watch) + 1)),
+            _notices.OfType<WatchNotice.Events>().Select(static one => (one.WatchId, one.Changes.Single().ModRevision))
+        );
+    }
+
+    /// <summary>The first case needs only searches, and the last one begins with the log.</summary>
+    [Theory]
+    [InlineData(100)]
+    [InlineData(700)]
+    [InlineData(2_500)]
+    public void A_watch_gets_each_change_once_and_in_order_however_it_is_found(int revisions)
+    {
+        for (var i = 0; i < revisions; i++)
+        {
+            Put("own/", 3);
+            Put("other/", 100);
+        }
+
+        List<KeyVersion> expected = [];
+        _space.View.ReadChanges(KeyRange.Prefix(Bytes("own/")), 1, int.MaxValue, expected);
+        _stream.Create(new(KeyRange.Prefix(Bytes("own/")), StartRevision: 1));
+        while (_stream.TryRead(out var notice))
+        {
+            _notices.Add(notice);
+        }
+
+        var pieces = _notices.OfType<WatchNotice.Events>().ToList();
+        Assert.Equal(3 * revisions, expected.Count);
+        Assert.Equal(expected, pieces.SelectMany(static one => one.Changes));
+        Assert.All(pieces, static one => Assert.InRange(one.Changes.Count, 3, 1_002));
+    }
+
+    /// <summary>The hub moves on while the watch reads its last piece.</summary>
+    [Theory]
+    [InlineData("other/", 1, true)]
+    [InlineData("own/", 1, false)]
+    [InlineData("other/", 1_001, false)]
+    public void A_watch_passes_over_only_a_few_writes_to_other_keys_when_it_joins(string keys, int count, bool passes)
+    {
+        var watch = new Watch(_stream, 1, new(KeyRange.Prefix(Bytes("own/"))), _space.Revision + 1);
+
+        Put(keys, count);
+
+        Assert.Equal(passes, WatchHistory.HasNothingNew(_space.View, watch));
+    }
+
+    private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    /// <summary>One revision. Its keys are in descending order, so a list in the order of the keys is wrong.</summary>
+    private void Put(string prefix, int count)
+    {
+        var puts = Enumerable.Range(0, count).Reverse().Select(i => new PutOperation(Bytes($"{prefix}{i}"), default));
+        Assert.True(_space.Apply(new WriteCommand(new TransactionOperation([], [.. puts], []))).IsOk);
+        _hub.Notify(_space.Publish());
+        while (_hub.Step()) { }
+    }
+}
