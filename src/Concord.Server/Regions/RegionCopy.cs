@@ -13,8 +13,8 @@ internal static class RegionCopy
     private const int BytesPerStep = 1 << 20;
 
     /// <summary>
-    /// Values up to this size are not tested. Each region can store them, because its list of regions is about as long.
-    /// A test would delay each change of the list while a region is down.
+    /// Values up to this size are not tested. Any usable request limit allows them, and a test would delay each change
+    /// of the list while a region is down.
     /// </summary>
     private const int AlwaysFitsBytes = 1024;
 

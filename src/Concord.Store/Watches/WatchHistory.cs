@@ -24,8 +24,8 @@ internal static class WatchHistory
     private const long SearchStepsMax = 1 << 16;
 
     /// <summary>
-    /// After a search, the watch passes so many changes for each step before it searches again. So useless searches
-    /// add at most a quarter to the work.
+    /// A search may take one step for so many changes of the log. The watch passes these changes before it searches
+    /// again. So useless searches add about a quarter to the work.
     /// </summary>
     private const int ChangesPerSearchStep = 4;
 
@@ -37,8 +37,7 @@ internal static class WatchHistory
         var (range, from, next) = (watch.Options.Range, watch.Next, 0L);
         if (watch.ChangesUntilSearch == 0)
         {
-            // A search is useless if it needs more steps than the log has changes.
-            var allowed = Math.Min(view.CountChanges(from, view.Revision + 1), SearchStepsMax);
+            var allowed = Math.Min(view.CountChanges(from, view.Revision + 1) / ChangesPerSearchStep, SearchStepsMax);
             var left = allowed;
             next = view.SearchChanges(range, from, ChangesMax, changes, BytesMax, ref left);
             work += allowed - left;
@@ -55,14 +54,5 @@ internal static class WatchHistory
         work += readsLog ? passed : 0;
         watch.ChangesUntilSearch = next > view.Revision ? 0 : Math.Max(0, watch.ChangesUntilSearch - passed);
         return next;
-    }
-
-    /// <summary>True if the view has only a few newer changes, and none of them is in the range of the watch.</summary>
-    public static bool HasNothingNew(KeySpaceView view, Watch watch)
-    {
-        List<KeyVersion> changes = [];
-        return view.CountChanges(watch.Next, view.Revision + 1) <= ChangesMax
-            && view.ReadChanges(watch.Options.Range, watch.Next, 1, changes) == view.Revision + 1
-            && changes.Count == 0;
     }
 }

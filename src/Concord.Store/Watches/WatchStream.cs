@@ -23,8 +23,11 @@ public sealed class WatchStream : IDisposable
     /// </summary>
     private const int LiveBurst = 32;
 
-    /// <summary>The hub can move on between a look at its view and a try to join it. That is rare.</summary>
-    private const int JoinTriesMax = 3;
+    /// <summary>
+    /// A watch reads so many pieces of history before the next one begins. If thousands took turns after each piece,
+    /// each would be further behind at its next turn, and none would finish.
+    /// </summary>
+    private const int PiecesInRowMax = 16;
 
     /// <summary>
     /// The keys and values of the events that may wait. They stay in memory even after a compaction has dropped them.
@@ -54,6 +57,10 @@ public sealed class WatchStream : IDisposable
 
     /// <summary>A watch that is far behind. Its next piece of history is read after <see cref="TakeTurn"/>.</summary>
     private Watch? _farBehind;
+
+    /// <summary>The watch that has read the last piece of history, if it reads the next one too.</summary>
+    private Watch? _unfinished;
+    private int _piecesInRow;
     private int _burst;
     private bool _owesProgress;
     private long _lowestFree;
@@ -200,7 +207,7 @@ public sealed class WatchStream : IDisposable
     {
         lock (_gate)
         {
-            if (_waiting.Count > 0 || _behind.Count > 0 || _farBehind is not null || _closed is not null)
+            if (_waiting.Count > 0 || HasBehind || _farBehind is not null || _closed is not null)
             {
                 return ValueTask.CompletedTask;
             }
@@ -462,6 +469,7 @@ public sealed class WatchStream : IDisposable
 
             _watches.Clear();
             _behind.Clear();
+            _unfinished = null;
             WakeReader();
             WakeWriter();
             return left;
@@ -474,6 +482,8 @@ public sealed class WatchStream : IDisposable
     private int Room => _hub.WaitingMax + 2 * _watches.Count - _waiting.Count;
 
     private bool IsFull => Room <= 0;
+
+    private bool HasBehind => _behind.Count > 0 || _unfinished is not null;
 
     private bool HasRoomForRequest => !IsFull && _waiting.BareAnswers < BareAnswersMax;
 
@@ -579,7 +589,7 @@ public sealed class WatchStream : IDisposable
     private bool TryTake(List<WatchDelivery> notices, ref int max)
     {
         var count = Math.Min(_waiting.Count, max);
-        if (_behind.Count > 0)
+        if (HasBehind)
         {
             count = Math.Min(count, LiveBurst - _burst);
         }
@@ -614,6 +624,13 @@ public sealed class WatchStream : IDisposable
     /// </summary>
     private Watch? NextBehind()
     {
+        (var unfinished, _unfinished) = (_unfinished, null);
+        if (unfinished?.Phase == WatchPhase.Behind)
+        {
+            return unfinished;
+        }
+
+        _piecesInRow = 0;
         for (var rest = _behind.Count; rest > 0; rest--)
         {
             var watch = _behind.Dequeue();
@@ -678,11 +695,18 @@ public sealed class WatchStream : IDisposable
 
         // The watch joins the groups before its history is returned. This keeps the order, because the hub's next
         // notices are read later.
-        if (next <= view.Revision || !TryJoin(watch))
+        if (next <= view.Revision || !_hub.TryJoin(watch))
         {
             lock (_gate)
             {
-                _behind.Enqueue(watch);
+                if (++_piecesInRow < PiecesInRowMax)
+                {
+                    _unfinished = watch;
+                }
+                else
+                {
+                    _behind.Enqueue(watch);
+                }
             }
         }
         else if (TakeOwedProgress())
@@ -699,29 +723,6 @@ public sealed class WatchStream : IDisposable
                 View = watch.Options.WithViews ? view : null,
                 IsFromHistory = true,
             };
-    }
-
-    /// <summary>
-    /// Passes over the writes to other keys that came during the last piece. Otherwise the watch would wait for the
-    /// turns of all other watches, and be just as far behind again.
-    /// </summary>
-    private bool TryJoin(Watch watch)
-    {
-        for (var tries = 1; !_hub.TryJoin(watch); tries++)
-        {
-            var view = _hub.View;
-            if (tries == JoinTriesMax || !WatchHistory.HasNothingNew(view, watch))
-            {
-                return false;
-            }
-
-            lock (_gate)
-            {
-                watch.Next = view.Revision + 1;
-            }
-        }
-
-        return true;
     }
 
     private long LowestFree()

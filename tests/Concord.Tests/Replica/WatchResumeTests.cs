@@ -66,22 +66,19 @@ public sealed class WatchResumeTests : IDisposable
     [Theory]
     [InlineData(100)]
     [InlineData(700)]
-    [InlineData(2_500)]
+    [InlineData(1_400)]
     public void A_watch_gets_each_change_once_and_in_order_however_it_is_found(int revisions)
     {
         for (var i = 0; i < revisions; i++)
         {
             Put("own/", 3);
-            Put("other/", 100);
+            Put("other/", 250);
         }
 
         List<KeyVersion> expected = [];
         _space.View.ReadChanges(KeyRange.Prefix(Bytes("own/")), 1, int.MaxValue, expected);
         _stream.Create(new(KeyRange.Prefix(Bytes("own/")), StartRevision: 1));
-        while (_stream.TryRead(out var notice))
-        {
-            _notices.Add(notice);
-        }
+        ReadAll();
 
         var pieces = _notices.OfType<WatchNotice.Events>().ToList();
         Assert.Equal(3 * revisions, expected.Count);
@@ -89,18 +86,50 @@ public sealed class WatchResumeTests : IDisposable
         Assert.All(pieces, static one => Assert.InRange(one.Changes.Count, 3, 1_002));
     }
 
-    /// <summary>The hub moves on while the watch reads its last piece.</summary>
-    [Theory]
-    [InlineData("other/", 1, true)]
-    [InlineData("own/", 1, false)]
-    [InlineData("other/", 1_001, false)]
-    public void A_watch_passes_over_only_a_few_writes_to_other_keys_when_it_joins(string keys, int count, bool passes)
+    /// <summary>These watches must read the log, because their own range has too many changes for a search.</summary>
+    [Fact]
+    public void Watches_finish_one_after_the_other_but_none_keeps_its_turn_for_ever()
     {
-        var watch = new Watch(_stream, 1, new(KeyRange.Prefix(Bytes("own/"))), _space.Revision + 1);
+        for (var i = 0; i < 20; i++)
+        {
+            Put("own/", 1_000);
+        }
 
-        Put(keys, count);
+        _stream.Create(new(KeyRange.All, StartRevision: 2), 1);
+        _stream.Create(new(KeyRange.All, StartRevision: 19), 2);
+        _stream.Create(new(KeyRange.All, StartRevision: 20), 3);
+        ReadAll();
 
-        Assert.Equal(passes, WatchHistory.HasNothingNew(_space.View, watch));
+        Assert.Equal(
+            [.. Enumerable.Repeat(1L, 16), 2, 2, 2, 3, 3, 1, 1, 1, 1],
+            _notices.OfType<WatchNotice.Events>().Select(static one => one.WatchId)
+        );
+        Assert.Equal(0, _hub.State.Behind);
+    }
+
+    [Fact]
+    public async Task A_reader_does_not_wait_between_the_pieces_of_a_watch_and_gets_none_after_its_end()
+    {
+        Put("own/", 1_000);
+        Put("own/", 1_000);
+        _stream.Create(new(KeyRange.All, StartRevision: 2), 1);
+        Assert.IsType<WatchNotice.Created>(await _stream.ReadAsync(default));
+        Assert.IsType<WatchNotice.Events>(await _stream.ReadAsync(default));
+
+        Assert.True(_stream.WaitToReadAsync(default).AsTask().IsCompleted);
+        _stream.Cancel(1);
+        ReadAll();
+
+        Assert.IsType<WatchNotice.Canceled>(Assert.Single(_notices));
+        Assert.False(_stream.WaitToReadAsync(default).AsTask().IsCompleted);
+    }
+
+    private void ReadAll()
+    {
+        while (_stream.TryRead(out var notice))
+        {
+            _notices.Add(notice);
+        }
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
