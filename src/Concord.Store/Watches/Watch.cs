@@ -40,7 +40,7 @@ internal sealed class Watch(WatchStream stream, long id, WatchOptions options, l
     /// </summary>
     public long BehindAfter { get; set; }
 
-    /// <summary>Only the reader uses it. See <see cref="WatchHistory.Read"/>.</summary>
+    /// <summary>The changes that the watch must pass before its next search. Only the reader uses it.</summary>
     public long ChangesUntilSearch { get; set; }
 
     /// <summary>

@@ -12,7 +12,7 @@ internal static class WatchHistory
     public const int ChangesMax = 1000;
 
     /// <summary>
-    /// After so many bytes, a piece of history ends with the present revision. A request has 1.5 MiB at most, and an
+    /// After so many bytes, a piece ends with the revision that it is reading. A request has 1.5 MiB at most, and an
     /// event may have the previous value too. So nearly all messages stay below 4 MiB, the limit of many clients.
     /// </summary>
     public const long BytesMax = 512 << 10;
@@ -24,8 +24,8 @@ internal static class WatchHistory
     private const long SearchStepsMax = 1 << 16;
 
     /// <summary>
-    /// A search may take one step for so many changes of the log. The watch passes these changes before it searches
-    /// again. So useless searches add about a quarter to the work.
+    /// A search may take one step for so many changes of the log. For each step that it has used, the watch must
+    /// advance by so many changes before it searches again. So useless searches add about a quarter to the work.
     /// </summary>
     private const int ChangesPerSearchStep = 4;
 

@@ -24,8 +24,8 @@ public sealed class WatchStream : IDisposable
     private const int LiveBurst = 32;
 
     /// <summary>
-    /// A watch reads so many pieces of history before the next one begins. If thousands took turns after each piece,
-    /// each would be further behind at its next turn, and none would finish.
+    /// A watch reads at most so many pieces of history before the next one begins. If thousands took turns after each
+    /// piece, each would be further behind at its next turn, and none would finish.
     /// </summary>
     private const int PiecesInRowMax = 16;
 
