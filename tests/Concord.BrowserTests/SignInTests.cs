@@ -87,7 +87,7 @@ public sealed partial class SignInTests : IAsyncLifetime
         await Expect(page.Locator("#text")).ToHaveValueAsync("Password: better\n");
 
         // The server has the text, so the tab must not offer it again later.
-        await page.WaitForLoadStateAsync();
+        await WaitUntilLoadedAsync(page);
         Assert.DoesNotContain(
             "better",
             await page.EvaluateAsync<string>("JSON.stringify(sessionStorage)"),
@@ -135,8 +135,15 @@ public sealed partial class SignInTests : IAsyncLifetime
         await page.Locator("#password").FillAsync(user);
         await page.GetByRole(AriaRole.Button, new() { Name = "Sign in" }).ClickAsync();
         await Expect(page.Locator("#password")).ToHaveCountAsync(0);
-        await page.WaitForLoadStateAsync();
+        await WaitUntilLoadedAsync(page);
     }
+
+    /// <summary>This asks the page, because Playwright's own wait can miss the event.</summary>
+    private static async Task WaitUntilLoadedAsync(IPage page) =>
+        await page.EvaluateAsync(
+                "document.readyState === 'complete' || new Promise(go => addEventListener('load', () => go()))"
+            )
+            .WaitAsync(TimeSpan.FromMinutes(1));
 
     private static async Task PostAsync(HttpClient http, string path, object body)
     {
