@@ -76,9 +76,10 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
     public int Shortages => Volatile.Read(ref _shortages);
 
     /// <param name="makeRoom">Gets the bytes that are alive, and the limit of the heap.</param>
-    public static HeapGuard OfProcess(Action<long, long> makeRoom)
+    /// <param name="dropPooled">Empties the pools that only this program has.</param>
+    public static HeapGuard OfProcess(Action<long, long> makeRoom, Action? dropPooled = null)
     {
-        var heap = new ProcessHeap();
+        var heap = new ProcessHeap(dropPooled);
         return new(heap, alive => makeRoom(alive, heap.Most));
     }
 
@@ -177,13 +178,17 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
         _nextCheck.SetResult();
     }
 
-    private sealed class ProcessHeap : IHeap
+    private sealed class ProcessHeap(Action? dropPooled) : IHeap
     {
         public long Most { get; } = ProcessLimits.MemoryBytes;
 
         public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);
 
-        public void DropPooled() => PooledArrays.DropLarge();
+        public void DropPooled()
+        {
+            PooledArrays.DropLarge();
+            dropPooled?.Invoke();
+        }
 
         public long Collect(bool isFull)
         {

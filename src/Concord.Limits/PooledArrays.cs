@@ -3,7 +3,6 @@ using System.Collections;
 using System.Numerics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using Microsoft.AspNetCore.Components.RenderTree;
 
 namespace Concord.Limits;
 
@@ -15,7 +14,7 @@ namespace Concord.Limits;
 /// .NET empties the pools itself only if the memory of the whole machine or container is nearly used up. The heap
 /// reaches its limit before that. There is no public way to do it, so a test checks that this one works.
 /// </remarks>
-internal static class PooledArrays
+public static class PooledArrays
 {
     private const int LargeBytes = 256 * 1024;
 
@@ -35,15 +34,9 @@ internal static class PooledArrays
         DropLarge<int>();
         DropLarge<string>();
         DropLarge<KeyValuePair<string, string>>();
-
-        // A page of the console takes 40 bytes for each element, attribute and text.
-#pragma warning disable BL0006 // Only the pools of these types are used, not their members.
-        DropLarge<RenderTreeFrame>();
-        DropLarge<RenderTreeEdit>();
-#pragma warning restore BL0006
     }
 
-    private static void DropLarge<T>()
+    public static void DropLarge<T>()
     {
         var pool = ArrayPool<T>.Shared;
         var firstLarge = BitOperations.Log2((uint)(LargeBytes / FirstLength / Unsafe.SizeOf<T>()));

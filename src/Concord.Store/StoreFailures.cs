@@ -1,7 +1,7 @@
 namespace Concord.Store;
 
 /// <summary>The messages for each <see cref="StoreFailure"/>. Each says what happened and what to do.</summary>
-internal static class StoreFailures
+public static class StoreFailures
 {
     public static StoreException TooManyRequests() =>
         new(

@@ -132,7 +132,8 @@ internal static class Slices
                 {
                     log.HeapNearlyFull(count, address, alive, most);
                 }
-            }
+            },
+            PagePools.DropLarge
         );
     }
 }

@@ -20,15 +20,7 @@ internal sealed class RegistryAccess(RegistryStore store, RegistryRoom room, Tim
 
     /// <summary>The agent that calls.</summary>
     /// <exception cref="Model.RegistryException">The caller is not an agent, or its name is invalid.</exception>
-    public static string Node(HttpContext http) => NodeOf(http) ?? throw NoNode();
-
-    public static Model.RegistryException NoNode() =>
-        new(
-            Model.RegistryErrorCode.InvalidRequest,
-            "This call is only for agents, and the request has no agent name.",
-            ConcordHeaders.Node,
-            "Only concord-agent uses this method."
-        );
+    public static string Node(HttpContext http) => NodeOf(http) ?? throw RegistryWriter.NoNode();
 
     public RegistryReader Reader(HttpContext http) => new(Store(http));
 

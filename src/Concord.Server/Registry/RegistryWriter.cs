@@ -227,7 +227,7 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     {
         if (Node is not { } node)
         {
-            throw RegistryAccess.NoNode();
+            throw NoNode();
         }
 
         if (generation <= 0 || next is not (InstanceState.Passing or InstanceState.Warning or InstanceState.Critical))
@@ -383,4 +383,12 @@ internal sealed class RegistryWriter(RegistryStore store, TimeProvider time)
             throw;
         }
     }
+
+    public static RegistryException NoNode() =>
+        new(
+            RegistryErrorCode.InvalidRequest,
+            "This call is only for agents, and the request has no agent name.",
+            Protocol.V1.ConcordHeaders.Node,
+            "Only concord-agent uses this method."
+        );
 }

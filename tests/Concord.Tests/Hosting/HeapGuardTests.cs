@@ -89,6 +89,7 @@ public sealed class HeapGuardTests : IDisposable
         ];
 
         PooledArrays.DropLarge();
+        Concord.Server.WebConsole.PagePools.DropLarge();
 
         GC.Collect();
         Assert.All(arrays, static array => Assert.False(array.IsAlive));
