@@ -1,13 +1,14 @@
 using System.Net;
 using System.Runtime.InteropServices;
+using Concord.Admission;
 using Concord.Agent.Cache;
 using Concord.Agent.Checks;
 using Concord.Agent.Forwarding;
 using Concord.Agent.Gossip;
 using Concord.Client;
-using Concord.Limits;
-using Concord.Limits.Streams;
 using Concord.Members.Wire;
+using Concord.Transport;
+using Concord.Transport.Streams;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

@@ -1,6 +1,6 @@
 using System.CommandLine.Invocation;
 using Concord.Agent;
-using Concord.Limits;
+using Concord.Transport;
 
 FatalErrorHandler.Watch("concord-agent");
 

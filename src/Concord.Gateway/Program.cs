@@ -1,9 +1,10 @@
 using System.CommandLine.Invocation;
+using Concord.Admission;
 using Concord.Client;
 using Concord.Gateway;
 using Concord.Gateway.Admission;
 using Concord.Gateway.Hosting;
-using Concord.Limits;
+using Concord.Transport;
 
 FatalErrorHandler.Watch("concord-gateway");
 

@@ -1,15 +1,16 @@
 using System.CommandLine.Invocation;
 using System.Net.Sockets;
-using Concord.Limits;
+using Concord.Http.Tls;
+using Concord.Operations;
 using Concord.Server.Administration;
 using Concord.Server.CommandLine;
 using Concord.Server.Demonstration;
 using Concord.Server.Hosting;
 using Concord.Server.Hosting.Logging;
 using Concord.Server.Members;
-using Concord.Server.Settings;
-using Concord.Server.Tls;
+using Concord.Settings;
 using Concord.Storage;
+using Concord.Transport;
 
 FatalErrorHandler.Watch(
     "concord-server",

@@ -1,5 +1,5 @@
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.BrowserTests;
 

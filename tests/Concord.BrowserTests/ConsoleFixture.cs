@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.BrowserTests;
 

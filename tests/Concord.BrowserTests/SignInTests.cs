@@ -2,7 +2,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.RegularExpressions;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 

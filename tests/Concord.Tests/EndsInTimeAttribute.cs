@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Reflection;
-using Concord.Tests;
 using Xunit.v3;
 
 [assembly: EndsInTime]

@@ -1,5 +1,5 @@
 using System.Text;
-using Concord.Server.Http.Http2;
+using Concord.Http.Http2;
 
 namespace Concord.Benchmarks.Http2;
 

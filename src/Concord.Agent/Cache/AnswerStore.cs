@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Concord.Admission;
 using Concord.Agent.Forwarding;
-using Concord.Checks;
 using Google.Protobuf;
 
 namespace Concord.Agent.Cache;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Concord.Admission;
 using Concord.Agent.Cache;
-using Concord.Checks;
-using Concord.Limits.Streams;
+using Concord.Transport.Streams;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,6 +1,6 @@
-using Concord.Checks;
-using Concord.Limits.Streams;
+using Concord.Admission;
 using Concord.Protocol.V1;
+using Concord.Transport.Streams;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;

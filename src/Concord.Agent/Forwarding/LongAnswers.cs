@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Threading.RateLimiting;
-using Concord.Checks;
+using Concord.Admission;
 using Concord.Client;
 using Google.Protobuf.Reflection;
 using Grpc.Core;

@@ -1,4 +1,4 @@
-using Concord.Checks;
+using Concord.Admission;
 
 namespace Concord.Agent.Forwarding;
 

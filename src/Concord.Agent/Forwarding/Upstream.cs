@@ -1,5 +1,5 @@
+using Concord.Admission;
 using Concord.Agent.Cache;
-using Concord.Checks;
 using Concord.Client;
 using Concord.Client.Connection;
 using Concord.Protocol.V1;

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Concord.Cli.Mirrors;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
-using Concord.Mirrors;
+using Concord.Connectors;
 
 namespace Concord.Cli.Config;
 

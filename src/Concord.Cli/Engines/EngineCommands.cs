@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Output;
-using Concord.Mirrors;
+using Concord.Connectors;
 
 namespace Concord.Cli.Engines;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Concord.Cli.Output;
 using Concord.Client.Kv;
-using Concord.Mirrors;
+using Concord.Connectors;
 
 namespace Concord.Cli.Mirrors;
 

@@ -1,7 +1,7 @@
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
-using Concord.Mirrors;
+using Concord.Connectors;
 
 namespace Concord.Cli.Mirrors;
 

@@ -1,7 +1,8 @@
 using System.Net;
+using Concord.Admission;
 using Concord.Gateway.Proxying;
-using Concord.Limits;
-using Concord.Limits.Streams;
+using Concord.Transport;
+using Concord.Transport.Streams;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using Concord.Limits.Streams;
+using Concord.Transport.Streams;
 
 namespace Concord.Gateway.Admission;
 

@@ -4,9 +4,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
+using Concord.Admission;
 using Concord.Gateway.Hosting;
-using Concord.Limits;
-using Concord.Limits.Streams;
+using Concord.Transport.Streams;
 
 namespace Concord.Gateway.Admission;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Concord.Limits;
+using Concord.Admission;
 
 namespace Concord.Gateway.Admission;
 

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
-using Concord.Limits;
+using Concord.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 

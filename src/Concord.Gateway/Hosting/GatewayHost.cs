@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Text;
+using Concord.Admission;
 using Concord.Client;
 using Concord.Client.Balancing.Following;
 using Concord.Gateway.Admission;
@@ -8,7 +9,7 @@ using Concord.Gateway.Backends;
 using Concord.Gateway.Proxying;
 using Concord.Gateway.Routes;
 using Concord.Gateway.Telemetry;
-using Concord.Limits;
+using Concord.Transport;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,8 +1,8 @@
 using System.Net;
+using Concord.Admission;
 using Concord.Client;
 using Concord.Client.Balancing.Following;
 using Concord.Gateway.Admission;
-using Concord.Limits;
 using Concord.Routing;
 
 namespace Concord.Gateway.Hosting;

@@ -1,9 +1,12 @@
+using Concord.Admission;
+using Concord.Api;
+using Concord.Http.Calls;
+using Concord.Http.InProcess;
+using Concord.Operations;
 using Concord.Protocol.V1;
-using Concord.Server.Auth;
-using Concord.Server.Calls;
-using Concord.Server.Http.InProcess;
 using Concord.Store;
 using Grpc.Core;
+using MemberAddition = Concord.Operations.MemberAddition;
 
 namespace Concord.Server.Administration;
 

@@ -1,5 +1,6 @@
-using Concord.Server.Configs.Push;
-using Concord.Server.Http;
+using Concord.Api;
+using Concord.Configuration.Delivery;
+using Concord.Operations;
 using Concord.Store;
 
 namespace Concord.Server.Administration;

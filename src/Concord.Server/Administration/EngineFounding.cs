@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Concord.Node;
+using Concord.Operations;
 using Concord.Raft;
 using Concord.Raft.Stores;
 using Concord.Replica.Stores;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Storage;
 
 namespace Concord.Server.Administration;
@@ -139,7 +140,7 @@ internal static class EngineFounding
         engine.Id = record.Id;
         engine.CommittedAtStart = record.Commit;
         var info = Describe(options);
-        var id = known is null ? MemberFounding.NewId(info.PeerUrls) : new MemberId(known.MemberId);
+        var id = known is null ? MemberEditor.NewId(info.PeerUrls) : new MemberId(known.MemberId);
         var alone = Membership.Of(record.Id) with
         {
             Context = MemberDirectory.Empty.With(record.Id, new(engine.Address.ToString(), [], [])).Encode(),

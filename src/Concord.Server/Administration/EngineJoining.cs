@@ -1,7 +1,7 @@
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Store;
 
 namespace Concord.Server.Administration;

@@ -1,16 +1,16 @@
 using System.Globalization;
 using System.Text;
+using Concord.Admission;
+using Concord.Connectors;
 using Concord.Engines;
 using Concord.Kernel;
-using Concord.Mirrors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica;
 using Concord.Replica.Stores;
-using Concord.Server.Calls;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 

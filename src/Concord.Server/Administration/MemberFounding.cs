@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica.Peers;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Storage;
 
 namespace Concord.Server.Administration;
@@ -61,9 +61,6 @@ internal static class MemberFounding
         var self = ClusterFounding.IdOf(Texts(options.InitialAdvertisePeerUrls), options.InitialClusterToken);
         return new(FoundingOf(options).ClusterId, self.Value, options.Name);
     }
-
-    internal static MemberId NewId(IReadOnlyList<string> peerUrls) =>
-        ClusterFounding.IdOf(peerUrls, RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
     /// <summary>
     /// All founders compute the same configuration with the same addresses. So their first entry is the same, whichever
@@ -205,7 +202,7 @@ internal static class MemberFounding
     /// one that has applied most, and any of them can report that this one has run.
     /// </summary>
     /// <returns>Null if this member cannot join. <paramref name="problem"/> has the reason.</returns>
-    internal static Founding? Join(ServerOptions options, IReadOnlyList<ClusterInfo> known, out string? problem)
+    public static Founding? Join(ServerOptions options, IReadOnlyList<ClusterInfo> known, out string? problem)
     {
         var urls = Texts(options.InitialAdvertisePeerUrls).Order(StringComparer.Ordinal).ToArray();
         problem =

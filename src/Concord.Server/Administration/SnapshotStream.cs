@@ -1,5 +1,6 @@
 using System.Buffers;
 using Concord.Mvcc;
+using Concord.Operations;
 using Concord.Protocol.V1;
 using Concord.Storage;
 using Concord.Store;

@@ -1,4 +1,4 @@
-using Concord.Server.Settings;
+using Concord.Settings;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
+using Concord.AccessControl;
 using Concord.Checks;
-using Concord.Server.Auth;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Server.CommandLine;
 

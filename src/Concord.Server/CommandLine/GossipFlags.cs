@@ -3,7 +3,8 @@ using Concord.Gossip;
 using Concord.Members;
 using Concord.Members.Keys;
 using Concord.Members.Wire;
-using Concord.Server.Settings;
+using Concord.Registry.Model;
+using Concord.Settings;
 
 namespace Concord.Server.CommandLine;
 
@@ -175,10 +176,10 @@ internal static class GossipFlags
     {
         try
         {
-            options = options with { Zone = Registry.Model.RegistryNames.RequiredWord(text, "zone") };
+            options = options with { Zone = RegistryNames.RequiredWord(text, "zone") };
             return null;
         }
-        catch (Registry.Model.RegistryException error)
+        catch (RegistryException error)
         {
             return $"{error.Error.Message} {error.Error.Remedy}";
         }

@@ -1,4 +1,4 @@
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Server.CommandLine;
 

@@ -1,5 +1,5 @@
-using Concord.Server.Configs.Model;
-using Concord.Server.Settings;
+using Concord.Documents.Model;
+using Concord.Settings;
 
 namespace Concord.Server.CommandLine;
 

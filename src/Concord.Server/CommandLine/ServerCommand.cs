@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Concord.Server.Settings;
+using Concord.Server.Hosting;
+using Concord.Settings;
 
 namespace Concord.Server.CommandLine;
 

@@ -1,5 +1,6 @@
+using Concord.AccessControl;
 using Concord.Engines;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Server.CommandLine;
 
@@ -156,7 +157,7 @@ internal static class ServerFlags
             "The cost of hashing a password; each step doubles the time",
             o => FlagValue.Show(o.BcryptCost),
             static (ref o, text) =>
-                FlagValue.Number(text, Auth.PasswordHashes.CostMin, Auth.PasswordHashes.CostMax, ref o, static (o, v) =>
+                FlagValue.Number(text, PasswordHashes.CostMin, PasswordHashes.CostMax, ref o, static (o, v) =>
                     o with
                     {
                         BcryptCost = (int)v,

@@ -1,5 +1,6 @@
-using Concord.Limits;
-using Concord.Server.Settings;
+using Concord.Admission;
+using Concord.Configuration.Model;
+using Concord.Settings;
 
 namespace Concord.Server.CommandLine;
 
@@ -92,7 +93,7 @@ internal static class ServerOptionsReader
                 && !others.Contains(rest)
                 && !rest.StartsWith("SERVICE_", StringComparison.Ordinal)
                 && !rest.StartsWith("PORT", StringComparison.Ordinal)
-                && Configs.Model.NearestName.Of(variable, known) is { } meant
+                && NearestName.Of(variable, known) is { } meant
             )
             {
                 yield return $"{variable} is not known; did you mean {meant}?";

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net.Security;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Server.CommandLine;
 

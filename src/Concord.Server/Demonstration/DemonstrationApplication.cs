@@ -1,7 +1,9 @@
-using Concord.Server.Configs;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Releases;
+using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 
 namespace Concord.Server.Demonstration;
 

@@ -2,8 +2,9 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Concord.Http;
 using Concord.Server.Administration;
-using Concord.Server.Http;
+using Concord.Settings;
 using Concord.Store;
 
 namespace Concord.Server.Health;

@@ -1,6 +1,6 @@
+using Concord.Api.Etcd.Alarms;
+using Concord.Http.Errors;
 using Concord.Protocol.Etcd;
-using Concord.Server.Errors;
-using Concord.Server.Etcd.Alarms;
 using Concord.Store;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

@@ -1,5 +1,5 @@
 using Concord.Server.Hosting.Logging;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Store;
 
 namespace Concord.Server.Hosting;

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Concord.Gossip;
 using Concord.Members.Wire;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Server.Members;
 

@@ -1,12 +1,12 @@
-using Concord.Checks;
+using Concord.Admission;
+using Concord.Api;
 using Concord.Gossip;
+using Concord.Http.Calls;
+using Concord.Http.InProcess;
 using Concord.Members;
 using Concord.Members.Keys;
+using Concord.Operations;
 using Concord.Protocol.V1;
-using Concord.Server.Administration;
-using Concord.Server.Auth;
-using Concord.Server.Calls;
-using Concord.Server.Http.InProcess;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;

@@ -1,5 +1,5 @@
-using Concord.Server.Http;
-using Concord.Server.Registry.Expiry;
+using Concord.Api;
+using Concord.Registry.Expiry;
 using Concord.Store;
 
 namespace Concord.Server.Members;

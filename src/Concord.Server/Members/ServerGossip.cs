@@ -5,9 +5,8 @@ using Concord.Gossip;
 using Concord.Members;
 using Concord.Members.Keys;
 using Concord.Members.Wire;
-using Concord.Server.Http;
-using Concord.Server.Registry.Expiry;
-using Concord.Server.Settings;
+using Concord.Registry.Expiry;
+using Concord.Settings;
 using Concord.Store;
 
 namespace Concord.Server.Members;

@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using Concord.Server.Http;
-using Concord.Server.Http.InProcess;
+using Concord.Http;
+using Concord.Http.InProcess;
 using Microsoft.AspNetCore.Connections;
 
 namespace Concord.Server.Telemetry;

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Storage;
 using Concord.Replica;
-using Concord.Server.Configs;
-using Concord.Server.Configs.Push;
 
 namespace Concord.Server.Telemetry;
 

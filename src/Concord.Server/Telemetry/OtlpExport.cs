@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using Concord.Server.Http;
-using Concord.Server.Settings;
+using Concord.Settings;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Logs;
 using OpenTelemetry.Metrics;

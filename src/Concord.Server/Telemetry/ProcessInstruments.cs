@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
-using Concord.Limits;
-using Concord.Server.Calls;
+using Concord.Admission;
+using Concord.Transport;
 
 namespace Concord.Server.Telemetry;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Concord.Checks;
+using Concord.Admission;
 using Prometheus;
 
 namespace Concord.Server.Telemetry;

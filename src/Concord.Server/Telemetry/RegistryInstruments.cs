@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Registry;
-using Concord.Server.Registry.Model;
-using Concord.Server.Registry.Push;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Registry;
+using Concord.Registry.Model;
+using Concord.Registry.Push;
 
 namespace Concord.Server.Telemetry;
 

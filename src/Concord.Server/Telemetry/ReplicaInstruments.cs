@@ -1,10 +1,9 @@
 using System.Diagnostics.Metrics;
+using Concord.Api.Etcd;
+using Concord.Api.Etcd.Alarms;
 using Concord.Replica;
 using Concord.Replica.Peers;
-using Concord.Server.Etcd;
-using Concord.Server.Etcd.Alarms;
-using Concord.Server.Http;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Server.Telemetry;
 

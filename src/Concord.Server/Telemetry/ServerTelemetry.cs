@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Concord.Replica;
-using Concord.Server.Http;
+using Concord.Settings;
 
 namespace Concord.Server.Telemetry;
 

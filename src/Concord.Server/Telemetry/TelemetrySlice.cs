@@ -1,17 +1,18 @@
-using Concord.Limits;
+using Concord.Admission;
+using Concord.Api;
+using Concord.Api.Etcd;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Storage;
+using Concord.Http;
+using Concord.Http.Grpc;
+using Concord.Http.InProcess;
+using Concord.Registry;
+using Concord.Registry.Push;
 using Concord.Server.Administration;
-using Concord.Server.Calls;
-using Concord.Server.Configs;
-using Concord.Server.Configs.Push;
-using Concord.Server.Etcd;
 using Concord.Server.Health;
-using Concord.Server.Http;
-using Concord.Server.Http.Grpc;
-using Concord.Server.Http.InProcess;
 using Concord.Server.Members;
-using Concord.Server.Registry;
-using Concord.Server.Registry.Push;
-using Concord.Server.Settings;
+using Concord.Settings;
+using Concord.Transport;
 
 namespace Concord.Server.Telemetry;
 

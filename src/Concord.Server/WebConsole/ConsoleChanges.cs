@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Concord.Configuration.Delivery;
 using Concord.Mvcc;
-using Concord.Server.Configs.Push;
 using Concord.Store;
 
 namespace Concord.Server.WebConsole;

@@ -1,4 +1,4 @@
-using Concord.Server.Http;
+using Concord.Api;
 using Concord.WebConsole;
 
 namespace Concord.Server.WebConsole;

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Xml.Linq;
+using Concord.Api.Etcd;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Server.Etcd;
 using Concord.Store;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 

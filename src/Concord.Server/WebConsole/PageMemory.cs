@@ -1,5 +1,5 @@
 using System.Collections;
-using Concord.Server.Calls;
+using Concord.Http.Calls;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;

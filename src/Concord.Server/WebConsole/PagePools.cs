@@ -1,4 +1,4 @@
-using Concord.Limits;
+using Concord.Admission;
 using Microsoft.AspNetCore.Components.RenderTree;
 
 namespace Concord.Server.WebConsole;

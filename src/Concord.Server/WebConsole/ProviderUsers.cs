@@ -1,8 +1,8 @@
 using System.Text;
+using Concord.AccessControl;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Server.Auth;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Store;
 using Concord.WebConsole.Identity;
 using Grpc.Core;

@@ -1,4 +1,5 @@
 using Concord.Node;
+using Concord.Operations;
 using Concord.Raft;
 using Concord.Replica.Peers;
 using Concord.Server.Administration;

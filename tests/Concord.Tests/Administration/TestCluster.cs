@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Concord.Protocol.Etcd;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Mirrors;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;

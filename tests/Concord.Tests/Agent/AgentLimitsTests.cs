@@ -1,12 +1,13 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.IO.Pipelines;
+using Concord.Admission;
 using Concord.Agent;
 using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
-using Concord.Limits.Streams;
 using Concord.Protocol.V1;
 using Concord.Tests.Client;
+using Concord.Transport.Streams;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Compression;
@@ -280,7 +281,7 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_stream_keeps_a_place_of_its_connection_until_its_subscriptions_are_answered()
     {
-        var (window, places) = (new RequestWindow(), new Concord.Checks.FairPlaces(1));
+        var (window, places) = (new RequestWindow(), new FairPlaces(1));
         using var first = window.Open(places);
         using var second = window.Open(places);
         await first.EnterAsync(1, getsAnswer: true, 1, Stop);

@@ -3,7 +3,7 @@ using Concord.Agent;
 using Concord.Agent.Forwarding;
 using Concord.Client;
 using Concord.Client.Connection;
-using Concord.Server.Configs;
+using Concord.Configuration.Storage;
 using Concord.Tests.Auth;
 using Grpc.Core;
 using Grpc.Net.Client;

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
+using Concord.Admission;
 using Concord.Agent;
 using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
@@ -411,7 +412,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         var upstream = new Upstream(_client, _options, _store, new(NullLogger.Instance)) { ReadTimeout = Wait.Bound };
         var (room, answer) = (new CallRoom(1 << 30), new TaskCompletionSource<ViewId>());
         var asked = Channel.CreateUnbounded<string>();
-        Concord.Checks.FairPlaces? places = null;
+        FairPlaces? places = null;
         var reads = Enumerable.Range(0, CallRoom.ReadsMax + 1).Select(_ => ReadAsync("busy")).ToList();
         Assert.True(places!.HasWaitingBesides(""));
 

@@ -1,7 +1,7 @@
 using Concord.Client;
 using Concord.Protocol.Etcd;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;

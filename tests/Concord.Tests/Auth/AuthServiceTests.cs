@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Concord.AccessControl;
+using Concord.Api;
+using Concord.Http.Errors;
 using Concord.Protocol.Etcd;
-using Concord.Server.Auth;
-using Concord.Server.Errors;
 using Concord.Tests.Client;
 using Google.Protobuf;
 using Grpc.Core;

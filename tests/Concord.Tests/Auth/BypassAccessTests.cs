@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using Concord.Api.Etcd;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd;
 using Concord.Tests.Client;
 using Concord.Tests.Hosting;
 using Concord.Tests.Tls;

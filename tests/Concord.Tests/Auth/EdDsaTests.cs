@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
-using Concord.Server.Auth;
+using Concord.AccessControl;
 using Concord.Tests.Mvcc.Access;
 using Microsoft.Extensions.Time.Testing;
 using Microsoft.IdentityModel.Tokens;

@@ -1,5 +1,5 @@
 using System.Net;
-using Concord.Server.Auth;
+using Concord.Api;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Routing;

@@ -2,6 +2,7 @@ using System.Net;
 using Concord.Client.Registry;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
+using Concord.Registry.Model;
 using Concord.Tests.Client;
 using Grpc.Core;
 using static Concord.Tests.Etcd.EtcdServer;
@@ -78,7 +79,7 @@ public sealed class LostRightsTests : IAsyncLifetime
         for (var i = 0; i < Count; i++)
         {
             // Long names make the notices larger than the buffers on the way to the client.
-            var id = $"{i}-{new string('x', Server.Registry.Model.RegistryLimits.IdCharacters - 10)}";
+            var id = $"{i}-{new string('x', RegistryLimits.IdCharacters - 10)}";
             await stream.RequestStream.WriteAsync(
                 new()
                 {

@@ -1,4 +1,4 @@
-using Concord.Server.Auth;
+using Concord.AccessControl;
 
 namespace Concord.Tests.Auth;
 

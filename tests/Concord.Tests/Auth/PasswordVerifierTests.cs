@@ -1,5 +1,5 @@
+using Concord.AccessControl;
 using Concord.Mvcc.Auth;
-using Concord.Server.Auth;
 using Concord.Tests.Mvcc.Access;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,6 +1,6 @@
+using Concord.Api.Etcd;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
-using Concord.Server.Etcd;
 using Concord.Tests.Mvcc.Access;
 using Grpc.Core;
 

@@ -1,8 +1,8 @@
 using System.Text;
-using Concord.Mirrors;
+using Concord.Api.Etcd;
+using Concord.Connectors;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd;
-using Concord.Server.Regions;
+using Concord.Regions;
 using Concord.Tests.Client;
 using Google.Protobuf;
 using Grpc.Core;

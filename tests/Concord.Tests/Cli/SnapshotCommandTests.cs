@@ -1,10 +1,11 @@
 using System.Text.Json;
 using Concord.Mvcc;
 using Concord.Node;
+using Concord.Operations;
 using Concord.Protocol.V1;
 using Concord.Raft;
 using Concord.Server.Administration;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Storage;
 
 namespace Concord.Tests.Cli;

@@ -1,7 +1,10 @@
 using System.Threading.Channels;
-using Concord.Server.Calls;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Push;
+using Concord.Admission;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
 using Concord.Store;
 
 namespace Concord.Tests.Configs;
@@ -44,7 +47,7 @@ public sealed class ConfigHubTests
         Assert.Equal("delta +a=2", await eu.NextAsync());
         Assert.Equal(2, centre.Hub.ViewCount);
 
-        await centre.PutAsync("orders/default/imports", Server.Configs.Documents.ConfigFormat.Text, "shared");
+        await centre.PutAsync("orders/default/imports", ConfigFormat.Text, "shared");
         await centre.PublishAsync("orders/default");
         Assert.Equal("delta +s=1", await eu.NextAsync());
         Assert.Equal("delta +s=1", await us.NextAsync());
@@ -437,7 +440,7 @@ public sealed class ConfigHubTests
         Assert.Equal("view a=1", await broken.NextAsync());
         Assert.Equal("view b=1", await well.NextAsync());
 
-        var key = Server.Configs.Releases.ConfigKeys.Head(ConfigCentre.Path("orders/prod"));
+        var key = ConfigKeys.Head(ConfigCentre.Path("orders/prod"));
         var head = centre.Keys.Get(key.Span)!.Value;
         await centre.WriteAsync(key, "{"u8.ToArray());
         await centre.ReleaseAsync("billing/prod", "b=2\n");

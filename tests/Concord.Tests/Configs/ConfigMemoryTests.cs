@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text;
-using Concord.Server.Calls;
-using Concord.Server.Configs;
-using Concord.Server.Configs.Model;
-using Concord.Server.Settings;
+using Concord.Admission;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
 using Concord.Server.WebConsole;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;

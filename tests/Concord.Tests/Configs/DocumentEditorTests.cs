@@ -1,7 +1,6 @@
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Editing;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Views;
+using Concord.Documents.Editing;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 using CsCheck;
 
 namespace Concord.Tests.Configs;

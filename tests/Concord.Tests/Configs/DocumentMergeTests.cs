@@ -1,6 +1,5 @@
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Edits;
-using Concord.Server.Configs.Views;
+using Concord.Documents.Formats;
+using Concord.Documents.Merging;
 
 namespace Concord.Tests.Configs;
 

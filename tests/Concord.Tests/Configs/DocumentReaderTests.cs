@@ -1,7 +1,6 @@
 using System.Text;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Views;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 using CsCheck;
 using Microsoft.Extensions.Configuration;
 

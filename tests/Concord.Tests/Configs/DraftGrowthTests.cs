@@ -1,10 +1,11 @@
 using System.Buffers;
+using Concord.Configuration.Drafts;
+using Concord.Configuration.Storage;
+using Concord.Documents.Editing;
+using Concord.Documents.Formats;
+using Concord.Documents.Merging;
+using Concord.Documents.Model;
 using Concord.Mvcc;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Editing;
-using Concord.Server.Configs.Edits;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Releases;
 
 namespace Concord.Tests.Configs;
 

@@ -1,6 +1,6 @@
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Views;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 
 namespace Concord.Tests.Configs;
 
@@ -1372,6 +1372,6 @@ public sealed class DraftWritingTests
     private static Task<string> MarkAsync(ConfigCentre centre)
     {
         var state = centre.Store.State();
-        return Task.FromResult(Server.Configs.Edits.ConfigETag.Of(state.Head(Orders), state.Draft(Orders)).ToString());
+        return Task.FromResult(ConfigETag.Of(state.Head(Orders), state.Draft(Orders)).ToString());
     }
 }

@@ -1,6 +1,6 @@
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Editing;
-using Concord.Server.Configs.Model;
+using Concord.Documents.Editing;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 
 namespace Concord.Tests.Configs;
 

@@ -1,5 +1,5 @@
-using Concord.Server.Configs;
-using Concord.Server.Configs.Model;
+using Concord.Configuration.Drafts;
+using Concord.Documents.Model;
 
 namespace Concord.Tests.Configs;
 

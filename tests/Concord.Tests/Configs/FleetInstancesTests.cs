@@ -1,10 +1,9 @@
-using Concord.Limits;
+using Concord.Admission;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Concord.Replica.Peers;
-using Concord.Server.Configs;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Push;
-using Concord.Server.Settings;
 using Concord.Tests.Client;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;

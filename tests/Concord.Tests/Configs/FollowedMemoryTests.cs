@@ -1,12 +1,11 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using Concord.Limits;
+using Concord.Admission;
+using Concord.Api.Native.Configs.Rpc;
+using Concord.Configuration.Delivery;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
 using Concord.Protocol.V1;
-using Concord.Server.Calls;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Push;
-using Concord.Server.Configs.Rpc;
-using Concord.Server.Settings;
 using Concord.Tests.Client;
 using Grpc.Core;
 

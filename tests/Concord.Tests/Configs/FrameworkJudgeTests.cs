@@ -1,8 +1,7 @@
 using System.Text;
 using System.Xml;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Views;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 using CsCheck;
 using Microsoft.Extensions.Configuration;
 

@@ -1,9 +1,9 @@
-using Concord.Server.Calls;
-using Concord.Server.Configs;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Releases;
-using Concord.Server.Configs.Views;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
 using Concord.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,8 @@
 using System.Text;
+using Concord.Admission;
+using Concord.Http.Calls;
+using Concord.Http.Http2;
 using Concord.Protocol.V1;
-using Concord.Server.Calls;
-using Concord.Server.Http.Http2;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Grpc.Core;

@@ -1,5 +1,5 @@
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Views;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Formats;
 using CsCheck;
 
 namespace Concord.Tests.Configs;

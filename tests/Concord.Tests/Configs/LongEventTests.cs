@@ -1,8 +1,9 @@
 using System.IO.Pipelines;
-using Concord.Server.Calls;
-using Concord.Server.Configs.Push;
-using Concord.Server.Configs.Rest;
-using Concord.Server.Configs.Rpc;
+using Concord.Admission;
+using Concord.Api.Native.Configs.Rest;
+using Concord.Api.Native.Configs.Rpc;
+using Concord.Configuration.Delivery;
+using Concord.Http.Calls;
 
 namespace Concord.Tests.Configs;
 

@@ -1,4 +1,4 @@
-using Concord.Server.Configs.Model;
+using Concord.Documents.Model;
 
 namespace Concord.Tests.Configs;
 

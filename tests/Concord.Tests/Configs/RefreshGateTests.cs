@@ -1,5 +1,5 @@
-using Concord.Server.Configs.Push;
-using Concord.Server.Configs.Rest;
+using Concord.Api.Native.Configs.Rest;
+using Concord.Configuration.Delivery;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Configs;

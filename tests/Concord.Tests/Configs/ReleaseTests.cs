@@ -1,8 +1,9 @@
-using Concord.Server.Configs;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Releases;
-using Concord.Server.Configs.Views;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Merging;
+using Concord.Documents.Model;
 
 namespace Concord.Tests.Configs;
 

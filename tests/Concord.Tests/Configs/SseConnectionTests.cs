@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
-using Concord.Server.Configs.Push;
-using Concord.Server.Configs.Rest;
+using Concord.Api.Native.Configs.Rest;
+using Concord.Configuration.Delivery;
 
 namespace Concord.Tests.Configs;
 

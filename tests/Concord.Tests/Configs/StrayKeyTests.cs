@@ -1,10 +1,10 @@
 using System.Text;
 using System.Threading.Channels;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Push;
-using Concord.Server.Configs.Releases;
-using Concord.Server.Configs.Views;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 
 namespace Concord.Tests.Configs;
 

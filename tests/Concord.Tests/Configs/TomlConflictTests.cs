@@ -1,5 +1,5 @@
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 
 namespace Concord.Tests.Configs;
 

@@ -1,6 +1,6 @@
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Push;
-using Concord.Server.Configs.Views;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
 using Concord.Store;
 
 namespace Concord.Tests.Configs;

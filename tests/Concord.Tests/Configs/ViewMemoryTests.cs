@@ -1,7 +1,7 @@
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Push;
-using Concord.Server.Configs.Views;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 
 namespace Concord.Tests.Configs;
 

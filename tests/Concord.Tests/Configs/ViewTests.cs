@@ -1,8 +1,10 @@
-using Concord.Server.Calls;
-using Concord.Server.Configs;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Views;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
 
 namespace Concord.Tests.Configs;
 
@@ -511,6 +513,6 @@ public sealed class ViewTests
         Assert.Equal((true, false), (Assert.Single(isNull.Settings).IsNull, Assert.Single(empty.Settings).IsNull));
         Assert.NotEqual(empty.Version, isNull.Version);
         Assert.Equal(empty.Version, isNull.TextVersion);
-        Assert.Single(Server.Configs.Push.ViewDelta.Of(empty.Settings, isNull.Settings).Set);
+        Assert.Single(ViewDelta.Of(empty.Settings, isNull.Settings).Set);
     }
 }

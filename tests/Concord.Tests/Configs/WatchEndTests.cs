@@ -1,7 +1,6 @@
-using Concord.Limits;
+using Concord.Admission;
+using Concord.Configuration.Delivery;
 using Concord.Protocol.V1;
-using Concord.Server.Configs.Push;
-using Concord.Server.Settings;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Grpc.Core;

@@ -1,13 +1,14 @@
 using System.Net.Sockets;
 using System.Text;
+using Concord.Connectors;
 using Concord.Engines;
-using Concord.Mirrors;
 using Concord.Mvcc;
+using Concord.Operations;
 using Concord.Raft;
 using Concord.Raft.Stores;
 using Concord.Server.Administration;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Store;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;

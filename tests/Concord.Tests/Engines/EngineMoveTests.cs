@@ -1,10 +1,11 @@
 using Concord.Engines;
+using Concord.Operations;
 using Concord.Raft;
 using Concord.Raft.Stores;
 using Concord.Replica.Stores;
 using Concord.Server.Administration;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Client;
 using Concord.Tests.Mirrors;
 using Microsoft.Extensions.Logging;

@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text;
+using Concord.Connectors;
 using Concord.Engines;
-using Concord.Mirrors;
 using Concord.Mvcc;
 using Concord.Node;
+using Concord.Operations;
 using Concord.Raft;
-using Concord.Server.Administration;
 using Concord.Server.Hosting;
 using Concord.Store;
 using Concord.Tests.Cli;

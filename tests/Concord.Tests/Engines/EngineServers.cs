@@ -2,7 +2,7 @@ using System.Text;
 using Concord.Engines;
 using Concord.Mvcc;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Store;
 using Concord.Tests.Client;
 using Concord.Tests.Mirrors;

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
+using Concord.Connectors;
 using Concord.Engines;
-using Concord.Mirrors;
 using Concord.Raft;
 using Concord.Raft.Stores;
 using Concord.Tests.Mirrors;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Concord.Connectors;
 using Concord.Engines;
-using Concord.Mirrors;
 using Concord.Raft;
 using Concord.Raft.Stores;
 using Concord.Replica.Stores;

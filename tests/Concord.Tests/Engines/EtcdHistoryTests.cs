@@ -1,5 +1,5 @@
+using Concord.Connectors;
 using Concord.Engines;
-using Concord.Mirrors;
 using Concord.Tests.Client;
 using Concord.Tests.Mirrors;
 using Google.Protobuf;

@@ -1,6 +1,6 @@
+using Concord.Api.Etcd;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Server.Etcd;
 using Concord.Tests.Store;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;

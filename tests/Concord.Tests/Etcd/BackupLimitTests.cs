@@ -1,7 +1,7 @@
+using Concord.Admission;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Server.Administration;
-using Concord.Server.Calls;
+using Concord.Operations;
 using Concord.Tests.Auth;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;

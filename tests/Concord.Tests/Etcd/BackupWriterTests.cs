@@ -1,4 +1,4 @@
-using Concord.Server.Administration;
+using Concord.Operations;
 using Concord.Store;
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;

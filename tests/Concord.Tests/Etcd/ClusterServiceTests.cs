@@ -1,5 +1,5 @@
+using Concord.Http.Errors;
 using Concord.Protocol.Etcd;
-using Concord.Server.Errors;
 using Concord.Store;
 using Concord.Tests.Administration;
 using Grpc.Core;

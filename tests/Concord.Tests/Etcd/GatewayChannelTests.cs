@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Concord.Api.Etcd.Json;
+using Concord.Http.InProcess;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd.Json;
-using Concord.Server.Http.InProcess;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Grpc.Core;

@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json.Nodes;
+using Concord.Api.Etcd.Json;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd.Json;
 
 namespace Concord.Tests.Etcd;
 
@@ -316,7 +316,7 @@ public sealed class GatewayTests(EtcdServer server) : IClassFixture<EtcdServer>
         request.Headers["Grpc-Timeout"] = text;
         var before = DateTime.UtcNow;
 
-        var deadline = Concord.Server.Etcd.Json.GatewayMetadata.DeadlineOf(request)!.Value;
+        var deadline = GatewayMetadata.DeadlineOf(request)!.Value;
 
         Assert.InRange(deadline.AddMilliseconds(-milliseconds), before, DateTime.UtcNow);
     }

@@ -1,8 +1,8 @@
+using Concord.Api.Etcd;
+using Concord.Http.Grpc;
+using Concord.Http.Http2;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd;
-using Concord.Server.Http.Grpc;
-using Concord.Server.Http.Http2;
 using Concord.Tests.Client;
 using Concord.Tests.Store;
 using Google.Protobuf;

@@ -1,5 +1,5 @@
+using Concord.Api.Etcd;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd;
 using Concord.Tests.Store;
 using Google.Protobuf;
 

@@ -1,8 +1,9 @@
 using System.Text;
+using Concord.AccessControl;
+using Concord.Api.Etcd;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Concord.Tests.Store;
@@ -36,7 +37,7 @@ public sealed class LeaseCheckTests
             .. Enumerable
                 .Range(0, permissions)
                 .Select(static i => new GrantPermission("r", new(Access.Write, KeyRange.Single(Key(i))))),
-            server.Server.Services.GetRequiredService<Concord.Server.Auth.TokenKeyRotation>().Enabling(),
+            server.Server.Services.GetRequiredService<TokenKeyRotation>().Enabling(),
         ];
         foreach (var change in changes)
         {

@@ -1,6 +1,6 @@
+using Concord.Api.Etcd;
 using Concord.Protocol.Etcd;
 using Concord.Replica;
-using Concord.Server.Etcd;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 using static Concord.Tests.Etcd.EtcdServer;

@@ -1,7 +1,7 @@
+using Concord.Api.Etcd;
+using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
-using Concord.Server.Calls;
-using Concord.Server.Etcd;
 using Concord.Tests.Store;
 using Google.Protobuf;
 using Grpc.Core;

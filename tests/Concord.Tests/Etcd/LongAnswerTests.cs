@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
+using Concord.Api.Etcd;
 using Concord.Protocol.Etcd;
 using Concord.Replica;
-using Concord.Server.Etcd;
 using Concord.Server.Hosting;
 using Google.Protobuf;
 using Grpc.Core;

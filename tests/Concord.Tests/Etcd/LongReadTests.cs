@@ -1,5 +1,5 @@
+using Concord.Api.Etcd;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd;
 using Concord.Tests.Client;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;

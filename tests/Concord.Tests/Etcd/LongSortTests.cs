@@ -1,5 +1,5 @@
+using Concord.Api.Etcd;
 using Concord.Mvcc;
-using Concord.Server.Etcd;
 using Concord.Tests.Mvcc;
 using Grpc.Core;
 

@@ -1,7 +1,7 @@
 using Concord.EtcdBackend;
 using Concord.Protocol.Etcd;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Administration;
 using Grpc.Core;
 using static Concord.Tests.Etcd.EtcdServer;

@@ -1,4 +1,4 @@
-using Concord.Server.Etcd;
+using Concord.Api.Etcd;
 using Concord.Tests.Replica;
 
 namespace Concord.Tests.Etcd;

@@ -1,8 +1,9 @@
 using System.IO.Pipelines;
+using Concord.Admission;
+using Concord.Api.Redis;
+using Concord.Http;
+using Concord.Http.Grpc;
 using Concord.Protocol.Etcd;
-using Concord.Server.Http;
-using Concord.Server.Http.Grpc;
-using Concord.Server.Redis;
 using Concord.Tests.Client;
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;

@@ -1,6 +1,6 @@
+using Concord.Api.Etcd;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd;
 using Concord.Store;
 using Google.Protobuf;
 

@@ -1,7 +1,7 @@
+using Concord.Api.Etcd;
+using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Server.Calls;
-using Concord.Server.Etcd;
 using Concord.Store;
 using Microsoft.Extensions.Time.Testing;
 

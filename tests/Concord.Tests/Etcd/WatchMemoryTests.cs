@@ -1,10 +1,10 @@
 using System.IO.Pipelines;
 using System.Threading.Channels;
+using Concord.Admission;
+using Concord.Api.Etcd;
+using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
-using Concord.Server.Calls;
-using Concord.Server.Etcd;
-using Concord.Server.Settings;
 using Concord.Store;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;

@@ -2,9 +2,9 @@ using System.Buffers.Binary;
 using System.Collections;
 using System.IO.Pipelines;
 using System.Text;
+using Concord.Api.Etcd;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd;
 using Concord.Store;
 using Google.Protobuf;
 

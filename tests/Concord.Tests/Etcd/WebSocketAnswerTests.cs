@@ -1,6 +1,6 @@
 using System.Net.WebSockets;
+using Concord.Api.Etcd.Json;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd.Json;
 using Google.Protobuf;
 using Grpc.Core;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Concord.Admission;
 using Concord.Gateway.Admission;
-using Concord.Limits;
 using Concord.Tests.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

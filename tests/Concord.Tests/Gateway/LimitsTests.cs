@@ -1,10 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
+using Concord.Admission;
 using Concord.Gateway.Admission;
-using Concord.Limits;
-using Concord.Limits.Streams;
 using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
+using Concord.Transport;
+using Concord.Transport.Streams;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
+using Concord.Admission;
 using Concord.Gateway.Admission;
-using Concord.Limits;
-using Concord.Limits.Streams;
+using Concord.Transport.Streams;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Text;
-using Concord.Server.Http.Http2;
+using Concord.Http.Http2;
 using CsCheck;
 
 namespace Concord.Tests.Hosting;

@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Concord.Server.Http.Http2;
+using Concord.Http.Http2;
 
 namespace Concord.Tests.Hosting;
 

@@ -1,4 +1,4 @@
-using Concord.Limits;
+using Concord.Transport;
 
 namespace Concord.Tests.Hosting;
 

@@ -1,5 +1,5 @@
+using Concord.Http.Http2;
 using Concord.Protocol.Etcd;
-using Concord.Server.Http.Http2;
 using Concord.Tests.Etcd;
 using static Concord.Tests.Etcd.EtcdServer;
 using static Concord.Tests.Hosting.StrictHttp2Client;

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Text;
+using Concord.Api.Etcd;
+using Concord.Http.Errors;
+using Concord.Http.Grpc;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
-using Concord.Server.Errors;
-using Concord.Server.Etcd;
-using Concord.Server.Http.Grpc;
 using Concord.Store;
 using Concord.Tests.Etcd;
 using Concord.Tests.Store;

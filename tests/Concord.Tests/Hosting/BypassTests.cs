@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
+using Concord.Api.Etcd;
+using Concord.Http.Grpc;
+using Concord.Http.Http2;
 using Concord.Protocol.Etcd;
-using Concord.Server.Etcd;
 using Concord.Server.Hosting;
-using Concord.Server.Http.Grpc;
-using Concord.Server.Http.Http2;
 using Concord.Tests.Etcd;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Connections;

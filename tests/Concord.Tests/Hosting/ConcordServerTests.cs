@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Concord.Mvcc;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
 using Concord.Storage;
 using Concord.Store;
 using Microsoft.Extensions.Logging.Abstractions;

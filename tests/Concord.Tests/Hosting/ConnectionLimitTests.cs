@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using Concord.Limits;
-using Concord.Server.Calls;
+using Concord.Admission;
+using Concord.Http.Calls;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

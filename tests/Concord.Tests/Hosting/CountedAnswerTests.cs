@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Concord.Server.Calls;
-using Concord.Server.Http;
+using Concord.Admission;
+using Concord.Http;
+using Concord.Http.Calls;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Concord.Server.Calls;
+using Concord.Http.Calls;
 using Microsoft.AspNetCore.Connections;
 
 namespace Concord.Tests.Hosting;

@@ -2,11 +2,12 @@ using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text;
+using Concord.Admission;
+using Concord.Api.Etcd;
+using Concord.Api.Etcd.Json;
+using Concord.Http.Grpc;
 using Concord.Protocol.Etcd;
-using Concord.Server.Calls;
-using Concord.Server.Etcd;
-using Concord.Server.Http.Grpc;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Google.Protobuf;
@@ -461,9 +462,7 @@ public sealed class CountedCallTests
         var http = new Microsoft.AspNetCore.Http.DefaultHttpContext();
         http.Request.Body = new MemoryStream("0 0 0 "u8.ToArray());
         var cancellation = TestContext.Current.CancellationToken;
-        await using var requests = new Concord.Server.Etcd.Json.HttpExchange(http)
-            .RequestsAsync(cancellation)
-            .GetAsyncEnumerator(cancellation);
+        await using var requests = new HttpExchange(http).RequestsAsync(cancellation).GetAsyncEnumerator(cancellation);
 
         await Assert.ThrowsAsync<System.Text.Json.JsonException>(async () => await requests.MoveNextAsync());
     }

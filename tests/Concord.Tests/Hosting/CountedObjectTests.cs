@@ -1,8 +1,9 @@
 using System.Net.WebSockets;
 using System.Text;
+using Concord.Admission;
+using Concord.Http.Calls;
+using Concord.Http.Grpc;
 using Concord.Protocol.Etcd;
-using Concord.Server.Calls;
-using Concord.Server.Http.Grpc;
 using Concord.Tests.Auth;
 using Google.Protobuf;
 using Grpc.Core;
@@ -108,7 +109,7 @@ public sealed class CountedObjectTests
     [Fact]
     public async Task A_read_that_gets_its_turn_after_the_end_of_its_call_passes_the_turn_on()
     {
-        var turns = new Concord.Checks.FairPlaces(1);
+        var turns = new FairPlaces(1);
         await turns.EnterAsync("other", _cancellation);
         var share = new CallReservation(new CallMemory(1 << 20), "here");
         var http = new Microsoft.AspNetCore.Http.DefaultHttpContext();

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using Concord.Admission;
+using Concord.Api.Etcd;
+using Concord.Http.Http2;
 using Concord.Protocol.Etcd;
-using Concord.Server.Calls;
-using Concord.Server.Etcd;
-using Concord.Server.Http.Http2;
 using Concord.Tests.Client;
 using Concord.Tests.Etcd;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Concord.Server.Calls;
-using Concord.Server.Configs.Rpc;
-using Concord.Server.Http.Http2;
+using Concord.Api.Native.Configs.Rpc;
+using Concord.Http.Calls;
+using Concord.Http.Http2;
 using Concord.Tests.Client;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Concord.Server.Http.Http2;
+using Concord.Http.Http2;
 using Concord.Tests.Client;
 using Microsoft.AspNetCore.Connections;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
-using Concord.Limits;
-using Concord.Server.Configs;
+using Concord.Admission;
+using Concord.Configuration.Storage;
 using Concord.Store;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,6 +1,6 @@
+using Concord.Http.Calls;
+using Concord.Http.Http2;
 using Concord.Protocol.Etcd;
-using Concord.Server.Calls;
-using Concord.Server.Http.Http2;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Google.Protobuf;

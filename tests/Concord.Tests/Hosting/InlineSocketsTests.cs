@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Concord.Server.Http;
+using Concord.Http;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Hosting;

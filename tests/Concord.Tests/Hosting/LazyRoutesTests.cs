@@ -1,4 +1,4 @@
-using Concord.Server.Http;
+using Concord.Api;
 using Concord.Tests.Etcd;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

@@ -1,4 +1,4 @@
-using Concord.Server.Calls;
+using Concord.Api;
 using Concord.Store;
 using Concord.Tests.Store;
 

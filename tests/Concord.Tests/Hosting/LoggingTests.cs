@@ -1,6 +1,6 @@
-using Concord.Limits;
 using Concord.Server.Hosting.Logging;
-using Concord.Server.Settings;
+using Concord.Settings;
+using Concord.Transport;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Concord.Server.Calls;
-using Concord.Server.Http.Http2;
+using Concord.Admission;
+using Concord.Http.Calls;
+using Concord.Http.Http2;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -1,12 +1,13 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Concord.AccessControl;
+using Concord.Admission;
+using Concord.Api;
+using Concord.Api.Etcd;
+using Concord.Api.Redis;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
-using Concord.Server.Auth;
-using Concord.Server.Calls;
-using Concord.Server.Etcd;
-using Concord.Server.Redis;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Google.Protobuf;

@@ -1,7 +1,7 @@
 using System.Net.WebSockets;
 using System.Text;
+using Concord.Http.Calls;
 using Concord.Protocol.Etcd;
-using Concord.Server.Calls;
 using Concord.Tests.Client;
 using Concord.Tests.Tls;
 using Google.Protobuf;

@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Concord.Server.Http;
+using Concord.Http;
 
 namespace Concord.Tests.Hosting;
 

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Concord.Server.Http.Http2;
+using Concord.Http.Http2;
 using Google.Protobuf;
 
 namespace Concord.Tests.Hosting;

@@ -1,4 +1,4 @@
-using Concord.Limits;
+using Concord.Admission;
 
 namespace Concord.Tests.Hosting;
 

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
-using Concord.Checks;
-using Concord.Server.Calls;
+using Concord.Admission;
+using Concord.Http.Calls;
 using Concord.Tests.Client;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;

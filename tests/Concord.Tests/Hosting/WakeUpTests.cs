@@ -1,4 +1,4 @@
-using Concord.Server.Calls;
+using Concord.Admission;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Hosting;

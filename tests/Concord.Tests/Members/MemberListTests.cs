@@ -1,7 +1,8 @@
 using System.Text;
+using Concord.Admission;
 using Concord.Gossip;
+using Concord.Http.Calls;
 using Concord.Members;
-using Concord.Server.Calls;
 using Concord.Server.Members;
 using Grpc.Core;
 

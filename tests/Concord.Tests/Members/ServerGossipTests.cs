@@ -13,7 +13,7 @@ using Concord.Members.Wire;
 using Concord.Server.CommandLine;
 using Concord.Server.Hosting;
 using Concord.Server.Members;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Client;
 using Grpc.Core;
 using Grpc.Net.Client;

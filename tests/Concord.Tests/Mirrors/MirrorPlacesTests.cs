@@ -1,5 +1,5 @@
+using Concord.Connectors;
 using Concord.Mirrors;
-using Concord.Server.Mirrors;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
 

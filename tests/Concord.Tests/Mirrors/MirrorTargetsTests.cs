@@ -1,6 +1,6 @@
+using Concord.Connectors;
 using Concord.Mirrors;
-using Concord.Server.Mirrors;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Tests.Mirrors;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Concord.Mirrors;
+using Concord.Connectors;
 using Concord.Mvcc;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;

@@ -1,7 +1,7 @@
 using System.Text;
+using Concord.Connectors;
 using Concord.Mirrors;
 using Concord.Mvcc;
-using Concord.Server.Mirrors;
 using Concord.Store;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;

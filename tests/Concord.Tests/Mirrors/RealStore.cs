@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Concord.Mirrors;
+using Concord.Connectors;
 using Concord.Tests.Client;
 using Concord.Tests.Redis;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Concord.Mirrors;
+using Concord.Connectors;
 using Concord.Resp;
 
 namespace Concord.Tests.Mirrors;

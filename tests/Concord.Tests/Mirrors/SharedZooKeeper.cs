@@ -1,5 +1,3 @@
-using Concord.Tests.Mirrors;
-
 [assembly: AssemblyFixture(typeof(SharedZooKeeper))]
 
 namespace Concord.Tests.Mirrors;

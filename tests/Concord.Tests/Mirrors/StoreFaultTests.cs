@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Concord.Mirrors;
+using Concord.Connectors;
 using Concord.Resp;
 using Concord.Tests.Client;
 using Grpc.Core;

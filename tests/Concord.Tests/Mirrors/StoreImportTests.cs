@@ -1,4 +1,4 @@
-using Concord.Mirrors;
+using Concord.Connectors;
 using Concord.Tests.Cli;
 using Concord.Tests.Redis;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Concord.Mirrors;
+using Concord.Connectors;
 
 namespace Concord.Tests.Mirrors;
 

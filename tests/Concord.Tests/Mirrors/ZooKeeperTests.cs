@@ -1,5 +1,5 @@
 using System.Text;
-using Concord.Mirrors;
+using Concord.Connectors;
 using Concord.Tests.Cli;
 using Concord.Tests.Redis;
 using Concord.ZooKeeper;

@@ -1,9 +1,9 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Concord.Http.Tls;
 using Concord.Replica.Peers;
-using Concord.Server.Settings;
-using Concord.Server.Tls;
+using Concord.Settings;
 using Concord.Tests.Tls;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

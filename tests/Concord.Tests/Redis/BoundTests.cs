@@ -1,12 +1,12 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Concord.Admission;
+using Concord.Api.Redis;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
 using Concord.Mvcc;
-using Concord.Server.Calls;
-using Concord.Server.Configs;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Releases;
-using Concord.Server.Redis;
 using Concord.Store;
 using Concord.Tests.Client;
 using Microsoft.Extensions.DependencyInjection;
@@ -511,7 +511,7 @@ public sealed class BoundTests
         var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
         var (clock, listeners) = (new FakeTimeProvider(), new RedisListeners());
         var (slow, other) = (Subscriber("slow"), Subscriber("other"));
-        var time = new Concord.Server.Configs.Push.RefreshTime(clock);
+        var time = new RefreshTime(clock);
         time.TryRun(needsList ? null : new(redisPort.Memory, "slow"), () => clock.Advance(TimeSpan.FromMinutes(1)));
 
         listeners.Tell(AllChanges(server), redisPort.View().Auth, time);

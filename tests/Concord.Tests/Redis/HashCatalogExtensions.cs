@@ -1,5 +1,5 @@
+using Concord.Api.Redis;
 using Concord.Mvcc;
-using Concord.Server.Redis;
 
 namespace Concord.Tests.Redis;
 

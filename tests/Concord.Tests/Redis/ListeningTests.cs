@@ -1,10 +1,9 @@
 using System.IO.Pipelines;
+using Concord.Api.Redis;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 using Concord.Mvcc;
-using Concord.Server.Configs;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Releases;
-using Concord.Server.Redis;
 using Concord.Store;
 using Microsoft.Extensions.DependencyInjection;
 

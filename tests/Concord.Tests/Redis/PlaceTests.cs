@@ -1,8 +1,7 @@
-using Concord.Limits;
-using Concord.Server.Configs.Model;
-using Concord.Server.Configs.Push;
-using Concord.Server.Redis;
-using Concord.Server.Settings;
+using Concord.Admission;
+using Concord.Api.Redis;
+using Concord.Configuration.Delivery;
+using Concord.Documents.Model;
 using Concord.Tests.Client;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,12 +1,12 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
+using Concord.Api.Redis;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
 using Concord.Client.Users;
-using Concord.Server.Errors;
-using Concord.Server.Redis;
+using Concord.Http.Errors;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Concord.Tests.Tls;

@@ -1,6 +1,6 @@
 using Concord.Client;
 using Concord.Client.Configs;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Administration;
 using Concord.Tests.Client;
 

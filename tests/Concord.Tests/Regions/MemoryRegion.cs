@@ -1,5 +1,5 @@
 using Concord.Mvcc;
-using Concord.Server.Regions;
+using Concord.Regions;
 
 namespace Concord.Tests.Regions;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Concord.Paxos;
-using Concord.Server.Regions;
+using Concord.Regions;
 
 namespace Concord.Tests.Regions;
 

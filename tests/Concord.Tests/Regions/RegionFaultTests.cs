@@ -1,8 +1,8 @@
 using System.Text;
 using Concord.Paxos;
 using Concord.Protocol.V1;
-using Concord.Server.Regions;
-using Region = Concord.Server.Regions.Region;
+using Concord.Regions;
+using Region = Concord.Regions.Region;
 
 namespace Concord.Tests.Regions;
 

@@ -1,6 +1,6 @@
 using Concord.Mvcc;
 using Concord.Paxos;
-using Concord.Server.Regions;
+using Concord.Regions;
 using Concord.Tests.Client;
 using Concord.Tests.Store;
 using RegionKeys = Concord.Protocol.V1.RegionKeys;

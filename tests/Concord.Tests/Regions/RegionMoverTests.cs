@@ -1,5 +1,5 @@
 using System.Text;
-using Concord.Server.Regions;
+using Concord.Regions;
 using Concord.Tests.Client;
 
 namespace Concord.Tests.Regions;

@@ -1,4 +1,4 @@
-using Concord.Server.Regions;
+using Concord.Regions;
 using Concord.Tests.Client;
 using Microsoft.Extensions.Time.Testing;
 

@@ -3,15 +3,15 @@ using System.Text.Json;
 using Concord.Client;
 using Concord.Client.Cluster;
 using Concord.Client.Configs;
-using Concord.Server.Configs.Documents;
-using Concord.Server.Regions;
+using Concord.Documents.Formats;
+using Concord.Regions;
 using Concord.Store;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
 using Concord.Tests.Store;
 using Microsoft.Extensions.DependencyInjection;
-using ConfigKeys = Concord.Server.Configs.Releases.ConfigKeys;
-using ReleaseContent = Concord.Server.Configs.Releases.ReleaseContent;
+using ConfigKeys = Concord.Configuration.Storage.ConfigKeys;
+using ReleaseContent = Concord.Configuration.Storage.ReleaseContent;
 
 namespace Concord.Tests.Regions;
 
@@ -143,7 +143,7 @@ public sealed class RegionTests
 
         Assert.Equal(1, most);
 
-        bool IsDone(IReadOnlyList<Concord.Server.Regions.Region> present)
+        bool IsDone(IReadOnlyList<Concord.Regions.Region> present)
         {
             most = Math.Max(Interlocked.Increment(ref inside), most);
             cancellation.WaitHandle.WaitOne(20);

@@ -1,7 +1,7 @@
 using Concord.Client;
 using Concord.Client.Cluster;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Client;
 using Concord.Tests.Mirrors;
 using Microsoft.Extensions.Logging;

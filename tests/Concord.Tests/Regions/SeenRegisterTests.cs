@@ -1,5 +1,5 @@
 using Concord.Paxos;
-using Concord.Server.Regions;
+using Concord.Regions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Regions;

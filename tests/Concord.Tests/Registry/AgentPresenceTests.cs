@@ -1,6 +1,6 @@
 using Concord.Mvcc;
-using Concord.Server.Registry.Checks;
-using Concord.Server.Registry.Records;
+using Concord.Registry.Checks;
+using Concord.Registry.Records;
 using Concord.Store;
 using Concord.Tests.Client;
 using Concord.Tests.Store;

@@ -1,8 +1,8 @@
 using System.Text;
 using Concord.Mvcc;
-using Concord.Server.Registry.Expiry;
-using Concord.Server.Registry.Model;
-using Concord.Server.Registry.Records;
+using Concord.Registry.Expiry;
+using Concord.Registry.Model;
+using Concord.Registry.Records;
 using Concord.Store;
 using Concord.Tests.Client;
 using Concord.Tests.Store;

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
-using Concord.Checks;
-using Concord.Server.Settings;
+using Concord.Admission;
 using Concord.Tests.Client;
 
 namespace Concord.Tests.Registry;

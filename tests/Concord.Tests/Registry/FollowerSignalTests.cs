@@ -1,4 +1,4 @@
-using Concord.Server.Registry.Push;
+using Concord.Registry.Push;
 using Concord.Tests.Client;
 
 namespace Concord.Tests.Registry;

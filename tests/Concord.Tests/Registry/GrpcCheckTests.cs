@@ -5,7 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Checks;
-using Concord.Server.Registry.Model;
+using Concord.Registry.Model;
 using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
 using Concord.Tests.Tls;
@@ -18,7 +18,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using HealthCheck = Concord.Server.Registry.Model.HealthCheck;
+using HealthCheck = Concord.Registry.Model.HealthCheck;
 
 namespace Concord.Tests.Registry;
 

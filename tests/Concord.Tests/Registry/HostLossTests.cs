@@ -1,6 +1,6 @@
-using Concord.Server.Registry;
-using Concord.Server.Registry.Expiry;
-using Concord.Server.Registry.Model;
+using Concord.Registry;
+using Concord.Registry.Expiry;
+using Concord.Registry.Model;
 
 namespace Concord.Tests.Registry;
 

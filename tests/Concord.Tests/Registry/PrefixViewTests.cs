@@ -1,5 +1,5 @@
 using System.Collections;
-using Concord.Server.Registry.Model;
+using Concord.Registry.Model;
 
 namespace Concord.Tests.Registry;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using Concord.Api.Native.Registry.Rpc;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
-using Concord.Server.Registry.Rpc;
 using Concord.Store;
 using Concord.Tests.Client;
 using Concord.Tests.Store;
@@ -49,7 +49,7 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         );
 
         // The state of the instance does not change, because another member will take it over.
-        Assert.Equal(Server.Registry.Model.InstanceState.Passing, _centre.Find("orders", "a")!.State);
+        Assert.Equal(Concord.Registry.Model.InstanceState.Passing, _centre.Find("orders", "a")!.State);
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         await left.LeaveAsync();
 
         Assert.Equal("expired", Assert.Single(left.Refusals)?.Code);
-        Assert.Equal(Server.Registry.Model.InstanceState.Passing, _centre.Find("orders", "a")?.State);
+        Assert.Equal(Concord.Registry.Model.InstanceState.Passing, _centre.Find("orders", "a")?.State);
     }
 
     [Theory]

@@ -1,6 +1,6 @@
-using Concord.Server.Registry;
-using Concord.Server.Registry.Model;
-using Concord.Server.Registry.Planning;
+using Concord.Registry;
+using Concord.Registry.Model;
+using Concord.Registry.Planning;
 using Concord.Store;
 using Concord.Tests.Store;
 

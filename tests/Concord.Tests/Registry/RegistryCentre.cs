@@ -1,11 +1,12 @@
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Server.Registry;
-using Concord.Server.Registry.Expiry;
-using Concord.Server.Registry.Model;
-using Concord.Server.Registry.Push;
-using Concord.Server.Registry.Records;
-using Concord.Server.Registry.Views;
+using Concord.Registry;
+using Concord.Registry.Expiry;
+using Concord.Registry.Model;
+using Concord.Registry.Push;
+using Concord.Registry.Records;
+using Concord.Registry.Views;
+using Concord.Settings;
 using Concord.Tests.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -29,7 +30,7 @@ internal sealed class RegistryCentre : IAsyncDisposable
         Sweeper = new(
             Store,
             Signals,
-            rules ?? new(new Concord.Server.Settings.ServerOptions().RegistryExpiryShare),
+            rules ?? new(new ServerOptions().RegistryExpiryShare),
             Time,
             NullLogger<ExpirySweeper>.Instance,
             new(() => Hosts),

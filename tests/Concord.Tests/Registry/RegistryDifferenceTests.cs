@@ -1,8 +1,8 @@
+using Concord.Admission;
+using Concord.Http.Grpc;
 using Concord.Protocol.V1;
-using Concord.Server.Calls;
-using Concord.Server.Http.Grpc;
-using Concord.Server.Registry.Push;
-using Concord.Server.Registry.Views;
+using Concord.Registry.Push;
+using Concord.Registry.Views;
 
 namespace Concord.Tests.Registry;
 

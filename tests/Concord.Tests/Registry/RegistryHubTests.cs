@@ -1,16 +1,17 @@
+using Concord.Admission;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
+using Concord.Http.Grpc;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
-using Concord.Server.Calls;
-using Concord.Server.Configs.Model;
-using Concord.Server.Http.Grpc;
-using Concord.Server.Registry;
-using Concord.Server.Registry.Model;
-using Concord.Server.Registry.Push;
-using Concord.Server.Registry.Records;
-using Concord.Server.Registry.Views;
+using Concord.Registry;
+using Concord.Registry.Model;
+using Concord.Registry.Push;
+using Concord.Registry.Records;
+using Concord.Registry.Views;
 using Concord.Store;
 using Concord.Tests.Client;
-using InstanceState = Concord.Server.Registry.Model.InstanceState;
+using InstanceState = Concord.Registry.Model.InstanceState;
 using SlowWork = Concord.Tests.Configs.FollowedMemoryTests.SlowWork;
 
 namespace Concord.Tests.Registry;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Concord.Checks;
-using Concord.Server.Registry.Checks;
-using Concord.Server.Registry.Model;
+using Concord.Registry.Checks;
+using Concord.Registry.Model;
 using Concord.Tests.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 

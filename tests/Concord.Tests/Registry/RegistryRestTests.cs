@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using Concord.Server.Registry;
+using Concord.Registry;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
+using Concord.Http.Grpc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
-using Concord.Server.Http.Grpc;
-using Concord.Server.Registry.Model;
-using Concord.Server.Registry.Push;
-using Concord.Server.Registry.Records;
+using Concord.Registry.Model;
+using Concord.Registry.Push;
+using Concord.Registry.Records;
 using Concord.Tests.Client;
 
 namespace Concord.Tests.Registry;
@@ -245,7 +245,9 @@ public sealed class RegistryWakeTests : IAsyncDisposable
         {
             await ChangeAsync(
                 $"n{n % 10}",
-                n % 20 < 10 ? Server.Registry.Model.InstanceState.Passing : Server.Registry.Model.InstanceState.Warning
+                n % 20 < 10
+                    ? Concord.Registry.Model.InstanceState.Passing
+                    : Concord.Registry.Model.InstanceState.Warning
             );
             if (n % 3 == 0)
             {
@@ -300,7 +302,7 @@ public sealed class RegistryWakeTests : IAsyncDisposable
     /// <summary>Notifies the hub as the store's watch would, but without waiting for the window.</summary>
     private async Task ChangeAsync(
         string id,
-        Server.Registry.Model.InstanceState state = Server.Registry.Model.InstanceState.Passing
+        Concord.Registry.Model.InstanceState state = Concord.Registry.Model.InstanceState.Passing
     )
     {
         await _centre.RegisterAsync("orders", id, state: state);

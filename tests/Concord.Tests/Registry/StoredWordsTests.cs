@@ -1,4 +1,4 @@
-using Concord.Server.Registry.Records;
+using Concord.Registry.Records;
 
 namespace Concord.Tests.Registry;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Concord.Mvcc;
-using Concord.Server.Registry.Records;
+using Concord.Registry.Records;
 
 namespace Concord.Tests.Registry;
 

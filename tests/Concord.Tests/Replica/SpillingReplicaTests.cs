@@ -1,8 +1,8 @@
+using Concord.Api.Etcd;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
 using Concord.Replica;
 using Concord.Replica.Spilling;
-using Concord.Server.Etcd;
 using Concord.Simulator.Disk;
 using Concord.Storage;
 using Concord.Store;

@@ -189,7 +189,7 @@ public sealed partial class ServerFloorsTests
             _ => [type],
         };
 
-    // | `src/Concord.Server/Etcd/` | what it is |
+    // | `src/Apis/Concord.Api.Etcd/` | what it is |
     [GeneratedRegex(@"^\|\s*`src/Concord\.Server/(?<folder>\w+)/`", RegexOptions.Multiline)]
     private static partial Regex Floor();
 

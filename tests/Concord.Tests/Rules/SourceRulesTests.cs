@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Concord.Documents.Model;
 
 namespace Concord.Tests.Rules;
 
@@ -51,7 +52,7 @@ public sealed partial class SourceRulesTests
     [Fact]
     public void Client_and_server_have_the_same_limit_of_subscriptions() =>
         Assert.Equal(
-            Concord.Server.Configs.Model.ConfigLimits.SubscriptionsPerStream,
+            ConfigLimits.SubscriptionsPerStream,
             Concord.Client.Subscriptions.ConfigStreams.SubscriptionsPerStream
         );
 

@@ -1,6 +1,6 @@
 using Concord.Protocol.Etcd;
 using Concord.Server.CommandLine;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Rules;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,8 @@
+using Concord.Operations;
 using Concord.Server.Administration;
 using Concord.Server.CommandLine;
-using Concord.Server.Settings;
+using Concord.Server.Hosting;
+using Concord.Settings;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Tests.Settings;

@@ -1,5 +1,5 @@
 using Concord.Server.CommandLine;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Tests.Settings;
 

@@ -1,6 +1,6 @@
 using System.Net.Security;
 using Concord.Server.CommandLine;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Tests.Settings;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
+using Concord.Api.Redis;
 using Concord.Mvcc;
-using Concord.Server.Redis;
 using Concord.Store;
 
 namespace Concord.Tests.Store;

@@ -1,7 +1,7 @@
 using System.Net;
 using Concord.Mvcc;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Administration;
 using Microsoft.Extensions.Logging.Abstractions;
 

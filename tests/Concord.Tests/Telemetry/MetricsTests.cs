@@ -1,7 +1,7 @@
 using System.Net;
 using Concord.Protocol.Etcd;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Administration;
 using Google.Protobuf;
 using Grpc.Core;

@@ -1,5 +1,5 @@
 using Concord.Client;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Tests.Tls;
 

@@ -1,6 +1,6 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Tests.Tls;
 

@@ -5,7 +5,7 @@ using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Concord.Limits;
+using Concord.Admission;
 
 namespace Concord.Tests.Tls;
 

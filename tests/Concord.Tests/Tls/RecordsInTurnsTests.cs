@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Concord.Limits.Streams;
+using Concord.Transport.Streams;
 
 namespace Concord.Tests.Tls;
 

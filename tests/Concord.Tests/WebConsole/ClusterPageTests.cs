@@ -1,5 +1,5 @@
 using System.Net;
-using Concord.Server.Administration;
+using Concord.Operations;
 using Concord.Tests.Administration;
 
 namespace Concord.Tests.WebConsole;

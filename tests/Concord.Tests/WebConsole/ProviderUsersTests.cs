@@ -1,8 +1,8 @@
+using Concord.AccessControl;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Server.Auth;
-using Concord.Server.Settings;
 using Concord.Server.WebConsole;
+using Concord.Settings;
 using Concord.Tests.Store;
 using Grpc.Core;
 

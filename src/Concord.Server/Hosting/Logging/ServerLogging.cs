@@ -1,6 +1,6 @@
-using Concord.Limits;
-using Concord.Server.Settings;
 using Concord.Server.Telemetry;
+using Concord.Settings;
+using Concord.Transport;
 using Microsoft.Extensions.Logging.Console;
 
 namespace Concord.Server.Hosting.Logging;

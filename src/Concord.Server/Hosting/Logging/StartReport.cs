@@ -1,9 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
-using Concord.Limits;
+using Concord.Admission;
 using Concord.Server.CommandLine;
-using Concord.Server.Http;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Server.Hosting.Logging;
 

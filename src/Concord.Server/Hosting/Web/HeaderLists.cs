@@ -1,4 +1,4 @@
-using Concord.Server.Configs.Rest;
+using Concord.Api.Native.Configs.Rest;
 using Microsoft.Extensions.Primitives;
 
 namespace Concord.Server.Hosting.Web;

@@ -1,7 +1,7 @@
 using System.Net;
 using Concord.Routing;
 using Concord.Server.CommandLine;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Server.Hosting.Web;
 

@@ -1,8 +1,8 @@
-using Concord.Server.Calls;
+using Concord.Http.Calls;
+using Concord.Http.Errors;
 using Concord.Server.CommandLine;
-using Concord.Server.Errors;
-using Concord.Server.Settings;
 using Concord.Server.WebConsole;
+using Concord.Settings;
 using Microsoft.AspNetCore.Connections.Features;
 
 namespace Concord.Server.Hosting.Web;

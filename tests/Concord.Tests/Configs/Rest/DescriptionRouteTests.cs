@@ -1,4 +1,4 @@
-using Concord.Server.Configs.Rest;
+using Concord.Api.Native.Configs.Rest;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Concord.Api.Native.Configs.Rest;
 
 namespace Concord.Tests.Configs.Rest;
 
@@ -135,7 +136,7 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
     /// <summary>A generator of the OpenAPI package copies them, unless the project file removes it.</summary>
     [Fact]
     public void The_comments_of_the_source_are_not_copied_into_the_server() =>
-        Assert.DoesNotContain(typeof(Concord.Server.Configs.Rest.RestDescription).Assembly.GetTypes(), type =>
+        Assert.DoesNotContain(typeof(RestDescription).Assembly.GetTypes(), type =>
             type.Namespace == "Microsoft.AspNetCore.OpenApi.Generated"
         );
 

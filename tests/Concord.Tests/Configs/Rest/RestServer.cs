@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 
 namespace Concord.Tests.Configs.Rest;
 

@@ -1,4 +1,4 @@
-using Concord.Server.Etcd.Compaction;
+using Concord.Api.Etcd.Compaction;
 
 namespace Concord.Tests.Etcd.Compaction;
 

@@ -1,7 +1,7 @@
+using Concord.Api.Etcd.Compaction;
 using Concord.Server.CommandLine;
-using Concord.Server.Etcd.Compaction;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Concord.Tests.Tls;

@@ -4,7 +4,7 @@ using System.Text;
 using Concord.Protocol.Etcd;
 using Concord.Server.CommandLine;
 using Concord.Server.Hosting;
-using Concord.Server.Settings;
+using Concord.Settings;
 using Concord.Tests.Telemetry;
 using Google.Protobuf;
 using Grpc.Core;

@@ -1,0 +1,84 @@
+using Concord.Http.Errors;
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Protocol.Etcd;
+using Concord.Store;
+
+namespace Concord.Api.Etcd.Alarms;
+
+/// <summary>
+/// Raises and disarms alarms for an operator. It also makes this member obey them: with NOSPACE it refuses writes that
+/// make the data grow.
+/// </summary>
+public sealed class ManualAlarms(IStore store, IStoreMaintenance maintenance) : BackgroundService
+{
+    /// <summary>Returns the alarm. If it is already active, nothing changes.</summary>
+    public async Task<AlarmMember> RaiseAsync(Caller? caller, AlarmMember alarm, CancellationToken cancellation)
+    {
+        await WriteAsync(new PutOperation(AlarmList.KeyOf(alarm), default), caller, cancellation).ConfigureAwait(false);
+        return alarm;
+    }
+
+    /// <summary>Returns the alarm if somebody had raised it, otherwise null.</summary>
+    public async Task<AlarmMember?> DisarmAsync(Caller? caller, AlarmMember alarm, CancellationToken cancellation)
+    {
+        var result = (DeleteResult)
+            await WriteAsync(new DeleteOperation(KeyRange.Single(AlarmList.KeyOf(alarm))), caller, cancellation)
+                .ConfigureAwait(false);
+        return result.Deleted > 0 ? alarm : null;
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (true)
+        {
+            try
+            {
+                await FollowAsync(stoppingToken).ConfigureAwait(false);
+            }
+            catch (StoreException error) when (error.Failure == StoreFailure.Stopped)
+            {
+                return;
+            }
+            catch (StoreException error) when (error.Failure == StoreFailure.ConnectionLost)
+            {
+                // A snapshot has replaced history that was not read yet. The next watch begins with the new state.
+            }
+        }
+    }
+
+    /// <summary>Follows the alarms until a compaction has removed history that was not read yet.</summary>
+    private async Task FollowAsync(CancellationToken cancellation)
+    {
+        using var stream = store.Watches.OpenStream();
+        stream.Create(new(AlarmList.Raised));
+        while (await stream.ReadAsync(cancellation).ConfigureAwait(false) is not WatchNotice.Canceled)
+        {
+            Act();
+        }
+    }
+
+    private async Task<OperationResult> WriteAsync(Operation operation, Caller? caller, CancellationToken cancellation)
+    {
+        CommandResult result;
+        try
+        {
+            result = await store
+                .ProposeAnywayAsync(new WriteCommand(operation) { Caller = caller }, cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (StoreException error)
+        {
+            throw EtcdErrors.From(error);
+        }
+
+        // The caller expects the change to be in effect at this member from now on.
+        Act();
+        return result.IsOk ? result.Result! : throw EtcdErrors.From(result.Error);
+    }
+
+    private void Act() =>
+        maintenance.RefusesGrowth = AlarmList
+            .RaisedIn(store.View)
+            .Any(static alarm => alarm.Alarm == AlarmType.Nospace);
+}

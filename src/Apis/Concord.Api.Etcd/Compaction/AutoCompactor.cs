@@ -1,0 +1,128 @@
+using Concord.Admission;
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Settings;
+using Concord.Store;
+
+namespace Concord.Api.Etcd.Compaction;
+
+/// <summary>
+/// Compacts the history automatically, according to <c>--auto-compaction-mode</c> and
+/// <c>--auto-compaction-retention</c>, or otherwise <c>--history-retention</c>. Every member records the revisions, so
+/// that a new leader continues where the old one stopped. Only the leader compacts.
+/// </summary>
+public sealed class AutoCompactor(IStore store, ServerOptions options, ILogger<AutoCompactor> logger)
+    : BackgroundService
+{
+    /// <summary>
+    /// If the history was never compacted before the start, it is kept for this time. Earlier versions kept the whole
+    /// history by default. So people who rely on that have time to set the flag.
+    /// </summary>
+    internal static readonly TimeSpan OldHistoryGrace = TimeSpan.FromHours(1);
+
+    private readonly CompactionLog _log = new(logger);
+
+    /// <summary>This is read before the ports open. A client may write before the background work begins.</summary>
+    private readonly bool _hasOldHistory = store.View is { CompactedRevision: 0, Revision: > 1 };
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var asked = Read(options.AutoCompactionMode, options.AutoCompactionRetention, "--auto-compaction-retention");
+        if (!asked.IsOff)
+        {
+            await RunAsync(PolicyOf(asked), stoppingToken).ConfigureAwait(false);
+            return;
+        }
+
+        var byItself = Read(AutoCompaction.Periodic, options.HistoryRetention, "--history-retention");
+        if (!byItself.IsOff)
+        {
+            await Task.WhenAll(KeepAsync(byItself, stoppingToken), WatchSizeAsync(stoppingToken)).ConfigureAwait(false);
+        }
+    }
+
+    private static AutoCompaction Read(string mode, string retention, string flag) =>
+        AutoCompaction.Parse(mode, retention, out var compaction) is { } problem
+            ? throw new InvalidOperationException($"The options were not checked: {flag}: {problem}.")
+            : compaction;
+
+    private static CompactionPolicy PolicyOf(AutoCompaction compaction) =>
+        compaction.Revisions > 0 ? new RevisionPolicy(compaction.Revisions) : new PeriodicPolicy(compaction.Period);
+
+    private async Task KeepAsync(AutoCompaction compaction, CancellationToken stop)
+    {
+        if (_hasOldHistory)
+        {
+            _log.KeepsOldHistory((int)OldHistoryGrace.TotalMinutes, options.HistoryRetention);
+            await Task.Delay(OldHistoryGrace, store.Time, stop).ConfigureAwait(false);
+        }
+
+        await RunAsync(PolicyOf(compaction), stop).ConfigureAwait(false);
+    }
+
+    private async Task RunAsync(CompactionPolicy policy, CancellationToken stop)
+    {
+        var started = store.Time.GetTimestamp();
+        using var timer = new PeriodicTimer(policy.Interval, store.Time);
+        policy.Look(store.View.Revision);
+        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
+        {
+            var sinceStart = store.Time.GetElapsedTime(started);
+            if (
+                Leads
+                && policy.Due(sinceStart, store.View.Revision) is { } revision
+                && await TryCompactAsync(revision, stop).ConfigureAwait(false)
+            )
+            {
+                policy.Done(sinceStart, revision);
+            }
+
+            policy.Look(store.View.Revision);
+        }
+    }
+
+    private async Task WatchSizeAsync(CancellationToken stop)
+    {
+        var pressure = new HistoryPressure(options.QuotaBackendBytes);
+        while (true)
+        {
+            await store.Time.NextTickAsync(pressure.Interval, stop).ConfigureAwait(false);
+            var view = store.View;
+            if (
+                pressure.Look(view.Revision, view.SizeBytes) is { } revision
+                && Leads
+                && revision > view.CompactedRevision
+            )
+            {
+                _log.ShortOfRoom(view.SizeBytes, options.QuotaBackendBytes);
+                await TryCompactAsync(revision, stop).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private bool Leads => store.Status.Leads;
+
+    /// <summary>False if it must be tried again.</summary>
+    private async Task<bool> TryCompactAsync(long revision, CancellationToken stop)
+    {
+        try
+        {
+            // While access control is off, there is no user. Members with an older version can read the command too.
+            var caller = store.View.Auth.IsEnabled ? Caller.Server : null;
+            var result = await store
+                .ProposeAsync(new CompactCommand(revision) { Caller = caller }, stop)
+                .ConfigureAwait(false);
+            if (result.IsOk)
+            {
+                _log.Compacted(revision);
+            }
+
+            return true;
+        }
+        catch (StoreException error)
+        {
+            _log.CannotCompact(revision, error.Message);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,292 @@
+using Concord.Http;
+using Concord.Http.Errors;
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Protocol.Etcd;
+using Concord.Store;
+using Grpc.Core;
+
+namespace Concord.Api.Etcd;
+
+/// <summary>The store for the services of etcd's API, with etcd's headers and errors.</summary>
+public sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? checkPut = null)
+{
+    /// <summary>
+    /// A change of a role with thousands of users takes milliseconds to apply, and all later writes wait for it.
+    /// </summary>
+    public const int AuthChangesMax = 16;
+
+    /// <summary>The indexes into <see cref="_reads"/>.</summary>
+    private const int Ranges = 0,
+        Transactions = 1;
+
+    private readonly StripedCounters _reads = new(2);
+    private readonly CommandPlaces _kept = new(store, KeptValues.AtOnceMax);
+    private readonly CommandPlaces _authChanges = new(store, AuthChangesMax);
+    private readonly CommandPlaces _leaseChecks = new(store, LeaseChecks.AtOnceMax);
+    private volatile ResponseHeader? _sharedHeader;
+
+    /// <summary>The store itself. Its errors are not converted to those of etcd.</summary>
+    public IStore Raw => store;
+
+    /// <inheritdoc cref="IStore.View"/>
+    public KeySpaceView View => store.View;
+
+    public EtcdLimits Limits { get; } = limits;
+
+    public LongReads LongReads { get; } = new();
+
+    public ListingWrites ListingWrites { get; } = new();
+
+    /// <summary>The ranges that were read from views, including those of read-only transactions.</summary>
+    public long RangesRead => _reads[Ranges];
+
+    /// <summary>The read-only transactions that were answered from views.</summary>
+    public long TransactionsRead => _reads[Transactions];
+
+    /// <param name="revision">0 if the call does not concern the key space.</param>
+    public ResponseHeader Header(long revision)
+    {
+        var status = store.Status;
+        return new ResponseHeader
+        {
+            ClusterId = status.ClusterId,
+            MemberId = status.MemberId,
+            RaftTerm = (ulong)status.Term,
+            Revision = revision,
+        };
+    }
+
+    /// <summary>A header that thousands of answers about one change may use. The caller must not change it.</summary>
+    public ResponseHeader SharedHeader(long revision) =>
+        _sharedHeader is { } last && last.Revision == revision && last.RaftTerm == (ulong)store.Status.Term
+            ? last
+            : _sharedHeader = Header(revision);
+
+    /// <summary>Refuses a call that requires a leader if there is none.</summary>
+    public void CheckLeader(ServerCallContext context) => CheckLeader(context.GetHttpContext());
+
+    private void CheckLeader(HttpContext http)
+    {
+        // Reading the headers costs more than reading the leader, and there is almost always a leader.
+        if (store.LeaderId == 0 && RequiresLeader(http))
+        {
+            throw EtcdErrors.NoLeader();
+        }
+    }
+
+    /// <summary>
+    /// As <see cref="CheckLeader(ServerCallContext)"/>. Returns the caller, or null if access control is off.
+    /// </summary>
+    public Caller? Enter(ServerCallContext context) => Enter(context.GetHttpContext());
+
+    public Caller? Enter(HttpContext? http)
+    {
+        if (http is null)
+        {
+            return null;
+        }
+
+        CheckLeader(http);
+        return store.View.Auth.IsEnabled ? http.Caller() : null;
+    }
+
+    /// <exception cref="RpcException">The store refused the range.</exception>
+    public RangeResult Range(KeySpaceView view, RangeOperation operation)
+    {
+        _reads.Add(Ranges);
+        return WithHistory(view, operation, static (view, operation) =>
+        {
+            var error = view.Range(operation, out var result);
+            return error == StoreError.None ? result! : throw EtcdErrors.From(error);
+        });
+    }
+
+    /// <summary>Runs a transaction that only reads.</summary>
+    /// <exception cref="RpcException">The store refused it.</exception>
+    public CommandResult Read(KeySpaceView view, TransactionOperation transaction)
+    {
+        var result = WithHistory(view, transaction, static (view, transaction) => view.Read(transaction));
+        _reads.Add(Transactions);
+        _reads.Add(Ranges, (result.Result as TransactionResult)?.Results.Count ?? 0);
+        return result.IsOk ? result : throw EtcdErrors.From(result.Error);
+    }
+
+    /// <summary>Runs a read that may need spilled versions.</summary>
+    /// <exception cref="RpcException">They are unreadable. The code tells the client to try again.</exception>
+    public static T WithHistory<TRequest, T>(KeySpaceView view, TRequest request, Func<KeySpaceView, TRequest, T> read)
+    {
+        try
+        {
+            return read(view, request);
+        }
+        catch (StoreException exception)
+        {
+            throw EtcdErrors.From(exception);
+        }
+    }
+
+    /// <summary>Throws if the caller lacks a permission in the state that answers the call.</summary>
+    public static void Require(StoreError access)
+    {
+        if (access != StoreError.None)
+        {
+            throw EtcdErrors.From(access);
+        }
+    }
+
+    /// <summary>
+    /// Throws if the caller lacks a permission now. This member may not have received a new permission yet. So before
+    /// it refuses a call, it reads a state with everything that was acknowledged before.
+    /// </summary>
+    public async ValueTask RequireAsync(Func<KeySpaceView, StoreError> access, CancellationToken cancellation)
+    {
+        if (access(store.View) != StoreError.None)
+        {
+            Require(access(await ReadAsync(serializable: false, cancellation).ConfigureAwait(false)));
+
+            // The caller may have long work, and this thread also completes the calls of others.
+            await Task.Yield();
+        }
+    }
+
+    /// <summary>Precedes a long check of permissions (<see cref="LeaseChecks"/>). Users take turns.</summary>
+    public async Task WaitToCheckAsync(Caller? caller, CancellationToken cancellation)
+    {
+        await LongReads.OfFewKeys.EnterToWorkAsync(caller?.User ?? "", cancellation).ConfigureAwait(false);
+        LongReads.OfFewKeys.Leave();
+    }
+
+    public static bool RequiresLeader(ServerCallContext context) => RequiresLeader(context.GetHttpContext());
+
+    private static bool RequiresLeader(HttpContext http) =>
+        http.Request.Headers.TryGetValue(EtcdHeaders.RequireLeader, out var value) && value == "true";
+
+    public async ValueTask<KeySpaceView> ReadAsync(bool serializable, CancellationToken cancellation)
+    {
+        if (serializable)
+        {
+            return store.View;
+        }
+
+        try
+        {
+            return await store.ReadAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (StoreException exception)
+        {
+            throw EtcdErrors.From(exception);
+        }
+    }
+
+    /// <summary>Sends a command through the log, and returns the result if it succeeded.</summary>
+    /// <remarks>
+    /// The permissions are checked when the command is applied. They are also checked here, so that refused commands do
+    /// not fill the log. If this member's data may be old, it asks the leader first.
+    /// </remarks>
+    public ValueTask<CommandResult> ProposeAsync(Command command, CancellationToken cancellation) =>
+        ProposeAsync(command, isBrief: false, cancellation);
+
+    /// <inheritdoc cref="ProposeAsync(Command, CancellationToken)"/>
+    /// <param name="isBrief">The caller only writes a short answer afterwards, so any thread may continue it.</param>
+    public async ValueTask<CommandResult> ProposeAsync(Command command, bool isBrief, CancellationToken cancellation)
+    {
+        try
+        {
+            return Succeeded(await BeginProposal(command, isBrief, cancellation).ConfigureAwait(false));
+        }
+        catch (StoreException exception)
+        {
+            throw EtcdErrors.From(exception);
+        }
+    }
+
+    /// <summary>
+    /// The first part of a proposal, for a caller that waits for the store itself. That caller must convert each
+    /// <see cref="StoreException"/> and call <see cref="Succeeded"/>.
+    /// </summary>
+    public ValueTask<CommandResult> BeginProposal(Command command, bool isBrief, CancellationToken cancellation)
+    {
+        var view = store.View;
+        var hasLongCheck = LeaseChecks.IsLong(view, command);
+        return hasLongCheck || view.CheckAccess(command) != StoreError.None
+            ? CheckAndSubmitAsync(command, hasLongCheck, isBrief, cancellation)
+            : Submit(command, hasLongCheck, isBrief, cancellation);
+    }
+
+    /// <exception cref="RpcException">The key space has refused the command.</exception>
+    public static CommandResult Succeeded(CommandResult result) =>
+        result.IsOk ? result : throw EtcdErrors.From(result.Error);
+
+    public async ValueTask<(TransactionResult Result, long Revision)> WriteAsync(
+        Caller? caller,
+        TransactionOperation transaction,
+        CancellationToken cancellation
+    )
+    {
+        var result = await ProposeAsync(new WriteCommand(transaction) { Caller = caller }, cancellation)
+            .ConfigureAwait(false);
+        return ((TransactionResult)result.Result!, result.Revision);
+    }
+
+    private async ValueTask<CommandResult> CheckAndSubmitAsync(
+        Command command,
+        bool hasLongCheck,
+        bool isBrief,
+        CancellationToken cancellation
+    )
+    {
+        if (hasLongCheck)
+        {
+            await WaitToCheckAsync(command.Caller, cancellation).ConfigureAwait(false);
+        }
+
+        // If the check is short, it has already failed in BeginProposal.
+        if (!hasLongCheck || store.View.CheckAccess(command) != StoreError.None)
+        {
+            var view = await ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
+            Require(view.CheckAccess(command));
+        }
+
+        return await Submit(command, hasLongCheck, isBrief, cancellation).ConfigureAwait(false);
+    }
+
+    private ValueTask<CommandResult> Submit(
+        Command command,
+        bool hasLongCheck,
+        bool isBrief,
+        CancellationToken cancellation
+    )
+    {
+        if (command is WriteCommand write)
+        {
+            CheckPuts(write.Operation);
+        }
+
+        return KeptValues.AreIn(command) ? _kept.ProposeAsync(command, cancellation)
+            : command is AuthCommand ? _authChanges.ProposeAsync(command, cancellation)
+            : hasLongCheck ? _leaseChecks.ProposeAsync(command, cancellation)
+            : store.ProposeAsync(command, isBrief, cancellation);
+    }
+
+    private void CheckPuts(Operation operation)
+    {
+        if (operation is PutOperation put)
+        {
+            checkPut?.Invoke(put);
+        }
+        else if (operation is TransactionOperation transaction)
+        {
+            CheckPuts(transaction.Success);
+            CheckPuts(transaction.Failure);
+        }
+    }
+
+    private void CheckPuts(IReadOnlyList<Operation> branch)
+    {
+        for (var i = 0; i < branch.Count; i++)
+        {
+            CheckPuts(branch[i]);
+        }
+    }
+}

@@ -1,0 +1,22 @@
+using System.Text.Json;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Concord.Api.Etcd.Json;
+
+/// <summary>The JSON side of a call: the requests of the client and the answers to it.</summary>
+public interface IGatewayExchange
+{
+    /// <summary>Reads the requests as they arrive.</summary>
+    /// <exception cref="JsonException">The text is not JSON.</exception>
+    IAsyncEnumerable<JsonElement> RequestsAsync(CancellationToken cancellation);
+
+    /// <summary>Writes the next part of the only answer of a call.</summary>
+    Task AnswerAsync(string json, bool isLast, CancellationToken cancellation);
+
+    /// <summary>Writes a whole message: the only answer of a call, or the next one of a stream.</summary>
+    Task SendAsync(IMessage answer, bool isOfStream, CancellationToken cancellation);
+
+    /// <summary>Ends the exchange with an error.</summary>
+    Task FailAsync(Status status);
+}

@@ -1,0 +1,161 @@
+using System.Net.WebSockets;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using Concord.Http.Calls;
+using Concord.Http.Errors;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Concord.Api.Etcd.Json;
+
+/// <summary>One web socket. Each request is a message, and so is each answer.</summary>
+/// <remarks>
+/// The socket gets no cancellation token. A cancelled operation would abort it, and the client would not learn why its
+/// call has ended.
+/// </remarks>
+/// <param name="share">Counts the memory of the messages. Null if calls are not counted.</param>
+public sealed class WebSocketExchange(WebSocket socket, CallReservation? share) : IGatewayExchange
+{
+    /// <summary>The requests for a watch or for keep-alives are far smaller than this.</summary>
+    private const int MessageBytesMax = 1 << 20;
+
+    /// <summary>The buffer of each socket.</summary>
+    private const int BufferBytes = 4096;
+
+    /// <summary>
+    /// A longer message is sent in several frames. The socket and the web server each copy a frame, and keep their copy
+    /// until the client has read it. A frame of this size fits into a buffer of 64 KiB with its header.
+    /// </summary>
+    private const int FrameBytesMax = 63 << 10;
+
+    public async IAsyncEnumerable<JsonElement> RequestsAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var buffer = new byte[BufferBytes];
+        while (true)
+        {
+            var length = 0;
+            while (true)
+            {
+                var part = await ReceiveAsync(buffer.AsMemory(length), cancellation);
+                if (part.MessageType == WebSocketMessageType.Close)
+                {
+                    yield break;
+                }
+
+                length += part.Count;
+                if (part.EndOfMessage)
+                {
+                    break;
+                }
+
+                if (length == buffer.Length)
+                {
+                    if (length >= MessageBytesMax)
+                    {
+                        throw new JsonException($"a message has more than {MessageBytesMax} bytes");
+                    }
+
+                    // Anybody may open a web socket, and does not have to authenticate before the first message is
+                    // complete.
+                    if (share?.TryHold(2L * length * CallReservation.CopiesOfJson) == false)
+                    {
+                        throw EtcdErrors.TooManyRequests();
+                    }
+
+                    Array.Resize(ref buffer, 2 * length);
+                }
+            }
+
+            var bytes = CountedBody.BytesOf(buffer.AsSpan(0, length), CallReservation.CopiesOfJson);
+            if (share?.TryHold(bytes) == false)
+            {
+                throw EtcdErrors.TooManyRequests();
+            }
+
+            if (share is not null)
+            {
+                await share.WaitToParseAsync(bytes, cancellation);
+            }
+
+            yield return JsonSerializer.Deserialize(buffer.AsSpan(0, length), GatewayJson.Default.JsonElement);
+            if (buffer.Length > BufferBytes)
+            {
+                buffer = new byte[BufferBytes];
+            }
+
+            share?.TryHold(0);
+        }
+    }
+
+    public Task AnswerAsync(string json, bool isLast, CancellationToken cancellation) =>
+        SendTextAsync(json, cancellation, isLast);
+
+    public Task SendAsync(IMessage answer, bool isOfStream, CancellationToken cancellation)
+    {
+        var text = new LongAnswer();
+        JsonAnswers.Write(answer, isOfStream, text);
+        return SendBytesAsync(text.TakeParts(FrameBytesMax), isLast: true, cancellation);
+    }
+
+    public async Task FailAsync(Status status)
+    {
+        if (socket.State is not (WebSocketState.Open or WebSocketState.CloseReceived))
+        {
+            return;
+        }
+
+        try
+        {
+            await SendTextAsync($"{{\"error\":{GatewayErrors.ToJson(status)}}}", CancellationToken.None);
+            await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, CancellationToken.None);
+        }
+        catch (Exception error) when (error is WebSocketException or OperationCanceledException)
+        {
+            // The client has disconnected meanwhile. An operation on an aborted socket can end as cancelled.
+        }
+    }
+
+    private async Task<ValueWebSocketReceiveResult> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellation)
+    {
+        var receiving = socket.ReceiveAsync(buffer, CancellationToken.None).AsTask();
+
+        // If the wait is cancelled, the end of the socket makes the task fail. That is not a fault.
+        _ = receiving.ContinueWith(
+            static failed => failed.Exception,
+            CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted,
+            TaskScheduler.Default
+        );
+        return await receiving.WaitAsync(cancellation);
+    }
+
+    private Task SendTextAsync(string json, CancellationToken cancellation, bool isLast = true)
+    {
+        var text = new LongAnswer();
+        Encoding.UTF8.GetBytes(json, text);
+        return SendBytesAsync(text.TakeParts(FrameBytesMax), isLast, cancellation);
+    }
+
+    private async Task SendBytesAsync(Queue<ReadOnlyMemory<byte>> frames, bool isLast, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        if (share?.TryHoldAnswer(frames.Sum(static frame => (long)frame.Length)) == false)
+        {
+            throw EtcdErrors.TooManyRequests();
+        }
+
+        try
+        {
+            while (frames.TryDequeue(out var frame))
+            {
+                var isEnd = isLast && frames.Count == 0;
+                await socket.SendAsync(frame, WebSocketMessageType.Text, isEnd, CancellationToken.None);
+            }
+        }
+        finally
+        {
+            share?.TryHoldAnswer(0);
+        }
+    }
+}

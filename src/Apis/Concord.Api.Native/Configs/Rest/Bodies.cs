@@ -1,0 +1,383 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Merging;
+using Concord.Documents.Model;
+
+namespace Concord.Api.Native.Configs.Rest;
+
+// The JSON bodies of the REST API. They have the names of the protocol, in camel case.
+
+public sealed record ApplicationList(
+    IReadOnlyList<ApplicationEntry> Applications,
+    [property: Description("Pass it as 'after' to get the next page. The last page does not have it.")] string? Next
+);
+
+public sealed record ConfigurationName(
+    string Application,
+    string Environment,
+    string Name,
+    [property: Description(
+        "The labels of an overlay, such as zone=eu,version=2. It is empty for a plain configuration."
+    )]
+        string Selector
+)
+{
+    public static ConfigurationName Of(ConfigPath path) =>
+        new(path.Application, path.Environment, path.Name, path.Selector.Text);
+}
+
+public sealed record ConfigurationListItem(
+    ConfigurationName Id,
+    string Format,
+    long Release,
+    bool HasDraft,
+    long SizeBytes
+)
+{
+    public static ConfigurationListItem Of(ConfigurationEntry entry) =>
+        new(ConfigurationName.Of(entry.Path), entry.Format.Word(), entry.Release, entry.HasDraft, entry.SizeBytes);
+}
+
+public sealed record ConfigurationList(IReadOnlyList<ConfigurationListItem> Configurations, string? Next);
+
+public sealed record DocumentBody(
+    string Format,
+    string Content,
+    [property: Description("'keep' if references such as ${…} stay as they are. It is absent if they are filled in.")]
+        string? References
+)
+{
+    public static DocumentBody? Of(ConfigDocument? document) =>
+        document is null
+            ? null
+            : new(
+                document.Format.Word(),
+                document.Content,
+                document.KeepsReferences is true ? RestRequests.ReferencesKept : null
+            );
+}
+
+public sealed record DraftBody(
+    ConfigurationName Id,
+    DocumentBody? Document,
+    bool Removes,
+    string Author,
+    DateTimeOffset Time,
+    long BaseRelease,
+    [property: Description("After an edit: what the author should know about the new content.")]
+        IReadOnlyList<string>? Notes,
+    [property: Description("Other people who have changes in this draft.")] IReadOnlyList<string>? Others
+)
+{
+    public static DraftBody Of(StoredDraft draft) =>
+        new(
+            ConfigurationName.Of(draft.Path),
+            DocumentBody.Of(draft.Record.Document),
+            draft.Record.Removes,
+            draft.Record.Author,
+            DateTimeOffset.FromUnixTimeMilliseconds(draft.Record.TimeUnixMs),
+            draft.Record.BaseRelease,
+            draft.Notes.Count > 0 ? draft.Notes : null,
+            draft.Record.Others
+        );
+}
+
+public sealed record ConfigurationBody(ConfigurationName Id, long Release, DocumentBody? Document, DraftBody? Draft);
+
+public sealed record DraftEdit(
+    IReadOnlyDictionary<string, string>? Set = null,
+    IReadOnlyList<string>? Remove = null,
+    string? Format = null,
+    string? Author = null
+);
+
+public sealed record DiscardBody(bool Discarded);
+
+public sealed record ChangeBody(
+    ConfigurationName Id,
+    string Key,
+    string Kind,
+    string? OldValue,
+    string? NewValue,
+    [property: Description("True if the document has null here. The value is then empty.")] bool? OldIsNull,
+    bool? NewIsNull
+)
+{
+    public static ChangeBody Of(KeyDifference change) =>
+        new(
+            ConfigurationName.Of(change.Path),
+            change.Key,
+            change.Kind switch
+            {
+                KeyChangeKind.Added => "added",
+                KeyChangeKind.Removed => "removed",
+                _ => "changed",
+            },
+            change.Old,
+            change.New,
+            change.OldIsNull ? true : null,
+            change.NewIsNull ? true : null
+        );
+}
+
+public sealed record DiffBody(IReadOnlyList<ChangeBody> Changes, IReadOnlyList<ConfigurationName> TextOnly);
+
+public sealed record TargetBody(
+    string? Application,
+    string? Environment,
+    [property: Description("Without a name, it means every configuration of the environment that has a draft.")]
+        string? Name = null,
+    IReadOnlyDictionary<string, string>? Selector = null,
+    [property: Description(
+        "The newest release of the environment that the caller knows. "
+            + "If there is a newer one, the request is refused. Without this number, nothing is checked."
+    )]
+        long? ExpectedRelease = null
+)
+{
+    /// <param name="field">Its path in the body.</param>
+    public ReleaseTarget ToTarget(string field) =>
+        ReleaseTarget.From(
+            Application ?? "",
+            Environment ?? "",
+            Name ?? "",
+            JsonBody.NotNull(Selector, field + ".selector"),
+            ExpectedRelease
+        );
+}
+
+public sealed record PublishBody(
+    IReadOnlyList<TargetBody>? Targets,
+    string? Message = null,
+    string? Author = null,
+    bool DryRun = false,
+    [property: Description("Refuse the release if it would contain drafts of other people.")] bool OwnOnly = false
+)
+{
+    public ReleaseRequest ToRequest(HttpRequest request) =>
+        new(RestRequests.Author(request, Author), Message ?? "", DryRun, OwnOnly);
+}
+
+public sealed record RollbackBody(
+    [property: Description("Without targets, everything is rolled back that this release and the later ones changed.")]
+        IReadOnlyList<TargetBody>? Targets = null,
+    string? Message = null,
+    string? Author = null,
+    bool DryRun = false
+)
+{
+    public ReleaseRequest ToRequest(HttpRequest request) =>
+        new(RestRequests.Author(request, Author), Message ?? "", DryRun);
+}
+
+public sealed record DraftedBody(ConfigurationName Id, IReadOnlyList<string> Authors);
+
+public sealed record PublishedBody(
+    long Release,
+    long Revision,
+    bool DryRun,
+    IReadOnlyList<ChangeBody> Changes,
+    IReadOnlyList<ConfigurationName> TextOnly,
+    [property: Description("The parts of the release that other people had drafted.")]
+        IReadOnlyList<DraftedBody>? Others
+)
+{
+    public static PublishedBody Of(ReleaseOutcome outcome) =>
+        new(
+            outcome.Plan.Number,
+            outcome.Revision,
+            outcome.Revision == 0,
+            outcome.Plan.Changes.Select(ChangeBody.Of).ToList(),
+            outcome.Plan.TextOnly.Select(ConfigurationName.Of).ToList(),
+            outcome.Plan.Others.Count == 0
+                ? null
+                : outcome
+                    .Plan.Others.Select(static drafted => new DraftedBody(
+                        ConfigurationName.Of(drafted.Path),
+                        drafted.Authors
+                    ))
+                    .ToList()
+        );
+}
+
+public sealed record ReleaseItemBody(ConfigurationName Id, string? Format, bool Removed, long PreviousRelease);
+
+public sealed record ReleaseBody(
+    long Number,
+    long Revision,
+    string Author,
+    DateTimeOffset Time,
+    string Message,
+    long RollbackTo,
+    IReadOnlyList<ReleaseItemBody> Items
+)
+{
+    public static ReleaseBody Of(ReleaseRecord record, long revision) =>
+        new(
+            record.Number,
+            revision,
+            record.Author,
+            DateTimeOffset.FromUnixTimeMilliseconds(record.TimeUnixMs),
+            record.Message ?? "",
+            record.RollbackTo,
+            record
+                .Items.Select(static item => new ReleaseItemBody(
+                    ConfigurationName.Of(item.ConfigPath),
+                    item.Removed ? null : item.Format.Word(),
+                    item.Removed,
+                    item.PreviousRelease
+                ))
+                .ToList()
+        );
+}
+
+public sealed record ReleaseList(IReadOnlyList<ReleaseBody> Releases, bool More);
+
+public sealed record ReleaseDetails(ReleaseBody Release, IReadOnlyList<ChangeBody> Changes);
+
+public sealed record EffectiveBody(
+    string Application,
+    string Environment,
+    IReadOnlyList<string> Names,
+    string Labels,
+    long Release,
+    long Revision,
+    [property: Description("Views with equal versions have equal settings.")] string Version,
+    [property: Description("The keys, with ':' between their parts, in byte order. References are filled in.")]
+        IReadOnlyDictionary<string, string> Settings,
+    [property: Description(
+        "The keys that are null in their document, or an object without members. Their value in the settings is empty."
+    )]
+        IReadOnlyList<string> Nulls,
+    IReadOnlyList<string> Problems
+)
+{
+    public static EffectiveBody Of(ResolvedView view) =>
+        new(
+            view.Key.Application,
+            view.Key.Environment,
+            view.Key.Names,
+            view.Key.Labels.Text,
+            view.Release,
+            view.Revision,
+            view.TextVersion,
+            new OrderedDictionary<string, string>(
+                view.Settings.Select(static setting => KeyValuePair.Create(setting.Key, setting.Value))
+            ),
+            view.Settings.Where(static setting => setting.IsNull).Select(static setting => setting.Key).ToList(),
+            view.ProblemTexts().ToList()
+        );
+}
+
+public sealed record SourceBody(
+    ConfigurationName Id,
+    [property: Description("The release that gave the key this value in the layer.")] long Release,
+    string Value,
+    [property: Description("The person who published that release.")] string Author
+);
+
+public sealed record ExplainedBody(
+    string Key,
+    string Value,
+    string RawValue,
+    SourceBody Source,
+    IReadOnlyList<SourceBody> Hidden
+);
+
+public sealed record LayerBody(ConfigurationName Id, long Release, string Kind);
+
+public sealed record ExplainBody(IReadOnlyList<ExplainedBody> Entries, IReadOnlyList<LayerBody> Layers)
+{
+    public static ExplainBody Of(ResolvedView view, IReadOnlyList<ExplainedSetting> explained) =>
+        new(
+            explained
+                .Select(static entry => new ExplainedBody(
+                    entry.Setting.Key,
+                    entry.Setting.Value,
+                    entry.Setting.Raw.Text,
+                    Source(entry.Source),
+                    entry.Hidden.Select(Source).ToList()
+                ))
+                .ToList(),
+            view.Layers.Layers.Select(static layer => new LayerBody(
+                    ConfigurationName.Of(layer.Head.Path),
+                    layer.Head.Release,
+                    Messages.KindWord(layer.Kind)
+                ))
+                .ToList()
+        );
+
+    private static SourceBody Source(ValueOrigin origin) =>
+        new(ConfigurationName.Of(origin.Layer.Head.Path), origin.Release, origin.Value, origin.Author);
+}
+
+public sealed record InstanceBody(
+    string Id,
+    string Host,
+    int ProcessId,
+    string Client,
+    IReadOnlyList<string> Names,
+    string Labels,
+    DateTimeOffset Connected,
+    string SentVersion,
+    long SentRelease,
+    string AppliedVersion,
+    long AppliedRelease,
+    long RejectedRelease,
+    string Reason,
+    DateTimeOffset? Reported,
+    string Server
+)
+{
+    public static InstanceBody Of(ConnectedInstance instance)
+    {
+        var status = instance.Status;
+        return new(
+            status.Instance.Id,
+            status.Instance.Host,
+            status.Instance.ProcessId,
+            status.Instance.Client,
+            status.View.Names,
+            instance.Labels.Text,
+            DateTimeOffset.FromUnixTimeMilliseconds(instance.ConnectedUnixMs),
+            status.SentVersion,
+            status.SentRelease,
+            status.AppliedVersion,
+            status.AppliedRelease,
+            status.RejectedRelease,
+            status.Reason,
+            status.ReportedUnixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(status.ReportedUnixMs),
+            instance.Server
+        );
+    }
+}
+
+public sealed record InstanceList(IReadOnlyList<InstanceBody> Instances, string? Next);
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
+[JsonSerializable(typeof(ApplicationList))]
+[JsonSerializable(typeof(ConfigurationList))]
+[JsonSerializable(typeof(ConfigurationBody))]
+[JsonSerializable(typeof(DraftBody))]
+[JsonSerializable(typeof(DraftEdit))]
+[JsonSerializable(typeof(DiscardBody))]
+[JsonSerializable(typeof(DiffBody))]
+[JsonSerializable(typeof(PublishBody))]
+[JsonSerializable(typeof(RollbackBody))]
+[JsonSerializable(typeof(PublishedBody))]
+[JsonSerializable(typeof(ReleaseList))]
+[JsonSerializable(typeof(ReleaseDetails))]
+[JsonSerializable(typeof(EffectiveBody))]
+[JsonSerializable(typeof(ExplainBody))]
+[JsonSerializable(typeof(InstanceList))]
+public sealed partial class RestJson : JsonSerializerContext;

@@ -1,0 +1,229 @@
+using System.Security.Cryptography;
+using System.Text;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
+using Concord.Store;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Mvc;
+
+namespace Concord.Api.Native.Configs.Rest;
+
+/// <summary>Configuration as services see it.</summary>
+public static class EffectiveEndpoints
+{
+    public static void Map(RouteGroupBuilder app)
+    {
+        app.MapGet("/effective", GetAsync)
+            .WithName("GetEffective")
+            .WithTags("Views")
+            .WithSummary("The effective configuration: all layers merged, references filled in")
+            .WithDescription(
+                "format is keys (default), json, yaml or properties. "
+                    + "Answers 304 when If-None-Match contains the current version."
+            )
+            .Produces(StatusCodes.Status304NotModified);
+        app.MapGet("/effective/watch", WatchAsync)
+            .WithName("WatchEffective")
+            .WithTags("Views")
+            .WithSummary("Follows the effective configuration as server-sent events")
+            .WithDescription(
+                "The first event is 'view', or 'delta' if you resume with Last-Event-ID or ?from=. "
+                    + "Each change sends a 'delta': first remove the keys in 'removed', then set those in 'set'. "
+                    + "A 'heartbeat' is sent after 15 s without events. "
+                    + "To resume, pass the id of the last event. If you pass only a revision, you get 'view'."
+            )
+            .Produces(StatusCodes.Status200OK, contentType: "text/event-stream");
+        app.MapGet("/explain", ExplainAsync)
+            .WithName("ExplainEffective")
+            .WithTags("Views")
+            .WithSummary("The layer and release of each key, and the values that it hides");
+        app.MapGet("/instances", GetInstancesAsync)
+            .WithName("ListInstances")
+            .WithTags("Views")
+            .WithSummary("The connected instances with the release that each applied or rejected");
+    }
+
+    private static async Task<Results<Ok<EffectiveBody>, ContentHttpResult, StatusCodeHttpResult>> GetAsync(
+        string app,
+        string env,
+        [FromQuery] string[]? name,
+        [FromQuery] string[]? label,
+        long? release,
+        string? format,
+        ConfigAccess access,
+        HttpContext http
+    )
+    {
+        ConfigFormat? render = format is null or "" or "keys" ? null : ConfigFormats.Parse(format, "format");
+        var view = await access
+            .Views(http)
+            .EffectiveAsync(RestRequests.View(app, env, name, label, release), http.RequestAborted);
+
+        var rendered = render is { } kind ? ViewRenderer.Render(view, kind) : null;
+
+        // The ETag is weak, because the version stands for the settings and not for the bytes of an answer. Documents
+        // also distinguish 1 from "1", and [] from null.
+        var tag = rendered is null
+            ? view.Version
+            : $"{view.Version}-"
+                + $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(rendered)).AsSpan(0, 8))}";
+        http.Response.Headers.ETag = $"W/\"{tag}\"";
+        http.Response.Headers.CacheControl = "no-cache";
+        if (RestRequests.Holds(http.Request.Headers.IfNoneMatch, tag))
+        {
+            return TypedResults.StatusCode(StatusCodes.Status304NotModified);
+        }
+
+        return rendered is null
+            ? TypedResults.Ok(EffectiveBody.Of(view))
+            : TypedResults.Text(rendered, render!.Value.MediaType() + "; charset=utf-8");
+    }
+
+    private static async Task WatchAsync(
+        string app,
+        string env,
+        [FromQuery] string[]? name,
+        [FromQuery] string[]? label,
+        long? release,
+        string? from,
+        ConfigHub hub,
+        ConfigAccess access,
+        LeaderMonitor leader,
+        HttpContext http
+    )
+    {
+        try
+        {
+            await FollowAsync(
+                RestRequests.View(app, env, name, label, release),
+                Resume(from, http.Request),
+                hub,
+                access.Store(http),
+                http,
+                leader.Lost
+            );
+        }
+        catch (ConfigException e) when (!http.Response.HasStarted)
+        {
+            await RestErrors.Of(e.Error).ExecuteAsync(http);
+        }
+        catch (StoreException e) when (!http.Response.HasStarted)
+        {
+            await RestErrors.Of(e).ExecuteAsync(http);
+        }
+    }
+
+    private static async Task FollowAsync(
+        ViewKey key,
+        ResumePoint from,
+        ConfigHub hub,
+        ConfigStore store,
+        HttpContext http,
+        CancellationToken leaderLost
+    )
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, leaderLost);
+        var connection = new SseConnection(http.Response.BodyWriter, store.Call, http.RequestAborted);
+        http.Response.ContentType = "text/event-stream";
+        http.Response.Headers.CacheControl = "no-store";
+        http.Response.Headers["X-Accel-Buffering"] = "no";
+        http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+        await hub.Gate.PassAsync();
+        hub.Add(connection);
+        try
+        {
+            await hub.SubscribeAsync(connection, store, 0, key, from, null, http.RequestAborted);
+            await connection.Completion.WaitAsync(ending.Token);
+            if (connection.LacksMemory && !http.Response.HasStarted)
+            {
+                throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
+            }
+        }
+        catch (OperationCanceledException) when (leaderLost.IsCancellationRequested)
+        {
+            // The response ends. Behind a load balancer, the client comes to a member that still gets changes.
+        }
+        catch (Exception e)
+            when (http.RequestAborted.IsCancellationRequested && e is OperationCanceledException or IOException)
+        {
+            // The client has disconnected.
+        }
+        finally
+        {
+            await hub.RemoveAsync(connection).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static async Task<Ok<ExplainBody>> ExplainAsync(
+        string app,
+        string env,
+        [FromQuery] string[]? name,
+        [FromQuery] string[]? label,
+        long? release,
+        string? key,
+        ConfigAccess access,
+        HttpContext http
+    )
+    {
+        var (view, explained) = await access
+            .Views(http)
+            .ExplainAsync(RestRequests.View(app, env, name, label, release), key ?? "", http.RequestAborted);
+        return TypedResults.Ok(ExplainBody.Of(view, explained));
+    }
+
+    private static async Task<Ok<InstanceList>> GetInstancesAsync(
+        string app,
+        string env,
+        int? limit,
+        string? after,
+        FleetInstances fleet,
+        ConfigAccess access,
+        HttpContext http
+    )
+    {
+        var page = Page.From(limit ?? 0, after ?? "");
+        var (all, _) = await fleet.ListAsync(
+            access.InTurn(http),
+            ConfigNames.Application(app, "app"),
+            ConfigNames.Environment(env, "env"),
+            http.RequestAborted,
+            page
+        );
+        var (instances, next) = page.Of(all, static instance => instance.Place);
+        return TypedResults.Ok(
+            new InstanceList(instances.Select(InstanceBody.Of).ToList(), next.Length == 0 ? null : next)
+        );
+    }
+
+    /// <summary>
+    /// A wrong header is ignored, because a browser or a proxy may have changed it. A wrong parameter is an error of
+    /// the caller.
+    /// </summary>
+    private static ResumePoint Resume(string? from, HttpRequest request)
+    {
+        if (from is not { Length: > 0 })
+        {
+            return ResumePoint.TryParse(request.Headers["Last-Event-ID"].ToString(), out var last)
+                ? last
+                : ResumePoint.Nothing;
+        }
+
+        return ResumePoint.TryParse(from, out var point)
+            ? point
+            : throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.InvalidRequest,
+                    long.TryParse(from, out _)
+                        ? $"{from} is not a revision."
+                        : $"'{ConfigNames.Shorten(from)}' is not a value for 'from'.",
+                    "from",
+                    "Give the id of the last event, or leave it out."
+                )
+            );
+    }
+}

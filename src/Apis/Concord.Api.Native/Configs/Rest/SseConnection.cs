@@ -1,0 +1,37 @@
+using System.IO.Pipelines;
+using Concord.Configuration.Delivery;
+using Concord.Http.Calls;
+
+namespace Concord.Api.Native.Configs.Rest;
+
+/// <summary>One server-sent events response.</summary>
+public sealed class SseConnection(PipeWriter output, CallReservation? call, CancellationToken aborted) : WatchConnection
+{
+    private string _version = "";
+
+    protected override ValueTask WriteAsync(int subscription, WatchEvent next)
+    {
+        _version = next switch
+        {
+            WatchEvent.Full full => full.View.Version,
+            WatchEvent.Delta delta => delta.View.Version,
+            _ => _version,
+        };
+        return WriteAsync(
+            next is WatchEvent.Heartbeat heartbeat ? WatchEventText.Heartbeat(heartbeat, _version) : next.ServerSent,
+            isLast: next is WatchEvent.Refusal
+        );
+    }
+
+    private async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, bool isLast)
+    {
+        Hold(bytes, call);
+        var result = await SharedMessage.WriteAsync(output, bytes, call, aborted);
+        if (result.IsCompleted || isLast)
+        {
+            // The client has gone, or has lost the only view of the response. An exception would be logged as a
+            // failure, because the request may not be marked as aborted yet.
+            Close();
+        }
+    }
+}

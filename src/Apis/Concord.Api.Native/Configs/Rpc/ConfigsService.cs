@@ -1,0 +1,441 @@
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
+using Concord.Http.Grpc;
+using Concord.Http.Http2;
+using Concord.Protocol.V1;
+using Concord.Store;
+using Grpc.Core;
+
+namespace Concord.Api.Native.Configs.Rpc;
+
+/// <summary>The gRPC API of the slice.</summary>
+public sealed class ConfigsService(
+    ConfigAccess access,
+    ConfigHub hub,
+    FleetInstances fleet,
+    LeaderMonitor leader,
+    TimeProvider time
+) : Protocol.V1.Configs.ConfigsBase
+{
+    private const string GivenUp = "The followed views need too much memory or time after a release. Connect again.";
+
+    public override async Task<ListApplicationsResponse> ListApplications(
+        ListApplicationsRequest request,
+        ServerCallContext context
+    )
+    {
+        var (applications, next) = await access
+            .Views(context.GetHttpContext())
+            .ApplicationsAsync(Page.From(request.Limit, request.After), context.CancellationToken);
+        return new()
+        {
+            Next = next,
+            Applications =
+            {
+                applications.Select(static application => new ListApplicationsResponse.Types.Application
+                {
+                    Name = application.Name,
+                    Environments =
+                    {
+                        application.Environments.Select(
+                            static environment => new ListApplicationsResponse.Types.Environment
+                            {
+                                Name = environment.Name,
+                                Release = environment.Release,
+                                Configurations = environment.Configurations,
+                                Drafts = environment.Drafts,
+                            }
+                        ),
+                    },
+                }),
+            },
+        };
+    }
+
+    public override async Task<SearchResponse> Search(SearchRequest request, ServerCallContext context)
+    {
+        var (found, more) = await access
+            .Views(context.GetHttpContext())
+            .SearchAsync(request.Text, request.Limit, context.CancellationToken);
+        return new()
+        {
+            More = more,
+            Matches =
+            {
+                found.Select(static one => new SearchResponse.Types.Match
+                {
+                    Id = Messages.Id(one.Head.Path),
+                    Key = one.Key,
+                    Value = one.Value,
+                    Release = one.Head.Release,
+                }),
+            },
+        };
+    }
+
+    public override async Task<ListConfigurationsResponse> ListConfigurations(
+        ListConfigurationsRequest request,
+        ServerCallContext context
+    )
+    {
+        var application = ConfigNames.Application(request.Application, "application");
+        var environment =
+            request.Environment.Length == 0 ? null : ConfigNames.Environment(request.Environment, "environment");
+        var (entries, next) = await access
+            .Views(context.GetHttpContext())
+            .ConfigurationsAsync(
+                application,
+                environment,
+                Page.From(request.Limit, request.After),
+                context.CancellationToken,
+                request.Release
+            );
+        CountIds(context, entries.Select(static entry => entry.Path));
+        return new()
+        {
+            Next = next,
+            Entries =
+            {
+                entries.Select(static entry => new ListConfigurationsResponse.Types.Entry
+                {
+                    Id = Messages.Id(entry.Path),
+                    Format = (Format)entry.Format,
+                    Release = entry.Release,
+                    HasDraft = entry.HasDraft,
+                    SizeBytes = entry.SizeBytes,
+                }),
+            },
+        };
+    }
+
+    public override async Task<GetConfigurationResponse> GetConfiguration(
+        GetConfigurationRequest request,
+        ServerCallContext context
+    )
+    {
+        var path = Requests.Path(request.Id);
+        var (release, document, draft, mark) = await access
+            .Views(context.GetHttpContext())
+            .ConfigurationAsync(path, request.Release, context.CancellationToken);
+        return new()
+        {
+            Published = document is null
+                ? null
+                : new()
+                {
+                    Id = Messages.Id(path),
+                    Document = Messages.Document(document),
+                    Release = release,
+                },
+            Draft = draft is null ? null : Messages.Draft(draft with { Mark = mark }),
+            Etag = mark.ToString(),
+        };
+    }
+
+    public override async Task<Draft> PutDraft(PutDraftRequest request, ServerCallContext context) =>
+        Messages.Draft(
+            await access
+                .Drafts(context.GetHttpContext())
+                .PutAsync(
+                    Requests.Path(request.Id),
+                    Requests.Document(request.Document),
+                    request.Author,
+                    context.CancellationToken,
+                    Requests.Match(request.IfMatch),
+                    new(request.Mine, request.Theirs),
+                    request.DryRun
+                )
+        );
+
+    public override async Task<Draft> EditDraft(EditDraftRequest request, ServerCallContext context) =>
+        Messages.Draft(
+            await access
+                .Drafts(context.GetHttpContext())
+                .EditAsync(
+                    Requests.Path(request.Id),
+                    request.Set,
+                    request.Remove,
+                    Requests.OptionalFormat(request.Format, "format"),
+                    request.Author,
+                    context.CancellationToken,
+                    Requests.Match(request.IfMatch)
+                )
+        );
+
+    public override async Task<DiscardDraftResponse> DiscardDraft(
+        DiscardDraftRequest request,
+        ServerCallContext context
+    ) =>
+        new()
+        {
+            Discarded = await access
+                .Drafts(context.GetHttpContext())
+                .DiscardAsync(Requests.Path(request.Id), context.CancellationToken, Requests.Match(request.IfMatch)),
+        };
+
+    public override async Task<DiffResponse> Diff(DiffRequest request, ServerCallContext context)
+    {
+        var (changes, textOnly) = await access
+            .Releases(context.GetHttpContext())
+            .DiffAsync(
+                Requests.Targets(request.Targets),
+                request.FromRelease,
+                request.ToRelease,
+                context.CancellationToken
+            );
+        CountIds(context, changes.Select(static change => change.Path));
+        return new() { Changes = { changes.Select(Messages.Change) }, TextOnly = { textOnly.Select(Messages.Id) } };
+    }
+
+    public override async Task<PublishResponse> Publish(PublishRequest request, ServerCallContext context) =>
+        Messages.Outcome(
+            await access
+                .Releases(context.GetHttpContext())
+                .PublishAsync(Requests.Targets(request.Targets), Requests.Release(request), context.CancellationToken)
+        );
+
+    public override async Task<PublishResponse> Rollback(RollbackRequest request, ServerCallContext context) =>
+        Messages.Outcome(
+            await access
+                .Releases(context.GetHttpContext())
+                .RollbackAsync(
+                    request.ToRelease,
+                    Requests.Targets(request.Targets),
+                    Requests.Release(request),
+                    context.CancellationToken
+                )
+        );
+
+    public override async Task<ListReleasesResponse> ListReleases(
+        ListReleasesRequest request,
+        ServerCallContext context
+    )
+    {
+        var (page, more) = await access
+            .Releases(context.GetHttpContext())
+            .ListAsync(
+                request.Application,
+                request.Environment,
+                request.Limit,
+                request.Before,
+                context.CancellationToken
+            );
+        return new()
+        {
+            Releases = { page.Select(static release => Messages.Release(release.Record, release.Revision)) },
+            More = more,
+        };
+    }
+
+    public override async Task<GetReleaseResponse> GetRelease(GetReleaseRequest request, ServerCallContext context)
+    {
+        var (record, revision, changes) = await access
+            .Releases(context.GetHttpContext())
+            .GetAsync(request.Number, context.CancellationToken);
+        CountIds(context, changes.Select(static change => change.Path));
+        return new() { Release = Messages.Release(record, revision), Changes = { changes.Select(Messages.Change) } };
+    }
+
+    public override async Task<EffectiveConfiguration> GetEffective(
+        GetEffectiveRequest request,
+        ServerCallContext context
+    )
+    {
+        var render = Requests.OptionalFormat(request.Render, "render");
+        var view = await access
+            .Views(context.GetHttpContext())
+            .EffectiveAsync(Requests.View(request.View, "view"), context.CancellationToken);
+        var message = Messages.Effective(view);
+        message.Rendered = render is { } format ? ViewRenderer.Render(view, format) : "";
+        return message;
+    }
+
+    public override async Task<ExplainResponse> Explain(ExplainRequest request, ServerCallContext context)
+    {
+        var page = SettingsPage.From(request.Contains, request.Skip, request.Limit);
+        var (view, explained, found) = await access
+            .Views(context.GetHttpContext())
+            .ExplainAsync(Requests.View(request.View, "view"), request.Key, page, context.CancellationToken);
+        CountIds(
+            context,
+            explained.SelectMany(static one => one.Hidden.Append(one.Source)).Select(static one => one.Layer.Head.Path)
+        );
+        return new()
+        {
+            Entries = { explained.Select(Messages.Explained) },
+            Layers = { view.Layers.Layers.Select(Messages.Layer) },
+            Found = found,
+            Total = view.Settings.Count,
+        };
+    }
+
+    public override async Task<ListInstancesResponse> ListInstances(
+        ListInstancesRequest request,
+        ServerCallContext context
+    )
+    {
+        var application =
+            request.Application.Length == 0 ? null : ConfigNames.Application(request.Application, "application");
+        var environment =
+            request.Environment.Length == 0 ? null : ConfigNames.Environment(request.Environment, "environment");
+        var page = Page.From(request.Limit, request.After);
+        var (all, silent) = await fleet.ListAsync(
+            access.InTurn(context.GetHttpContext()),
+            application,
+            environment,
+            context.CancellationToken,
+            page
+        );
+        var (instances, next) = page.Of(all, static instance => instance.Place);
+        return new()
+        {
+            Entries = { instances.Select(Messages.Instance) },
+            Next = next,
+            Silent = { silent },
+        };
+    }
+
+    /// <summary>
+    /// If this member loses the leader, other members may still have one and publish. So the clients that watch here
+    /// are sent to those members. If nobody has a leader, they come back and get the state of this member.
+    /// </summary>
+    public override async Task Watch(
+        IAsyncStreamReader<WatchConfigRequest> requestStream,
+        IServerStreamWriter<WatchConfigResponse> responseStream,
+        ServerCallContext context
+    )
+    {
+        var leaderLost = leader.Lost;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, leaderLost);
+        var http = context.GetHttpContext();
+        var connection = new GrpcWatchConnection(hub, access.Store(http), time, DirectBody.For(http));
+        await hub.Gate.PassAsync();
+        hub.Add(connection);
+        var reading = ReadAsync(requestStream, connection, ending.Token);
+        try
+        {
+            if (await Task.WhenAny(reading, connection.Completion) == reading)
+            {
+                await reading;
+
+                // The client sends nothing more, but may still listen.
+                await connection.Completion.WaitAsync(ending.Token);
+            }
+        }
+        catch (OperationCanceledException)
+            when (leaderLost.IsCancellationRequested && !context.CancellationToken.IsCancellationRequested)
+        {
+            throw RpcErrors.Of(StoreFailures.LeaderLost());
+        }
+        catch (StoreException e)
+        {
+            throw RpcErrors.Of(e);
+        }
+        catch (Exception e)
+            when (context.CancellationToken.IsCancellationRequested && e is OperationCanceledException or IOException)
+        {
+            // The client has disconnected.
+        }
+        finally
+        {
+            // The reading must not outlive the call. Nothing would count it, and its context serves other calls then.
+            var removing = hub.RemoveAsync(connection);
+            await ending.CancelAsync();
+            await Task.WhenAll(removing, reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (!context.CancellationToken.IsCancellationRequested)
+        {
+            await connection.Completion;
+            throw connection.LacksMemory
+                ? RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, GivenUp))
+                : new RpcException(new Status(StatusCode.Unavailable, "The server is stopping; use another member."));
+        }
+    }
+
+    /// <summary>Counts the ids of overlays before they are made, because their labels take much memory.</summary>
+    private static void CountIds(ServerCallContext context, IEnumerable<ConfigPath> paths)
+    {
+        var bytes = paths.Where(static path => path.IsOverlay).Sum(static path => (long)path.AnswerBytes);
+        if (
+            bytes > LeanCall.SmallBytes
+            && context.GetHttpContext().Features.Get<CallReservation>()?.TryGrowList(bytes) == false
+        )
+        {
+            throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
+        }
+    }
+
+    private static async Task ReadAsync(
+        IAsyncStreamReader<WatchConfigRequest> requests,
+        GrpcWatchConnection connection,
+        CancellationToken cancellation
+    )
+    {
+        while (await requests.MoveNext(cancellation))
+        {
+            await connection.TakeAsync(requests.Current, cancellation);
+        }
+    }
+}
+
+/// <summary>
+/// Makes values of the slice from messages, and checks them. Errors have the names of the fields in the protocol.
+/// </summary>
+public static class Requests
+{
+    public static ConfigPath Path(ConfigurationId? id) =>
+        id is null
+            ? throw Missing("id", "Name the configuration: application, environment and name.")
+            : ConfigPath.From(id.Application, id.Environment, id.Name, id.Selector, "id");
+
+    public static ConfigDocument? Document(Document? document) =>
+        document is null
+            ? null
+            : ConfigDocument.From(ConfigFormats.From((int)document.Format, "document.format"), document.Content) with
+            {
+                KeepsReferences =
+                    document.References == References.Unspecified ? null : document.References == References.Keep,
+            };
+
+    public static ConfigFormat? OptionalFormat(Format format, string field) =>
+        format == Format.Unspecified ? null : ConfigFormats.From((int)format, field);
+
+    public static IReadOnlyList<ReleaseTarget> Targets(IEnumerable<Target> targets) =>
+        targets
+            .Select(static target =>
+                ReleaseTarget.From(
+                    target.Application,
+                    target.Environment,
+                    target.Name,
+                    target.Selector,
+                    target.HasExpectedRelease ? target.ExpectedRelease : null
+                )
+            )
+            .ToList();
+
+    public static ReleaseRequest Release(PublishRequest request) =>
+        new(request.Author, request.Message, request.DryRun, request.OwnOnly, request.IfPlan);
+
+    public static ReleaseRequest Release(RollbackRequest request) =>
+        new(request.Author, request.Message, request.DryRun, IfPlan: request.IfPlan);
+
+    public static ViewKey View(ViewId? view, string field) =>
+        view is null
+            ? throw Missing(field, "Name the view: application and environment.")
+            : ViewKey.From(view.Application, view.Environment, view.Names, view.Labels, field, view.Release);
+
+    public static string? Match(string ifMatch) =>
+        ifMatch.Length == 0 ? null
+        : ifMatch == "*" ? DraftWriter.Overwrite
+        : ifMatch;
+
+    private static ConfigException Missing(string field, string remedy) =>
+        new(new ConfigError(ConfigErrorCode.InvalidRequest, $"'{field}' is missing.", field, remedy));
+}

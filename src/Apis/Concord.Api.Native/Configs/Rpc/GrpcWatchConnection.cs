@@ -1,0 +1,221 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
+using Concord.Http.Grpc;
+using Concord.Protocol.V1;
+using Concord.Store;
+using Google.Protobuf;
+
+namespace Concord.Api.Native.Configs.Rpc;
+
+/// <summary>
+/// One Watch call. It takes subscriptions and reports, and writes encoded events. These go directly into the pipe of
+/// the response, because the writer of the stream would encode each message again.
+/// </summary>
+public sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, TimeProvider time, PipeWriter output)
+    : WatchConnection
+{
+    /// <summary>The objects of a refusal, without its texts.</summary>
+    private const int RefusalBytes = 256;
+
+    private readonly Queue<(int Subscription, WatchEvent.Refusal Event)> _refusals = new();
+    private readonly Lock _refusalsLock = new();
+
+    public async ValueTask TakeAsync(WatchConfigRequest request, CancellationToken cancellation)
+    {
+        switch (request.RequestCase)
+        {
+            case WatchConfigRequest.RequestOneofCase.Subscribe:
+                await SubscribeAsync(request.Subscribe, cancellation);
+                break;
+            case WatchConfigRequest.RequestOneofCase.Unsubscribe:
+                if (Find(request.Unsubscribe.Subscription) is { } over)
+                {
+                    await hub.Gate.PassAsync();
+                    hub.Unsubscribe(over);
+                }
+
+                break;
+            case WatchConfigRequest.RequestOneofCase.Report:
+                // A report for a subscription that has just ended is ignored.
+                Find(request.Report.Subscription)?.Take(Report(request.Report));
+                break;
+            default:
+                throw RpcErrors.Of(
+                    new ConfigError(
+                        ConfigErrorCode.InvalidRequest,
+                        "The request is empty.",
+                        "request",
+                        "Send subscribe, unsubscribe or report."
+                    )
+                );
+        }
+
+        if (store.Call?.TryHoldList(Subscriptions.Sum(static one => one.HeldBytes) + WaitingBytes()) == false)
+        {
+            throw RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, CallGate.Message));
+        }
+    }
+
+    protected override ValueTask WriteAsync(int subscription, WatchEvent next)
+    {
+        var message = next.Proto;
+        Hold(message, store.Call);
+        WatchFrame.Begin(output, subscription, message.Length);
+        return SendAsync(message);
+    }
+
+    /// <summary>If the client is gone, the token of the call says so.</summary>
+    private async ValueTask SendAsync(ReadOnlyMemory<byte> message) =>
+        await SharedMessage.WriteAsync(output, message, store.Call, CancellationToken.None);
+
+    protected override (int Subscription, WatchEvent Event)? TakeExtra()
+    {
+        lock (_refusalsLock)
+        {
+            return _refusals.TryDequeue(out var refusal) ? refusal : null;
+        }
+    }
+
+    private async ValueTask SubscribeAsync(WatchConfigRequest.Types.Subscribe subscribe, CancellationToken cancellation)
+    {
+        if (Find(subscribe.Subscription) is { } replaced)
+        {
+            await hub.Gate.PassAsync();
+            hub.Unsubscribe(replaced);
+        }
+
+        try
+        {
+            if (Subscriptions.Count >= ConfigLimits.SubscriptionsPerStream)
+            {
+                throw new ConfigException(
+                    new ConfigError(
+                        ConfigErrorCode.TooLarge,
+                        $"The stream has {Subscriptions.Count} subscriptions; more are not allowed.",
+                        "subscribe",
+                        "Stack configurations in one view by their names."
+                    )
+                );
+            }
+
+            var key = Requests.View(subscribe.View, "subscribe.view");
+            await hub.SubscribeAsync(
+                this,
+                store,
+                subscribe.Subscription,
+                key,
+                new(subscribe.KnownRevision, Cut(subscribe.KnownVersion, ConfigLimits.LabelCharacters)),
+                Identity(subscribe.Instance),
+                cancellation
+            );
+        }
+        catch (ConfigException e)
+        {
+            Refuse(subscribe.Subscription, e.Error);
+        }
+        catch (StoreException e)
+        {
+            throw RpcErrors.Of(e);
+        }
+    }
+
+    private void Refuse(int subscription, ConfigError error)
+    {
+        lock (_refusalsLock)
+        {
+            if (_refusals.Count >= ConfigLimits.SubscriptionsPerStream)
+            {
+                throw RpcErrors.Of(
+                    new ConfigError(
+                        ConfigErrorCode.TooLarge,
+                        "Too many refused subscriptions wait to be read.",
+                        "subscribe",
+                        "Read the stream, and correct the subscriptions."
+                    )
+                );
+            }
+
+            _refusals.Enqueue((subscription, new WatchEvent.Refusal(error)));
+        }
+
+        hub.Signal(this);
+    }
+
+    /// <summary>The refusals that wait for a slow client. Each may list the names that exist.</summary>
+    private long WaitingBytes()
+    {
+        lock (_refusalsLock)
+        {
+            return _refusals.Sum(static one =>
+                RefusalBytes + (sizeof(char) * (one.Event.Error.Message.Length + one.Event.Error.Remedy.Length))
+            );
+        }
+    }
+
+    private ViewSubscription? Find(int number) =>
+        Subscriptions.FirstOrDefault(subscription => subscription.Number == number);
+
+    private ApplyReport Report(WatchConfigRequest.Types.Report report) =>
+        new(
+            Cut(report.Version, ConfigLimits.LabelCharacters),
+            report.Release,
+            report.Outcome == WatchConfigRequest.Types.Outcome.Applied,
+            Cut(report.Reason, ConfigLimits.ReasonCharacters),
+            time.GetUtcNow().ToUnixTimeMilliseconds()
+        );
+
+    /// <summary>The description of an instance is kept while it is connected, so its length is limited.</summary>
+    private static InstanceIdentity? Identity(Instance? instance) =>
+        instance is null
+            ? null
+            : new(
+                Cut(instance.Id, ConfigLimits.AuthorCharacters),
+                Cut(instance.Host, ConfigLimits.AuthorCharacters),
+                instance.ProcessId,
+                Cut(instance.Client, ConfigLimits.AuthorCharacters)
+            );
+
+    private static string Cut(string text, int charactersMax) =>
+        text.Length <= charactersMax ? text : text[..charactersMax];
+}
+
+/// <summary>
+/// Begins a WatchConfigResponse with its gRPC prefix. The number of the subscription belongs to the stream. The event
+/// after it was encoded once for all streams.
+/// </summary>
+public static class WatchFrame
+{
+    private const byte SubscriptionTag =
+        (WatchConfigResponse.SubscriptionFieldNumber << 3) | (int)WireFormat.WireType.Varint;
+
+    public static void Begin(IBufferWriter<byte> output, int subscription, int eventBytes)
+    {
+        var numberBytes = subscription == 0 ? 0 : 1 + CodedOutputStream.ComputeInt32Size(subscription);
+        var head = output.GetSpan(LeanCall.PrefixBytes + numberBytes);
+        head[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(head[1..], numberBytes + eventBytes);
+        if (numberBytes > 0)
+        {
+            WriteNumber(head.Slice(LeanCall.PrefixBytes, numberBytes), subscription);
+        }
+
+        output.Advance(LeanCall.PrefixBytes + numberBytes);
+    }
+
+    private static void WriteNumber(Span<byte> field, int subscription)
+    {
+        field[0] = SubscriptionTag;
+
+        // Negative numbers take ten bytes in a varint: they are sign-extended to 64 bits.
+        var rest = unchecked((ulong)(long)subscription);
+        for (var i = 1; i < field.Length; i++, rest >>= 7)
+        {
+            field[i] = (byte)((rest & 0x7f) | (i + 1 < field.Length ? 0x80u : 0));
+        }
+    }
+}

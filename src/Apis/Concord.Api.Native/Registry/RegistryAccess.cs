@@ -1,0 +1,33 @@
+using Concord.Http;
+using Concord.Http.Calls;
+using Concord.Http.InProcess;
+using Concord.Protocol.V1;
+using Concord.Registry;
+using Concord.Registry.Model;
+using Concord.Registry.Planning;
+
+namespace Concord.Api.Native.Registry;
+
+/// <summary>
+/// The registry with the permissions of a request's caller. The APIs have no other access to it, so they cannot skip
+/// the check.
+/// </summary>
+public sealed class RegistryAccess(RegistryStore store, RegistryRoom room, TimeProvider time)
+{
+    public RegistryStore Store(HttpContext http) =>
+        store.For(http.Caller(), http.Features.Get<CallReservation>(), ForwardedClient.IsForPage(http));
+
+    /// <exception cref="Concord.Registry.Model.RegistryException">The agent name is invalid.</exception>
+    public RegistryWriter Writer(HttpContext http) => new(Store(http), time) { Node = NodeOf(http), Room = room };
+
+    /// <summary>The agent that calls.</summary>
+    /// <exception cref="Concord.Registry.Model.RegistryException">The caller is not an agent, or its name is invalid.</exception>
+    public static string Node(HttpContext http) => NodeOf(http) ?? throw RegistryWriter.NoNode();
+
+    public RegistryReader Reader(HttpContext http) => new(Store(http));
+
+    private static string? NodeOf(HttpContext http) =>
+        http.Request.Headers[ConcordHeaders.Node].ToString() is { Length: > 0 } name
+            ? RegistryNames.Word(name, ConcordHeaders.Node)
+            : null;
+}

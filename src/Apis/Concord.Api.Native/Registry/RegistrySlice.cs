@@ -1,0 +1,70 @@
+using Concord.Admission;
+using Concord.Api.Native.Registry.Rest;
+using Concord.Api.Native.Registry.Rpc;
+using Concord.Checks;
+using Concord.Registry;
+using Concord.Registry.Checks;
+using Concord.Registry.Expiry;
+using Concord.Registry.Planning;
+using Concord.Registry.Push;
+using Concord.Settings;
+using Concord.Store;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Concord.Api.Native.Registry;
+
+/// <summary>
+/// Adds the service registry to the server. gRPC, the store and the REST API of the configurations must be registered
+/// before.
+/// </summary>
+public static class RegistrySlice
+{
+    public static IServiceCollection AddRegistry(this IServiceCollection services, ServerOptions options)
+    {
+        services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton(provider => new RegistryStore(
+            provider.GetRequiredService<IStore>(),
+            provider.GetService<OtherGossip>()
+        )
+        {
+            SizeBytesMax = MemoryShare.BeyondQuota(options.QuotaBackendBytes, ProcessLimits.MemoryBytes),
+        });
+        services.AddSingleton(new ExpiryRules(options.RegistryExpiryShare));
+        services.AddSingleton(static provider => new RegistryRoom(
+            MemoryShare.RecordBytes(ProcessLimits.MemoryBytes),
+            provider.GetRequiredService<TimeProvider>()
+        ));
+        services.AddSingleton<PutCheck>(static provider =>
+        {
+            var (room, store) = (provider.GetRequiredService<RegistryRoom>(), provider.GetRequiredService<IStore>());
+            return put => room.Require(store, put);
+        });
+        services.AddSingleton<RegistryAccess>();
+        services.AddSingleton<RegistryHub>();
+        services.AddSingleton<RegistryMetrics>();
+        services.AddSingleton<RegistrySignals>();
+        services.AddHostedService<RegistryFollower>();
+        services.AddHostedService<ExpirySweeper>();
+        services.AddSingleton(new CheckTargets(options.CheckPrivateTargets, options.CheckRedirectHosts));
+        services.AddSingleton<HealthProbes>();
+        services.AddSingleton<AgentCheckIndex>();
+        services.AddHostedService<CheckRunner>();
+        services.AddSingleton<AgentPresence>();
+        services.AddHostedService(static provider => provider.GetRequiredService<AgentPresence>());
+        services.AddSingleton<RegistryErrorInterceptor>();
+        services
+            .AddGrpc()
+            .AddServiceOptions<RegistryService>(static grpc => grpc.Interceptors.Add<RegistryErrorInterceptor>());
+        services.AddSingleton<RegistryService>();
+        services.ConfigureHttpJsonOptions(static json =>
+            json.SerializerOptions.TypeInfoResolverChain.Insert(0, RegistryRestJson.Default)
+        );
+        return services;
+    }
+
+    public static void MapRegistry(this LazyRoutes routes)
+    {
+        routes.AddGrpc<RegistryService>("concord.v1.Registry");
+        routes.Add(RegistryRest.MapRegistryRest);
+    }
+}

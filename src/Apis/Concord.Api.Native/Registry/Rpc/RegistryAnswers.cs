@@ -1,0 +1,34 @@
+using System.IO.Pipelines;
+using Concord.Http.Calls;
+using Concord.Http.Grpc;
+using Concord.Store;
+using Google.Protobuf;
+
+namespace Concord.Api.Native.Registry.Rpc;
+
+/// <summary>
+/// Counts long messages before they are copied to the buffers of the web server. A flush counts them too late, because
+/// many calls may be copying megabytes at that time.
+/// </summary>
+public static class RegistryAnswers
+{
+    /// <exception cref="StoreException">There is no room for the encoded answer.</exception>
+    public static T Counted<T>(T answer, CallReservation? call)
+        where T : IMessage =>
+        call?.TryHoldAnswer(LeanCall.PrefixBytes + answer.CalculateSize()) == false ? throw NoRoom() : answer;
+
+    /// <summary>Writes a message that followers share. A long one is written as fast as the client reads it.</summary>
+    /// <exception cref="StoreException">There is no room for the message. Nothing was written.</exception>
+    public static ValueTask<FlushResult> WriteAsync(
+        PipeWriter output,
+        ReadOnlyMemory<byte> message,
+        CallReservation? call,
+        CancellationToken cancellation
+    ) =>
+        SharedMessage.TryHold(message, call)
+            ? SharedMessage.WriteAsync(output, message, call, cancellation)
+            : ValueTask.FromException<FlushResult>(NoRoom());
+
+    private static StoreException NoRoom() =>
+        new(StoreFailure.TooManyRequests, $"{CallGate.Message} A shorter list needs less.");
+}

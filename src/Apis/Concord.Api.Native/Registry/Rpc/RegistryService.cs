@@ -1,0 +1,346 @@
+using System.IO.Pipelines;
+using Concord.Admission;
+using Concord.Api.Native.Configs.Rpc;
+using Concord.Http.Calls;
+using Concord.Http.Http2;
+using Concord.Protocol.V1;
+using Concord.Registry;
+using Concord.Registry.Checks;
+using Concord.Registry.Model;
+using Concord.Registry.Push;
+using Concord.Store;
+using Grpc.Core;
+
+namespace Concord.Api.Native.Registry.Rpc;
+
+/// <summary>The gRPC API of the slice.</summary>
+public sealed class RegistryService(
+    RegistryAccess access,
+    RegistryStore store,
+    RegistryHub hub,
+    AgentCheckIndex board,
+    AgentPresence agents,
+    LeaderMonitor leader,
+    TimeProvider time,
+    IHostApplicationLifetime lifetime,
+    ILogger<RegistryService> logger
+) : Protocol.V1.Registry.RegistryBase
+{
+    public override async Task Register(
+        IAsyncStreamReader<RegisterRequest> requestStream,
+        IServerStreamWriter<RegisterResponse> responseStream,
+        ServerCallContext context
+    )
+    {
+        using var session = new RegistrationSession(
+            access.Writer(context.GetHttpContext()),
+            new(store, time),
+            store,
+            time,
+            new(logger),
+            responseStream,
+            context.GetHttpContext().Features.Get<CallReservation>()
+        );
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            context.CancellationToken,
+            lifetime.ApplicationStopping
+        );
+        try
+        {
+            await session.RunAsync(requestStream, ending.Token);
+        }
+        catch (Exception) when (lifetime.ApplicationStopping.IsCancellationRequested)
+        {
+            // The client continues with another member and registers its instances there again.
+            throw Stopping();
+        }
+        catch (RegistryException e)
+        {
+            await session.LoseAsync(e.Error.Message);
+            throw RegistryRpcErrors.Of(e.Error);
+        }
+        catch (StoreException e)
+        {
+            throw RpcErrors.Of(e);
+        }
+        catch (Exception e)
+            when (e is OperationCanceledException or IOException or InvalidOperationException
+                && context.CancellationToken.IsCancellationRequested
+            )
+        {
+            await session.LoseAsync("the connection of the instance broke");
+            return;
+        }
+
+        try
+        {
+            await session.LeaveAsync(CancellationToken.None);
+        }
+        catch (StoreException e)
+        {
+            throw RpcErrors.Of(e);
+        }
+    }
+
+    public override async Task<RegisterInstanceResponse> RegisterInstance(
+        RegisterInstanceRequest request,
+        ServerCallContext context
+    ) =>
+        RegistryMessages.Registered(
+            await Writer(context)
+                .RegisterAsync(
+                    RegistryRequests.Registration(request.Instance),
+                    request.Generation,
+                    request.TtlSeconds,
+                    context.CancellationToken
+                )
+        );
+
+    public override async Task<RenewResponse> Renew(RenewRequest request, ServerCallContext context) =>
+        new()
+        {
+            TtlSeconds = await Writer(context)
+                .RenewAsync(Service(request.Service), Id(request.Id), request.Generation, context.CancellationToken),
+        };
+
+    public override async Task<SetStateResponse> SetState(SetStateRequest request, ServerCallContext context) =>
+        new()
+        {
+            Revision = await Writer(context)
+                .SetStateAsync(
+                    Service(request.Service),
+                    Id(request.Id),
+                    request.Generation,
+                    InstanceStates.From((int)request.State, "state"),
+                    request.Reason,
+                    context.CancellationToken
+                )
+                ?? store.View().Revision,
+        };
+
+    public override async Task<DeregisterResponse> Deregister(DeregisterRequest request, ServerCallContext context)
+    {
+        var revision = await Writer(context)
+            .DeregisterAsync(Service(request.Service), Id(request.Id), request.Generation, context.CancellationToken);
+        return new() { Removed = revision is not null, Revision = revision ?? store.View().Revision };
+    }
+
+    public override async Task<SetMaintenanceResponse> SetMaintenance(
+        SetMaintenanceRequest request,
+        ServerCallContext context
+    )
+    {
+        var writer = Writer(context);
+        var revision = request.TargetCase switch
+        {
+            SetMaintenanceRequest.TargetOneofCase.Instance => await writer.MaintainAsync(
+                RegistryNames.Service(request.Instance.Service, "instance.service"),
+                RegistryNames.Id(request.Instance.Id, "instance.id"),
+                request.Enabled,
+                request.Reason,
+                request.Author,
+                context.CancellationToken
+            ),
+            SetMaintenanceRequest.TargetOneofCase.Zone => await writer.MaintainZoneAsync(
+                RegistryNames.RequiredWord(request.Zone, "zone"),
+                request.Enabled,
+                request.Reason,
+                request.Author,
+                context.CancellationToken
+            ),
+            _ => throw new RegistryException(
+                RegistryErrorCode.InvalidRequest,
+                "The request does not say what to take out of service or bring back.",
+                "target",
+                "Give an instance or a zone."
+            ),
+        };
+        return new() { Changed = revision is not null, Revision = revision ?? store.View().Revision };
+    }
+
+    public override async Task<ConfigureServiceResponse> ConfigureService(
+        ConfigureServiceRequest request,
+        ServerCallContext context
+    ) =>
+        new()
+        {
+            Revision = await Writer(context)
+                .ConfigureAsync(Service(request.Service), request.PanicPercent, context.CancellationToken)
+                ?? store.View().Revision,
+        };
+
+    public override async Task<ListServicesResponse> ListServices(
+        ListServicesRequest request,
+        ServerCallContext context
+    )
+    {
+        var page = RegistryRequests.Page(request.Limit, request.After);
+        var (services, zones, next, revision) = await access
+            .Reader(context.GetHttpContext())
+            .ServicesAsync(
+                request.Prefix,
+                request.Tag,
+                page,
+                context.CancellationToken,
+                withZones: request.After.Length == 0
+            );
+        var answer = new ListServicesResponse
+        {
+            Services = { services.Select(RegistryMessages.Service) },
+            Revision = revision,
+            Next = next,
+            Zones = { zones.Select(RegistryMessages.Zone) },
+        };
+        return RegistryAnswers.Counted(answer, Call(context));
+    }
+
+    public override async Task<ListServiceInstancesResponse> ListServiceInstances(
+        ListServiceInstancesRequest request,
+        ServerCallContext context
+    )
+    {
+        var (query, page) = (
+            RegistryRequests.Query(request.Filter),
+            RegistryRequests.Page(request.Limit, request.After)
+        );
+        var (found, next) = await access
+            .Reader(context.GetHttpContext())
+            .InstancesAsync(query, page, context.CancellationToken);
+        var answer = RegistryMessages.Instances(found);
+        answer.Next = next;
+        return RegistryAnswers.Counted(answer, Call(context));
+    }
+
+    /// <summary>
+    /// Each message is encoded once for all watchers and written directly to the response pipe. The stream's writer
+    /// would encode it for each watcher. When this member loses the leader, watchers are sent to the other members,
+    /// which may have one. If no member has a leader, they come back and stay.
+    /// </summary>
+    public override async Task Watch(
+        WatchServicesRequest request,
+        IServerStreamWriter<WatchServicesResponse> responseStream,
+        ServerCallContext context
+    )
+    {
+        var leaderLost = leader.Lost;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, leaderLost);
+        try
+        {
+            var query = RegistryRequests.Query(request.Filter);
+            if (request.KnownRevision < 0)
+            {
+                throw new RegistryException(
+                    RegistryErrorCode.InvalidRequest,
+                    $"{request.KnownRevision} is not a revision.",
+                    "known_revision",
+                    "Give the revision of the last message, or 0."
+                );
+            }
+
+            var http = context.GetHttpContext();
+            var body = DirectBody.For(http);
+            using var following = await InstancesSubscription.StartAsync(
+                hub,
+                access.Store(http),
+                query,
+                request.KnownRevision,
+                ending.Token,
+                request.KnownView
+            );
+            var call = Call(context);
+            while (!(await WriteAsync(await following.NextAsync())).IsCompleted) { }
+
+            ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> message) =>
+                RegistryAnswers.WriteAsync(body, message, call, context.CancellationToken);
+        }
+        catch (RegistryException e)
+        {
+            throw RegistryRpcErrors.Of(e.Error);
+        }
+        catch (StoreException e)
+        {
+            throw RpcErrors.Of(e);
+        }
+        catch (Exception e)
+            when (context.CancellationToken.IsCancellationRequested && e is OperationCanceledException or IOException)
+        {
+            // The client has disconnected.
+        }
+        catch (OperationCanceledException) when (hub.Stopping.IsCancellationRequested)
+        {
+            throw Stopping();
+        }
+        catch (OperationCanceledException) when (leaderLost.IsCancellationRequested)
+        {
+            throw RpcErrors.Of(StoreFailures.LeaderLost());
+        }
+    }
+
+    public override async Task WatchChecks(
+        WatchChecksRequest request,
+        IServerStreamWriter<WatchChecksResponse> responseStream,
+        ServerCallContext context
+    )
+    {
+        var leaderLost = leader.Lost;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            context.CancellationToken,
+            lifetime.ApplicationStopping,
+            leaderLost
+        );
+        try
+        {
+            var http = context.GetHttpContext();
+            var share = http.Features.Get<CallReservation>();
+            await new AgentChecks(RegistryAccess.Node(http), board, access.Store(http), time, agents, share).RunAsync(
+                responseStream,
+                ending.Token
+            );
+        }
+        catch (RegistryException e)
+        {
+            throw RegistryRpcErrors.Of(e.Error);
+        }
+        catch (StoreException e)
+        {
+            throw RpcErrors.Of(e);
+        }
+        catch (Exception e)
+            when (context.CancellationToken.IsCancellationRequested
+                && e is OperationCanceledException or IOException or InvalidOperationException
+            )
+        {
+            // The agent has disconnected.
+        }
+        catch (OperationCanceledException)
+        {
+            throw leaderLost.IsCancellationRequested ? RpcErrors.Of(StoreFailures.LeaderLost()) : Stopping();
+        }
+    }
+
+    public override async Task<ReportCheckResponse> ReportCheck(ReportCheckRequest request, ServerCallContext context)
+    {
+        var revision = await Writer(context)
+            .ReportAsync(
+                Service(request.Service),
+                Id(request.Id),
+                request.Generation,
+                InstanceStates.From((int)request.State, "state"),
+                request.Reason,
+                context.CancellationToken
+            );
+        return new() { Changed = revision is not null, Revision = revision ?? store.View().Revision };
+    }
+
+    private static RpcException Stopping() =>
+        new(new Status(StatusCode.Unavailable, "The server is stopping; use another member."));
+
+    private RegistryWriter Writer(ServerCallContext context) => access.Writer(context.GetHttpContext());
+
+    private static CallReservation? Call(ServerCallContext context) =>
+        context.GetHttpContext().Features.Get<CallReservation>();
+
+    private static string Service(string text) => RegistryNames.Service(text, "service");
+
+    private static string Id(string text) => RegistryNames.Id(text, "id");
+}

@@ -1,0 +1,96 @@
+using System.Collections.Concurrent;
+using Concord.Admission;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Storage;
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+
+namespace Concord.Api.Redis;
+
+/// <summary>What all connections of Redis clients share.</summary>
+public sealed class RedisPort(
+    ConfigStore store,
+    ConfigHub hub,
+    HashCatalog hashes,
+    HashNames names,
+    RedisListeners listeners,
+    CallerAuthenticator callers,
+    CallMemory memory,
+    TimeProvider time,
+    ILogger<RedisPort> logger
+)
+{
+    /// <summary>
+    /// How long a new client waits for this member to catch up, before it gets the error LOADING. Clients wait longer
+    /// than that for a connection.
+    /// </summary>
+    private static readonly TimeSpan WaitTimeLimit = TimeSpan.FromSeconds(2);
+
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<long, RedisSession> _sessions = new();
+    private long _lastId;
+
+    public ConfigHub Hub => hub;
+
+    public HashCatalog Hashes => hashes;
+
+    public HashNames Names => names;
+
+    public RedisListeners Listeners => listeners;
+
+    public CallerAuthenticator Callers => callers;
+
+    /// <summary>The memory limit for open calls of all kinds.</summary>
+    public CallMemory Memory => memory;
+
+    public HashesInUse InUse { get; } = new(memory);
+
+    public LongTurns Turns { get; } = new(time);
+
+    public TimeProvider Time => time;
+
+    public RedisLog Log { get; } = new(logger);
+
+    public int Connections => _sessions.Count;
+
+    /// <summary>
+    /// This member knows what is published. Without this check, a new member would report that no settings exist, and
+    /// services would start without them.
+    /// </summary>
+    public bool IsReady => _ready.Task.IsCompleted;
+
+    public void BecomeReady() => _ready.TrySetResult();
+
+    public async ValueTask WaitUntilReadyAsync(CancellationToken cancellation)
+    {
+        if (!IsReady)
+        {
+            await _ready
+                .Task.WaitAsync(WaitTimeLimit, time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>The local state of this member. It is available at once, even without a leader.</summary>
+    public KeySpaceView View() => store.View();
+
+    /// <summary>Every key that the caller may know of, in order.</summary>
+    public IReadOnlyList<string> Keys(KeySpaceView view, Caller? caller)
+    {
+        var state = store.For(caller).State(view);
+        return [.. state.VisibleApplications().SelectMany(application => names.Of(state, application))];
+    }
+
+    public long NextId() => Interlocked.Increment(ref _lastId);
+
+    public void Enter(RedisSession session) => _sessions.TryAdd(session.Id, session);
+
+    public void Leave(RedisSession session)
+    {
+        _sessions.TryRemove(session.Id, out _);
+        listeners.Set(session, listens: false);
+    }
+
+    /// <summary>Null if that connection has ended.</summary>
+    public RedisSession? Session(long id) => _sessions.GetValueOrDefault(id);
+}

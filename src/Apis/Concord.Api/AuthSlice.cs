@@ -1,0 +1,55 @@
+using Concord.AccessControl;
+using Concord.Settings;
+using Concord.Store;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Concord.Api;
+
+/// <summary>
+/// Registers the services for users, roles and tokens. Needs the options and the replica to be registered.
+/// </summary>
+public static class AuthSlice
+{
+    public static IServiceCollection AddAuth(this IServiceCollection services, ServerOptions options)
+    {
+        services.TryAddSingleton(TimeProvider.System);
+        services.AddSingleton(provider => new PasswordVerifier(
+            options.BcryptCost,
+            provider.GetRequiredService<TimeProvider>()
+        ));
+        services.AddSingleton(provider =>
+            Issuer(options, provider.GetRequiredService<IStore>(), provider.GetRequiredService<TimeProvider>())
+        );
+        services.AddSingleton(provider => new CallerAuthenticator(
+            provider.GetRequiredService<IStore>(),
+            provider.GetRequiredService<TokenIssuer>(),
+            provider.GetRequiredService<PasswordVerifier>(),
+            provider.GetRequiredService<ConsoleSessions>(),
+            options.ClientTls.ClientCertAuth
+        ));
+        services.AddSingleton<AuthRoom>();
+        services.AddSingleton<TokenKeyRotation>();
+        services.AddSingleton<ConsoleSessions>();
+        services.AddSingleton<OpenCalls>();
+        services.AddHostedService(static provider => provider.GetRequiredService<OpenCalls>());
+        services.AddSingleton<NewMember>();
+        services.AddSingleton<AuthGate>();
+        return services;
+    }
+
+    /// <summary>Call this before adding anything that answers requests.</summary>
+    public static void UseAuthGate(this WebApplication app) =>
+        app.Use(next =>
+        {
+            var gate = app.Services.GetRequiredService<AuthGate>();
+            return http => gate.InvokeAsync(http, next);
+        });
+
+    private static TokenIssuer Issuer(ServerOptions options, IStore store, TimeProvider time)
+    {
+        var option = AuthTokenOption.Parse(options.AuthToken);
+        return option.IsSimple
+            ? new SignedTokens(store.Status.ClusterId, options.AuthTokenTtl, time)
+            : new JwtTokens(option, time);
+    }
+}

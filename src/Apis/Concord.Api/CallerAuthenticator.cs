@@ -1,0 +1,255 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Concord.AccessControl;
+using Concord.Admission;
+using Concord.Http.Errors;
+using Concord.Http.InProcess;
+using Concord.Http.Tls;
+using Concord.Mvcc.Auth;
+using Concord.Store;
+
+namespace Concord.Api;
+
+/// <summary>What a request shows about its user. It can be checked again without the request.</summary>
+/// <param name="Token">If there is a token, the certificate does not count.</param>
+/// <param name="CommonName">The name in the certificate of the connection, or empty.</param>
+public sealed record Credentials(TokenId? Token, string CommonName);
+
+/// <summary>
+/// Finds out who makes a request: by a token, by name and password, or by the certificate of the connection.
+/// </summary>
+/// <param name="trustsCertificates">The connection's certificate was checked, and its common name is a user
+/// (--client-cert-auth).</param>
+public sealed class CallerAuthenticator(
+    IStore store,
+    TokenIssuer tokens,
+    PasswordVerifier passwords,
+    ConsoleSessions sessions,
+    bool trustsCertificates
+)
+{
+    /// <summary>
+    /// The clients of etcd send the token in this header. It may also come as <c>authorization</c>, with or without
+    /// "Bearer".
+    /// </summary>
+    private const string TokenHeader = Protocol.Etcd.EtcdHeaders.Token;
+
+    private const string Basic = "Basic ";
+    private const string Bearer = "Bearer ";
+
+    /// <summary>
+    /// No valid token or pair of name and password is longer. Longer ones are refused without a check.
+    /// </summary>
+    private const int CredentialsCharactersMax = 8 * 1024;
+
+    /// <summary>The caller, or why there is none. Used only while access control is on.</summary>
+    public ValueTask<(Caller? Caller, AuthRefusal Refusal)> IdentifyAsync(HttpContext http)
+    {
+        if (ForwardedClient.SessionOf(http) is { Length: > 0 } session)
+        {
+            return BySessionAsync(session, http.RequestAborted);
+        }
+
+        var text = HeaderOf(http);
+        if (text.Length > CredentialsCharactersMax)
+        {
+            return new((null, AuthRefusal.InvalidToken));
+        }
+
+        if (text.Length > 0)
+        {
+            return TokenIn(text) is { } token
+                ? ByTokenAsync(tokens, token, http, http.RequestAborted)
+                : ByPasswordAsync(text[Basic.Length..], ForwardedClient.AddressOf(http), http.RequestAborted);
+        }
+
+        return new(
+            ByCommonName(ForwardedClient.CommonNameOf(http)) is { } caller
+                ? (caller, default)
+                : (null, AuthRefusal.UserEmpty)
+        );
+    }
+
+    /// <summary>
+    /// The token or the certificate of a request from the network. Null if it has neither, or if it has a password,
+    /// because the check of a password may have to wait.
+    /// </summary>
+    public Credentials? CredentialsOf(HttpContext http) =>
+        HeaderOf(http) switch
+        {
+            "" when trustsCertificates => new(null, ForwardedClient.CommonNameOf(http)),
+            { Length: > 0 and <= CredentialsCharactersMax } text when TokenIn(text) is { } token => new(
+                TokenId.Of(token),
+                ""
+            ),
+            _ => null,
+        };
+
+    /// <summary>
+    /// The user that <see cref="IdentifyAsync"/> would find and that the gate would let pass. Null if that is not
+    /// certain without a signature check or a newer state.
+    /// </summary>
+    public Caller? Recall(AuthState state, Credentials credentials) =>
+        (credentials.Token is { } token ? tokens.Recall(state, token) : ByCommonName(credentials.CommonName))
+            is { } caller
+        && AuthGate.Evaluate(state, caller, Guard.User) == AuthRefusal.None
+            ? caller
+            : null;
+
+    /// <summary>
+    /// The user that the connection's certificate names; null if there is none, or if certificates do not name users
+    /// here.
+    /// </summary>
+    public Caller? ByCertificate(X509Certificate2? certificate) =>
+        certificate is null ? null : ByCommonName(certificate.CommonName());
+
+    /// <summary>If there is no such user, the call is refused later, like that of a user without rights.</summary>
+    private Caller? ByCommonName(string name) =>
+        trustsCertificates && name.Length > 0 ? new Caller(name, store.View.Auth.Revision) : null;
+
+    private static string HeaderOf(HttpContext http) =>
+        http.Request.Headers.TryGetValue(TokenHeader, out var token) ? Single(token)
+        : http.Request.Headers.TryGetValue("authorization", out var authorization) ? Single(authorization)
+        : "";
+
+    /// <summary>Null if the header has a password.</summary>
+    private static string? TokenIn(string header) =>
+        header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase) ? null
+        : header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? header[Bearer.Length..].Trim()
+        : header;
+
+    /// <summary>
+    /// python3-etcd3 sends its token twice over TLS: with the credentials of the connection, and with those of the
+    /// call. etcd uses the first one.
+    /// </summary>
+    private static string Single(Microsoft.Extensions.Primitives.StringValues values) =>
+        values.Count > 0 ? values[0] ?? "" : "";
+
+    /// <summary>Signs a user in. The returned state has every change that was acknowledged before the call.</summary>
+    /// <param name="address">The address that sent the password.</param>
+    /// <exception cref="TooManySignInsException">Too many sign-ins are waiting already.</exception>
+    /// <exception cref="StoreException">
+    /// There is no leader, the server has stopped, or the call has timed out.
+    /// </exception>
+    public async ValueTask<(AuthState State, bool IsGood)> CheckPasswordAsync(
+        string user,
+        string password,
+        string address,
+        CancellationToken cancellation
+    )
+    {
+        // A wrong password waits for seconds. A view would keep all values that the store drops meanwhile.
+        var state = (await store.ReadAsync(cancellation).ConfigureAwait(false)).Auth;
+        var isGood =
+            state.IsEnabled
+            && await passwords
+                .VerifyAsync(user, state.User(user), password, address, cancellation)
+                .ConfigureAwait(false);
+        return (state, isGood);
+    }
+
+    /// <summary>Identifies the user of a web console session.</summary>
+    public async ValueTask<(Caller? Caller, AuthRefusal Refusal)> BySessionAsync(
+        string session,
+        CancellationToken cancellation
+    )
+    {
+        var (caller, refusal) =
+            session.Length > CredentialsCharactersMax
+                ? (null, AuthRefusal.InvalidToken)
+                : await ByTokenAsync(sessions.Tokens, session, null, cancellation).ConfigureAwait(false);
+        return caller is not null && sessions.IsOver(session, caller)
+            ? (null, AuthRefusal.InvalidToken)
+            : (caller, refusal);
+    }
+
+    private async ValueTask<(Caller?, AuthRefusal)> ByTokenAsync(
+        TokenIssuer issuer,
+        string token,
+        HttpContext? http,
+        CancellationToken cancellation
+    )
+    {
+        var verdict = await RecogniseAsync(issuer, token, http, cancellation).ConfigureAwait(false);
+        if (!verdict.IsAhead)
+        {
+            return (verdict.Caller, verdict.Refusal);
+        }
+
+        try
+        {
+            // A member that has applied more entries issued the token. One linearizable read makes this member catch
+            // up. The call then leaves the thread that completes the calls of others.
+            await store.ReadAsync(cancellation).ConfigureAwait(false);
+            await Task.Yield();
+            verdict = await RecogniseAsync(issuer, token, http, cancellation).ConfigureAwait(false);
+            return (verdict.Caller, verdict.Refusal);
+        }
+        catch (StoreException)
+        {
+            return (null, AuthRefusal.Unavailable);
+        }
+    }
+
+    private ValueTask<TokenVerdict> RecogniseAsync(
+        TokenIssuer issuer,
+        string token,
+        HttpContext? http,
+        CancellationToken cancellation
+    ) =>
+        issuer.Recall(store.View.Auth, TokenId.Of(token)) is { } caller ? new(TokenVerdict.Good(caller))
+        : issuer.Places is null || http is null ? issuer.RecogniseAsync(store.View.Auth, token)
+        : RecogniseInPlaceAsync(issuer, token, ForwardedClient.AddressOf(http), cancellation);
+
+    private ValueTask<TokenVerdict> RecogniseInPlaceAsync(
+        TokenIssuer issuer,
+        string token,
+        string address,
+        CancellationToken cancellation
+    ) => issuer.Places!.RunAsync(address, () => issuer.RecogniseAsync(store.View.Auth, token), cancellation);
+
+    private async ValueTask<(Caller?, AuthRefusal)> ByPasswordAsync(
+        string encoded,
+        string address,
+        CancellationToken cancellation
+    )
+    {
+        string pair;
+        try
+        {
+            pair = Encoding.UTF8.GetString(Convert.FromBase64String(encoded.Trim()));
+        }
+        catch (FormatException)
+        {
+            return (null, AuthRefusal.WrongPassword);
+        }
+
+        var (user, password) = pair.IndexOf(':') is >= 0 and var colon
+            ? (pair[..colon], pair[(colon + 1)..])
+            : (pair, "");
+        return await ByPasswordAsync(user, password, address, cancellation).ConfigureAwait(false);
+    }
+
+    /// <param name="address">The address that sent the password.</param>
+    public async ValueTask<(Caller? Caller, AuthRefusal Refusal)> ByPasswordAsync(
+        string user,
+        string password,
+        string address,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            var (state, isGood) = await CheckPasswordAsync(user, password, address, cancellation).ConfigureAwait(false);
+            return isGood ? (new Caller(user, state.Revision), default) : (null, AuthRefusal.WrongPassword);
+        }
+        catch (TooManySignInsException)
+        {
+            return (null, AuthRefusal.TooBusy);
+        }
+        catch (StoreException)
+        {
+            return (null, AuthRefusal.Unavailable);
+        }
+    }
+}

@@ -1,9 +1,0 @@
-using Concord.Mvcc;
-
-namespace Concord.Server.Calls;
-
-/// <summary>
-/// Checks a put of a client. The server decodes some values, and the quota does not cover that memory.
-/// </summary>
-/// <exception cref="Concord.Store.StoreException">There is no room for the decoded value.</exception>
-internal delegate void PutCheck(PutOperation put);

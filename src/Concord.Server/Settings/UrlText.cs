@@ -1,8 +1,0 @@
-namespace Concord.Server.Settings;
-
-/// <summary>URLs in the form in which people write them.</summary>
-internal static class UrlText
-{
-    /// <summary>Removes the slash that <see cref="Uri"/> adds at the end.</summary>
-    public static string Of(Uri url) => url.GetLeftPart(UriPartial.Authority);
-}

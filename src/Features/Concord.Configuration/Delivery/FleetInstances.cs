@@ -1,0 +1,235 @@
+using Concord.Admission;
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
+using Concord.Protocol.V1;
+using Concord.Store;
+using Google.Protobuf;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// The instances that are connected to any member of the cluster. They are not stored. Each member knows its own
+/// instances, and is asked by the others if somebody wants the list.
+/// </summary>
+public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServers servers, TimeProvider time)
+{
+    /// <summary>An answer is reused for this time, because open pages often ask for the same list.</summary>
+    private static readonly TimeSpan IsFresh = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>How long a member may take to answer. A frozen member must not delay a page.</summary>
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// This many instances fit into one answer between members. A member with more connections sends only these.
+    /// It sends fewer if they would take more than an eighth of its memory.
+    /// </summary>
+    private const int ToldMax = 30_000;
+
+    /// <summary>
+    /// The size of that answer. Clients choose its texts, and it is copied several times on both sides. With the
+    /// lengths of its entries, it must stay below the 24 MiB of a message between members.
+    /// </summary>
+    private static readonly long ToldBytesMax = Math.Min(ProcessLimits.MemoryBytes / 32, 23 << 20);
+
+    private static readonly Comparer<string> LastFirst = Comparer<string>.Create(
+        static (one, other) => string.CompareOrdinal(other, one)
+    );
+
+    private readonly Lock _lock = new();
+    private Task<Others>? _asked;
+    private volatile Others? _last;
+    private long _askedAt;
+
+    /// <param name="Silent">Members that did not answer.</param>
+    /// <param name="Mark">It changes if the list has changed.</param>
+    public sealed record Others(IReadOnlyList<ConnectedInstance> Instances, IReadOnlyList<string> Silent, int Mark);
+
+    /// <summary>
+    /// The places for lists of the instances of this member. Each list examines all subscriptions, so many at once
+    /// would keep all threads busy. They have places of their own, because they may have to wait for the hub.
+    /// </summary>
+    public FairPlaces Listing { get; } = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
+
+    /// <summary>What this member answers to the others.</summary>
+    public ReadOnlyMemory<byte> Tell()
+    {
+        var (room, bytes) = (ProcessLimits.MemoryBytes / 8, 0L);
+        var own = hub.Instances(store, null, null)
+            .Take(ToldMax)
+            .Select(one => ConnectedInstance.Of(one, store.MemberName(), null))
+            .TakeWhile(one => (room -= one.AnswerBytes) >= 0)
+            .Select(Messages.Instance)
+            .TakeWhile(one => (bytes += one.CalculateSize()) <= ToldBytesMax);
+        return new ListInstancesResponse { Entries = { own } }.ToByteArray();
+    }
+
+    /// <summary>As <see cref="LocalInstances.Instances"/>, but for all members.</summary>
+    /// <param name="asker">The store with the rights of the caller.</param>
+    /// <param name="page">The list has only this page and the instance after it.</param>
+    /// <exception cref="ConfigException">There is none, and no such application or environment either.</exception>
+    public async Task<(IReadOnlyList<ConnectedInstance> Instances, IReadOnlyList<string> Silent)> ListAsync(
+        ConfigStore asker,
+        string? application,
+        string? environment,
+        CancellationToken cancellation,
+        Page? page = null
+    )
+    {
+        var asked = page ?? Page.All;
+        await OthersAsync();
+        var (wanted, hasOthers, own) = await FindInTurnAsync();
+        if (!hasOthers)
+        {
+            return (own, _last!.Silent);
+        }
+
+        if (asker.Turn is { } turn)
+        {
+            // Their layers are read here, which can need tens of megabytes. The hub is asked first, because the call
+            // must not keep a place while it waits for the hub.
+            await turn.TakeAsync(isToServe: true, cancellation);
+        }
+
+        var (state, others) = (asker.State(), _last!);
+        var told = Visible(others, state, wanted)
+            .GroupBy(static one => one.Status.View.With(Labels.Empty))
+            .SelectMany(family => ByView(state, family))
+            .SelectMany(same =>
+                MayRead(state, same.Key)
+                    ? same
+                    : same.Select(one => new ConnectedInstance(
+                        one.Status.WithoutContent(state.Rights),
+                        one.Labels,
+                        one.ConnectedUnixMs,
+                        one.Number,
+                        one.Server
+                    ))
+            );
+        return (First(own.Concat(told), asked, asker.Call), others.Silent);
+
+        async Task<(string? Wanted, bool HasOthers, List<ConnectedInstance> Own)> FindInTurnAsync()
+        {
+            await Listing.EnterToWorkAsync(asker.UserOrAddress, cancellation);
+            try
+            {
+                return Find();
+            }
+            finally
+            {
+                Listing.Leave();
+            }
+        }
+
+        // The wait must keep only what is counted. A state has all values that the store drops meanwhile, an ended
+        // subscription has its view, and the other members give a new answer twice a second.
+        (string? Wanted, bool HasOthers, List<ConnectedInstance> Own) Find()
+        {
+            var now = asker.State();
+            var name = application is null || environment is null ? environment : now.Spelled(application, environment);
+            var hasSome = Visible(_last!, now, name).Any();
+            var found = hasSome
+                ? hub.Connected(now, application, name)
+                : hub.Instances(asker, application, environment);
+            var copies = found.Select(one => ConnectedInstance.Of(one, store.MemberName(), now.Rights));
+            return (name, hasSome, First(copies, asked, asker.Call));
+        }
+
+        IEnumerable<ConnectedInstance> Visible(Others answer, ConfigState now, string? name) =>
+            answer.Instances.Where(one =>
+                IsOf(one.Status.View, application, name)
+                && now.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
+            );
+    }
+
+    /// <summary>
+    /// The answers of the other members, asked now or a moment ago. If one of them is silent, callers get the last
+    /// answers meanwhile.
+    /// </summary>
+    public Task<Others> OthersAsync()
+    {
+        lock (_lock)
+        {
+            if (_asked is null || (_asked.IsCompleted && time.GetElapsedTime(_askedAt) > IsFresh))
+            {
+                (_asked, _askedAt) = (AskAsync(), time.GetTimestamp());
+            }
+
+            return !_asked.IsCompleted && _last is { Silent.Count: > 0 } last ? Task.FromResult(last) : _asked;
+        }
+    }
+
+    private async Task<Others> AskAsync()
+    {
+        using var timeLimit = new CancellationTokenSource(TimeLimit);
+        var told = await servers.AskAsync(timeLimit.Token);
+        var mark = default(HashCode);
+        var instances = new List<ConnectedInstance>();
+        foreach (var (member, bytes) in told)
+        {
+            mark.Add(member);
+            mark.AddBytes(bytes is { } known ? known.Span : default);
+            instances.AddRange(
+                bytes is { } answer
+                    ? ListInstancesResponse.Parser.ParseFrom(answer.Span).Entries.Select(Messages.Instance)
+                    : []
+            );
+        }
+
+        return _last = new(
+            instances,
+            [.. told.Where(static one => one.Told is null).Select(static one => one.Member)],
+            mark.ToHashCode()
+        );
+    }
+
+    /// <summary>
+    /// The instances that a page needs, in order. Only these are kept and counted, because one client can connect more
+    /// instances than another one has room for.
+    /// </summary>
+    /// <exception cref="StoreException">There is no room for them.</exception>
+    private static List<ConnectedInstance> First(IEnumerable<ConnectedInstance> all, Page page, CallReservation? call)
+    {
+        var kept = new PriorityQueue<ConnectedInstance, string>(LastFirst);
+        var bytes = 0L;
+        foreach (var one in all.Where(one => string.CompareOrdinal(one.Place, page.After) > 0))
+        {
+            kept.Enqueue(one, one.Place);
+            bytes += one.AnswerBytes - (kept.Count > page.Needed ? kept.Dequeue().AnswerBytes : 0);
+            if (call?.TryGrowList(bytes) == false)
+            {
+                throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
+            }
+        }
+
+        return
+        [
+            .. kept
+                .UnorderedItems.Select(static one => one.Element)
+                .OrderBy(static one => one.Place, StringComparer.Ordinal),
+        ];
+    }
+
+    private static bool IsOf(ViewKey view, string? application, string? environment) =>
+        (application is null || view.Application == application)
+        && (
+            environment is null
+            || view.Environment == environment
+            || view.Environment == EnvironmentNames.Twin(environment)
+        );
+
+    /// <summary>Instances may have their own labels, but only labels that overlays ask for make a difference.</summary>
+    private static IEnumerable<IGrouping<ViewKey, ConnectedInstance>> ByView(
+        ConfigState state,
+        IGrouping<ViewKey, ConnectedInstance> family
+    )
+    {
+        var asked = ViewLayers.Of(state.After(family.Key.Release), family.Key).AskedLabels;
+        return family.GroupBy(one => family.Key.With(one.Labels.Only(asked)));
+    }
+
+    private static bool MayRead(ConfigState state, ViewKey view) =>
+        ViewLayers.Of(state.After(view.Release), view).Layers.All(layer => state.Rights.MayRead(layer.Head.Path));
+}

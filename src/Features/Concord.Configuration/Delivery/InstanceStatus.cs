@@ -1,0 +1,78 @@
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// What was sent to an instance, and what the instance did with it. A release that does not change its settings is not
+/// sent. The instance then counts as being at the newest release too.
+/// </summary>
+public sealed record InstanceStatus(
+    InstanceIdentity Instance,
+    ViewKey View,
+    string SentVersion,
+    long SentRelease,
+    string AppliedVersion,
+    long AppliedRelease,
+    long RejectedRelease,
+    string Reason,
+    long ReportedUnixMs
+)
+{
+    /// <summary>Stands for a reason that the caller may not see.</summary>
+    public const string Hidden = "(hidden: you may not read this configuration)";
+
+    private const string HiddenName = "hidden";
+    private const string HiddenVersion = "hidden";
+    private const string OtherHiddenVersion = "hidden-other";
+
+    /// <param name="rights">The rights of the caller; null may see everything.</param>
+    public static InstanceStatus Of(ViewSubscription subscription, ConfigRights? rights = null)
+    {
+        var current = subscription.Entry.Published.View;
+        var report = subscription.Report;
+        var sent = subscription.SentVersion ?? "";
+        var last = subscription.LastApplied;
+        var status = new InstanceStatus(
+            subscription.Instance!,
+            subscription.Entry.Key,
+            sent,
+            sent == current.Version ? current.Release : subscription.SentRelease,
+            last?.Version ?? "",
+            last is null ? 0
+                : last.Version == current.Version ? current.Release
+                : last.Release,
+            report is { Applied: false } ? report.Release : 0,
+            report is { Applied: false } ? report.Reason : "",
+            report?.TimeUnixMs ?? 0
+        );
+        return rights is null || rights.MayReadView(current) ? status : status.WithoutContent(rights);
+    }
+
+    /// <summary>
+    /// The status for a caller who may not read the view. A reason may quote values. A version is a hash of the
+    /// settings, so the caller could test guesses of a password with it. It still shows whether the two are equal.
+    /// </summary>
+    public InstanceStatus WithoutContent(ConfigRights rights) =>
+        this with
+        {
+            View = new(
+                View.Application,
+                View.Environment,
+                [.. View.Names.Select(name => MayKnow(rights, name) ? name : HiddenName)],
+                View.Labels,
+                View.Release
+            ),
+            SentVersion = SentVersion.Length == 0 ? "" : HiddenVersion,
+            AppliedVersion =
+                AppliedVersion.Length == 0 ? ""
+                : AppliedVersion == SentVersion ? HiddenVersion
+                : OtherHiddenVersion,
+            Reason = Reason.Length == 0 ? "" : Hidden,
+        };
+
+    private bool MayKnow(ConfigRights rights, string name) =>
+        rights.MayRead(new(View.Application, View.Environment, name, Labels.Empty))
+        || rights.MayRead(new(View.Application, ConfigNames.DefaultEnvironment, name, Labels.Empty));
+}

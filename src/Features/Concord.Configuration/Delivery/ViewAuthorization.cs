@@ -1,0 +1,41 @@
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// Checks whether a subscriber may still see its view. It is called before anything is sent, but it checks again only
+/// if the rights or the view have changed. Only the writer of the connection uses it, after the hub has accepted the
+/// subscription.
+/// </summary>
+public sealed class ViewAuthorization(ConfigStore store)
+{
+    /// <summary>It stands for the checked users and roles, which must not stay in memory for a slow client.</summary>
+    private long? _authChanges;
+
+    /// <summary>It stands for the view, which must not stay in memory for a slow client.</summary>
+    private object? _view;
+
+    /// <summary>The reason if the subscriber may not see the view; otherwise null.</summary>
+    public ConfigError? Refusal(ResolvedView view)
+    {
+        var state = store.View();
+        if (state.Auth.Changes == _authChanges && ReferenceEquals(_view, view.Token))
+        {
+            return null;
+        }
+
+        try
+        {
+            store.Rights(state).RequireView(view);
+        }
+        catch (ConfigException refusal)
+        {
+            return refusal.Error;
+        }
+
+        (_authChanges, _view) = (state.Auth.Changes, view.Token);
+        return null;
+    }
+}

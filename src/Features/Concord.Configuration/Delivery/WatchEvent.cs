@@ -1,0 +1,62 @@
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// One message to the followers of a view. It is made once for each pair of versions, and all subscribers share it. Its
+/// bytes for gRPC and for server-sent events are made when somebody first needs them.
+/// </summary>
+public abstract class WatchEvent
+{
+    /// <summary>All senders need an event at the same moment, and each copy could take tens of megabytes.</summary>
+    private readonly Lock _encoding = new();
+    private byte[]? _proto;
+    private byte[]? _text;
+
+    /// <summary>
+    /// The <c>event</c> field of a WatchConfigResponse, with its tag, without the subscription's number.
+    /// </summary>
+    public ReadOnlyMemory<byte> Proto => Volatile.Read(ref _proto) ?? Once(ref _proto, WatchEventProto.Encode);
+
+    /// <summary>The whole server-sent event.</summary>
+    public ReadOnlyMemory<byte> ServerSent => Volatile.Read(ref _text) ?? Once(ref _text, WatchEventText.Encode);
+
+    private byte[] Once(ref byte[]? bytes, Func<WatchEvent, byte[]> encode)
+    {
+        lock (_encoding)
+        {
+            return bytes ??= encode(this);
+        }
+    }
+
+    /// <param name="storeRevision">The view is the same up to this revision of the store.</param>
+    public sealed class Full(ResolvedView view, long storeRevision) : WatchEvent
+    {
+        public ResolvedView View => view;
+
+        public long StoreRevision => storeRevision;
+    }
+
+    public sealed class Delta(string fromVersion, ResolvedView view, long storeRevision, ViewDelta changes) : WatchEvent
+    {
+        public long StoreRevision => storeRevision;
+
+        public string FromVersion => fromVersion;
+
+        public ResolvedView View => view;
+
+        public ViewDelta Changes => changes;
+    }
+
+    /// <param name="revision">The view has not changed up to this revision of the store.</param>
+    public sealed class Heartbeat(long revision) : WatchEvent
+    {
+        public long Revision => revision;
+    }
+
+    public sealed class Refusal(ConfigError error) : WatchEvent
+    {
+        public ConfigError Error => error;
+    }
+}

@@ -1,0 +1,163 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// Events as server-sent events (WHATWG HTML, section 9.2): <c>view</c>, <c>delta</c> and <c>heartbeat</c>, each with
+/// an id to resume from (<see cref="ResumePoint"/>) and one line of JSON; and <c>refusal</c>, which has no id and is
+/// the last event.
+/// </summary>
+public static class WatchEventText
+{
+    /// <summary>
+    /// The event is measured first. Escapes can make it six times as large as its view, a growing buffer would take
+    /// three times that, and the events of several views are made at the same time.
+    /// </summary>
+    public static byte[] Encode(WatchEvent next)
+    {
+        if (next is WatchEvent.Heartbeat heartbeat)
+        {
+            return Heartbeat(heartbeat, "");
+        }
+
+        var measured = new Parts(null);
+        Encode(next, measured);
+        var bytes = new byte[measured.Length];
+        Encode(next, new Parts(bytes));
+        return bytes;
+    }
+
+    private static void Encode(WatchEvent next, IBufferWriter<byte> buffer)
+    {
+        switch (next)
+        {
+            case WatchEvent.Full full:
+                Begin(buffer, "view", new(full.StoreRevision, full.View.Version));
+                Write(buffer, json => View(json, full.View));
+                break;
+            case WatchEvent.Delta delta:
+                Begin(buffer, "delta", new(delta.StoreRevision, delta.View.Version));
+                Write(buffer, json => Delta(json, delta));
+                break;
+            case WatchEvent.Refusal refusal:
+                buffer.Write("event: refusal\ndata: "u8);
+                Write(buffer, json => Refusal(json, refusal.Error));
+                break;
+            default:
+                throw new System.Diagnostics.UnreachableException();
+        }
+
+        buffer.Write("\n\n"u8);
+    }
+
+    /// <param name="version">The version that the client has. It differs from connection to connection.</param>
+    public static byte[] Heartbeat(WatchEvent.Heartbeat heartbeat, string version)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        Begin(buffer, "heartbeat", new(heartbeat.Revision, version));
+        Write(buffer, json => json.WriteNumber("revision", heartbeat.Revision));
+        buffer.Write("\n\n"u8);
+        return buffer.WrittenSpan.ToArray();
+    }
+
+    private static void Begin(IBufferWriter<byte> buffer, string name, ResumePoint id) =>
+        buffer.Write(Encoding.UTF8.GetBytes($"event: {name}\nid: {id}\ndata: "));
+
+    private static void Write(IBufferWriter<byte> buffer, Action<Utf8JsonWriter> members)
+    {
+        using var json = new Utf8JsonWriter(
+            buffer,
+            new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
+        );
+        json.WriteStartObject();
+        members(json);
+        json.WriteEndObject();
+    }
+
+    private static void Refusal(Utf8JsonWriter json, ConfigError error)
+    {
+        json.WriteString("code", error.Code.Word());
+        json.WriteString("detail", error.Message);
+        json.WriteString("remedy", error.Remedy);
+    }
+
+    private static void View(Utf8JsonWriter json, ResolvedView view)
+    {
+        Head(json, view);
+        json.WriteStartObject("settings");
+        foreach (var setting in view.Settings)
+        {
+            json.WriteString(setting.Key, setting.Value);
+        }
+
+        json.WriteEndObject();
+        Nulls(json, view.Settings);
+        Texts(json, "problems", view.ProblemTexts());
+    }
+
+    private static void Delta(Utf8JsonWriter json, WatchEvent.Delta delta)
+    {
+        json.WriteString("fromVersion", ResolvedView.TextOf(delta.FromVersion));
+        Head(json, delta.View);
+        json.WriteStartObject("set");
+        foreach (var setting in delta.Changes.Set)
+        {
+            json.WriteString(setting.Key, setting.Value);
+        }
+
+        json.WriteEndObject();
+        Nulls(json, delta.Changes.Set);
+        Texts(json, "removed", delta.Changes.Removed);
+        Texts(json, "problems", delta.View.ProblemTexts());
+    }
+
+    private static void Head(Utf8JsonWriter json, ResolvedView view)
+    {
+        json.WriteString("version", view.TextVersion);
+        json.WriteNumber("release", view.Release);
+        json.WriteNumber("revision", view.Revision);
+    }
+
+    private static void Nulls(Utf8JsonWriter json, IEnumerable<ResolvedSetting> settings) =>
+        Texts(json, "nulls", settings.Where(static setting => setting.IsNull).Select(static setting => setting.Key));
+
+    private static void Texts(Utf8JsonWriter json, string name, IEnumerable<string> texts)
+    {
+        json.WriteStartArray(name);
+        foreach (var text in texts)
+        {
+            json.WriteStringValue(text);
+        }
+
+        json.WriteEndArray();
+    }
+
+    /// <summary>Counts each written part, and copies it to the target if there is one.</summary>
+    private sealed class Parts(byte[]? target) : IBufferWriter<byte>
+    {
+        private byte[] _part = new byte[256];
+
+        public int Length { get; private set; }
+
+        public void Advance(int count)
+        {
+            if (target is not null)
+            {
+                _part.AsSpan(0, count).CopyTo(target.AsSpan(Length));
+            }
+
+            Length += count;
+        }
+
+        public Memory<byte> GetMemory(int sizeHint = 0) =>
+            sizeHint <= _part.Length ? _part : _part = new byte[sizeHint];
+
+        public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
+    }
+}

@@ -1,0 +1,331 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Editing;
+using Concord.Documents.Formats;
+using Concord.Documents.Merging;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+using Concord.Store;
+
+namespace Concord.Configuration.Drafts;
+
+/// <summary>
+/// Edits drafts, from which the next release is made. Only a well-formed document can become a draft.
+/// </summary>
+public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
+{
+    /// <inheritdoc cref="ConfigLimits.EnvironmentsPerApplication"/>
+    public long EnvironmentsMax { get; init; } = ConfigLimits.EnvironmentsPerApplication;
+
+    /// <summary>Replaces the whole document.</summary>
+    /// <param name="document">Null makes a draft that removes the configuration.</param>
+    /// <param name="match">What the writer had read; see <see cref="DraftWriter.Put"/>.</param>
+    /// <param name="settled">Collisions that the writer has decided.</param>
+    /// <param name="isTried">True: the answer is the same, but nothing is written.</param>
+    public Task<StoredDraft> PutAsync(
+        ConfigPath path,
+        ConfigDocument? document,
+        string author,
+        CancellationToken cancellation,
+        string? match = null,
+        ConflictResolution? settled = null,
+        bool isTried = false
+    )
+    {
+        var asked = document;
+        return WriteAsync(
+            path,
+            author,
+            asked?.KeepsReferences is not null,
+            (state, writer) =>
+            {
+                // Parsing takes memory. So it is done during the turn of the call, and only for callers who may edit.
+                if (document is not null)
+                {
+                    Check(state, writer.Path, document, isNew: true);
+                }
+
+                path = writer.Path;
+                if (document is null && state.Head(path) is not { Removed: false })
+                {
+                    throw state.Head(path) is null && state.Draft(path) is null
+                        ? Known.Configuration(state, path, "id")
+                        : PublishPlanner.Nothing(
+                            $"{path} is not published, so there is nothing to remove.",
+                            "Discard its draft instead."
+                        );
+                }
+
+                return writer.Put(
+                    asked is null ? null : DraftReferences.Decide(state, path, asked),
+                    match,
+                    settled ?? ConflictResolution.None
+                );
+            },
+            cancellation,
+            isTried
+        );
+    }
+
+    /// <summary>Sets and removes keys of the draft, or of what is published when there is no draft.</summary>
+    /// <param name="format">The format if the configuration does not exist yet. Null is .properties.</param>
+    public Task<StoredDraft> EditAsync(
+        ConfigPath path,
+        IReadOnlyCollection<KeyValuePair<string, string>> set,
+        IReadOnlyCollection<string> remove,
+        ConfigFormat? format,
+        string author,
+        CancellationToken cancellation,
+        string? match = null
+    )
+    {
+        if (set.Count + remove.Count == 0)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.InvalidRequest,
+                    "The edit names no key.",
+                    "set",
+                    "Give keys to set or to remove."
+                )
+            );
+        }
+
+        return WriteAsync(
+            path,
+            author,
+            wasAsked: true,
+            (state, writer) =>
+            {
+                path = writer.Path;
+                if (state.Draft(path) is not null)
+                {
+                    state.Rights.RequireReadDraft(path);
+                }
+                else if (state.Head(path) is not null)
+                {
+                    // The edit starts from what is published, and the caller gets the result.
+                    state.Rights.RequireRead(path);
+                }
+
+                return writer.Edit(
+                    start =>
+                    {
+                        var document = DocumentEditor.Edit(
+                            start ?? new(format ?? ConfigFormat.Properties, ""),
+                            path.Name,
+                            set,
+                            remove
+                        );
+                        Check(state, path, document, isNew: false);
+                        return document;
+                    },
+                    set.Select(static pair => pair.Key),
+                    match
+                );
+            },
+            cancellation,
+            keys: [.. set.Select(static pair => KeyText.Normalise(pair.Key.Trim()))]
+        );
+    }
+
+    /// <summary>False if there was no draft.</summary>
+    /// <param name="match">
+    /// What the caller had read. If somebody has edited the draft since, the draft is not discarded.
+    /// </param>
+    public async Task<bool> DiscardAsync(ConfigPath path, CancellationToken cancellation, string? match = null)
+    {
+        var state = await store.ReadAsync(cancellation);
+        path = state.Spelled(path);
+        state.Rights.RequireEdit(path);
+        var draft = state.Draft(path);
+        if (match is not null)
+        {
+            DraftWriter.Require(match, state.Head(path), draft, path);
+        }
+
+        if (draft is null)
+        {
+            return state.Head(path) is null ? throw Known.Configuration(state, path, "id") : false;
+        }
+
+        var key = ConfigKeys.Draft(path);
+        var comparisons = match is null or DraftWriter.Anything or DraftWriter.Overwrite
+            ? (IReadOnlyList<Comparison>)[]
+            : [ReleasePlan.At(key, draft.Revision)];
+        return await store.TryWriteAsync(
+                new(comparisons, [new DeleteOperation(KeyRange.Single(key))], []),
+                ConfigRights.ToEdit(path),
+                cancellation
+            )
+                is not null
+            || await DiscardAsync(path, cancellation, match);
+    }
+
+    private static void Check(ConfigState state, ConfigPath path, ConfigDocument document, bool isNew)
+    {
+        if (path.IsImports)
+        {
+            Imports.Parse(document, path.Application);
+        }
+        else
+        {
+            var tree = document.Parse(path.Name, isNew);
+            CheckReferences(tree);
+            TrafficCheck.Layer(path, tree);
+            TrafficCheck.Overlaps(state, path, tree);
+        }
+    }
+
+    /// <summary>
+    /// Refuses references that are nested too deep, because no other layer can change that. Whether they can be
+    /// resolved depends on other layers, so it is not checked here.
+    /// </summary>
+    private static void CheckReferences(ConfigNode tree)
+    {
+        foreach (
+            var (key, value) in FlatSettings
+                .Of(tree)
+                .Where(static setting => Interpolation.IsTooDeep(setting.Value.Text))
+        )
+        {
+            throw DocumentTree.TooLarge(
+                $"The references in '{ConfigNames.Shorten(key)}' are nested "
+                    + $"deeper than {ConfigLimits.ReferenceNesting} levels.",
+                "Write '$${' for the text '${', or move the inner references to separate keys.",
+                value.Line,
+                value.Column
+            );
+        }
+    }
+
+    /// <summary>The draft is written already, so a limit in the search for notes must not fail the call.</summary>
+    private static IReadOnlyList<string> NotesOf(
+        ConfigState state,
+        ConfigPath path,
+        ConfigDocument document,
+        bool wasAsked,
+        IReadOnlyList<string> keys
+    )
+    {
+        try
+        {
+            return DraftNotes.Of(state, path, document, wasAsked, keys);
+        }
+        catch (Exception e) when (e is StoreException or ConfigException { Error.Code: ConfigErrorCode.TooLarge })
+        {
+            return
+            [
+                "The document was not compared with the other configurations, because that takes too much time or "
+                    + "memory. A publish checks it.",
+            ];
+        }
+    }
+
+    /// <summary>
+    /// The first draft of an environment decides which of its two names the application uses. If somebody has just
+    /// written under the other name, this draft must go there too. Otherwise there would be two environments.
+    /// </summary>
+    private static IEnumerable<Comparison> TwinStaysMissing(ConfigState state, ConfigPath path)
+    {
+        if (EnvironmentNames.Twin(path.Environment) is not { } twin || state.Exists(path.Application, twin))
+        {
+            return [];
+        }
+
+        return
+        [
+            NothingNew(ConfigKeys.Drafts(path.Application, twin)),
+            NothingNew(ConfigKeys.Heads(path.Application, twin)),
+        ];
+
+        // The range need not be empty: it may hold keys that name no configuration.
+        Comparison NothingNew(KeyRange range) =>
+            new(range, ComparisonTarget.ModRevision, ComparisonResult.Less) { Number = state.Store.Revision + 1 };
+    }
+
+    private void RequireRoomForEnvironment(ConfigState state, ConfigPath path)
+    {
+        if (
+            !state.Exists(path.Application, path.Environment)
+            && state.HasEnvironments(path.Application, EnvironmentsMax)
+        )
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.TooLarge,
+                    $"{path.Application} may have at most {EnvironmentsMax} environments.",
+                    "id",
+                    "Discard the drafts of unused environments, or give the server more memory."
+                )
+            );
+        }
+    }
+
+    /// <summary>
+    /// Writes the draft that <paramref name="make"/> makes from the state. If somebody else wrote in between, it is
+    /// made again.
+    /// </summary>
+    /// <param name="wasAsked">As in <see cref="DraftReferences.Notes"/>.</param>
+    /// <param name="keys">The keys that are set one by one. Null for a whole document.</param>
+    private async Task<StoredDraft> WriteAsync(
+        ConfigPath path,
+        string author,
+        bool wasAsked,
+        Func<ConfigState, DraftWriter, DraftRecord> make,
+        CancellationToken cancellation,
+        bool isTried = false,
+        IReadOnlyList<string>? keys = null
+    )
+    {
+        ReleaseOrigin.CheckLength(author, ConfigLimits.AuthorCharacters, "author");
+        author = store.AuthorOf(author) is { Length: > 0 } known ? known : "anonymous";
+        for (var attempt = 0; attempt < ConfigLimits.EditAttempts; attempt++)
+        {
+            var state = await store.ReadAsync(cancellation);
+            path = state.Spelled(path);
+            state.Rights.RequireEdit(path);
+            var head = state.Head(path);
+            if (head is null && state.Draft(path) is null)
+            {
+                RequireRoomForEnvironment(state, path);
+            }
+
+            var writer = new DraftWriter(state, path, author);
+            var draft = make(state, writer) with { TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
+            var key = ConfigKeys.Draft(path);
+            var revision = isTried
+                ? 0
+                : await store.TryWriteAsync(
+                    new(
+                        [
+                            ReleasePlan.At(key, state.Draft(path)?.Revision ?? 0),
+                            ReleasePlan.At(ConfigKeys.Head(path), head?.Revision ?? 0),
+                            .. TwinStaysMissing(state, path),
+                        ],
+                        [new PutOperation(key, Records.Encode(draft))],
+                        []
+                    ),
+                    ConfigRights.ToEdit(path),
+                    cancellation
+                );
+            if (revision is { } written)
+            {
+                var stored = new StoredDraft(path, draft, written);
+                return stored with
+                {
+                    Mark = ConfigETag.Of(head, stored),
+                    Notes =
+                    [
+                        .. writer.Notes,
+                        .. draft.Document is { } document ? NotesOf(state, path, document, wasAsked, keys ?? []) : [],
+                    ],
+                };
+            }
+        }
+
+        throw ConfigReleases.Contention(path.Text, ConfigLimits.EditAttempts);
+    }
+}

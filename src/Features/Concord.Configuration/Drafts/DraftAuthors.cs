@@ -1,0 +1,45 @@
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Drafts;
+
+/// <summary>The people who have edited a draft. Whoever publishes it is told their names.</summary>
+public static class DraftAuthors
+{
+    /// <summary>Each author of the draft once, except <paramref name="self"/>.</summary>
+    public static IReadOnlyList<string> Others(ConfigState state, StoredDraft draft, string self) =>
+        People.Others(state.Rights, [draft.Record.Author, .. draft.Record.Others ?? []], self);
+
+    /// <summary>
+    /// The earlier authors that the next version of the draft names. They stay unless it is certain that nothing of
+    /// their work is left. No comparison of keys or lines can tell that, because a new value may build on theirs.
+    /// The most recent ones come first, and the oldest are dropped from a very long list.
+    /// </summary>
+    /// <param name="written">The next version. Null withdraws the configuration.</param>
+    public static IReadOnlyList<string> Remaining(
+        ConfigState state,
+        StoredDraft draft,
+        ConfigDocument? written,
+        string writer
+    )
+    {
+        var drafted = draft.Record.Document;
+        if (!state.Rights.MayReadDraft(draft.Path) || (drafted is null) != (written is null))
+        {
+            return [];
+        }
+
+        // A missing name must not tell a writer that a draft equals a release that is hidden from them.
+        if (state.Rights.MayRead(draft.Path) && state.Head(draft.Path) is { } head)
+        {
+            var published = state.Document(head);
+            if (drafted == published || written == published)
+            {
+                return [];
+            }
+        }
+
+        return [.. Others(state, draft, writer).Take(ConfigLimits.EarlierAuthors)];
+    }
+}

@@ -1,0 +1,718 @@
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Merging;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Drafts;
+
+/// <summary>
+/// Plans the new draft when somebody writes: <c>document + what was read + state → draft</c>. Changes that others have
+/// published or drafted in between are merged. If they collide with the new ones, the write is refused and both sides
+/// are shown. It is a pure function and writes nothing.
+/// </summary>
+public sealed class DraftWriter(ConfigState state, ConfigPath path, string author)
+{
+    /// <summary>The precondition that the configuration exists, whatever it holds.</summary>
+    public const string Anything = "*";
+
+    /// <summary>No precondition: the writer wants to overwrite whatever is there.</summary>
+    public const string Overwrite = "overwrite";
+
+    /// <summary>The precondition that the configuration does not exist.</summary>
+    public const string Nothing = "nothing";
+
+    /// <summary>
+    /// The field of the request that says what was read. A conflict that names it is a failed precondition.
+    /// </summary>
+    public const string MatchField = "if_match";
+
+    private readonly PublishedHead? _head = state.Head(path);
+    private readonly StoredDraft? _draft = state.Draft(path);
+    private readonly List<string> _notes = [];
+
+    /// <summary>The release that the writer had read.</summary>
+    private long? _read;
+
+    /// <summary>
+    /// True if the new text is made from the present draft, which may have been begun on an older release.
+    /// </summary>
+    private bool _isFromDraft;
+
+    public ConfigPath Path => path;
+
+    /// <summary>What the writer should know, for people.</summary>
+    public IReadOnlyList<string> Notes => _notes;
+
+    private ConfigDocument? Published => _head is null ? null : state.Document(_head);
+
+    /// <summary>The base of the draft.</summary>
+    private ConfigDocument? DraftBase =>
+        _draft!.Record.BaseRelease == 0 ? null : state.At(path, _draft.Record.BaseRelease).Document;
+
+    private ConfigDocument? Present => _draft is null ? Published : _draft.Record.Document;
+
+    /// <summary>Replaces the whole document.</summary>
+    /// <param name="document">Null withdraws the configuration.</param>
+    /// <param name="match">What the writer had read (<see cref="ConfigETag"/>), <see cref="Anything"/>, or null if it
+    /// does not say.</param>
+    /// <param name="settled">
+    /// Collisions that the writer has decided after an earlier write was refused because of them.
+    /// </param>
+    /// <exception cref="ConfigException">It collides with what somebody else wrote.</exception>
+    public DraftRecord Put(ConfigDocument? document, string? match, ConflictResolution settled)
+    {
+        DraftWarnings.Announce(state, path, _notes);
+        var written = match switch
+        {
+            Anything => Present is null ? throw Gone() : document,
+            Overwrite => document,
+            Nothing => Present is null ? document : throw Collision([], 0, MatchField),
+            null => PutUnread(document),
+            _ when IsPresent(match) => Rebase(document, MatchField),
+            _ => PutOnOlder(document, match, settled),
+        };
+        if (written is not null && IsOwnDraft && (match is null || IsRelease(match)))
+        {
+            NoteReplaced(written);
+        }
+
+        if (written is not null && match is null && _draft is null)
+        {
+            DraftWarnings.CheckWithdrawn(state, _head, _notes);
+        }
+
+        DraftWarnings.CompareFormats(Present, written, _notes);
+        if (state.Rights.MayRead(path) && (_draft is null || state.Rights.MayReadDraft(path)))
+        {
+            DraftWarnings.CompareLists(path, Present, written, _notes);
+        }
+
+        return Record(written, match is Anything or Overwrite ? [] : Contributors(written));
+    }
+
+    /// <summary>Handles a document whose writer had read another version than the present one.</summary>
+    private ConfigDocument? PutOnOlder(ConfigDocument? document, string match, ConflictResolution settled)
+    {
+        var start = Read(match);
+        var merged = Merge(start, document, MatchField, replacesOwn: IsOwnDraft && IsRelease(match), settled);
+        return KeepEdit(merged, Changed, MatchField, isForced: false);
+
+        // A key that the writer has left to the other person is no longer a part of the edit.
+        IEnumerable<string> Changed(Dictionary<string, Written> here)
+        {
+            var yours = KeyDiff.Settings(path, document);
+            return DocumentMerge
+                .Changes(KeyDiff.Settings(path, start), yours)
+                .Except(DocumentMerge.Changes(yours, here), KeyText.Identity);
+        }
+    }
+
+    /// <summary>
+    /// Sets and removes single keys. <paramref name="edit"/> makes the new document from the present one.
+    /// </summary>
+    public DraftRecord Edit(Func<ConfigDocument?, ConfigDocument> edit, IEnumerable<string> typed, string? match)
+    {
+        var keys = typed.Select(static key => key.Trim()).ToList();
+        DraftWarnings.Announce(state, path, _notes);
+        DraftWarnings.CheckKeys(keys, _notes);
+        if (match == Nothing && Present is not null)
+        {
+            throw Collision([], 0, MatchField);
+        }
+
+        var isAnyhow = match is null or Anything or Overwrite or Nothing;
+        ConfigDocument? written;
+        if (isAnyhow || IsPresent(match!))
+        {
+            written = edit(StartOfEdit(match));
+            if (isAnyhow)
+            {
+                NoteReplaced(written);
+            }
+        }
+        else
+        {
+            // The errors of the edit tell which keys the document has.
+            RequireSight(MatchField);
+            var start = Read(match!);
+            var replacesOwn = IsOwnDraft && IsRelease(match!);
+            var edited = edit(start);
+            written = Merge(start, edited, MatchField, replacesOwn, keepsTheirText: true);
+            RequireSet(keys, edited, written, replacesOwn);
+            written = replacesOwn ? edit(StartOfEdit(match)) : written;
+            DraftWarnings.CompareFormats(Present, written, _notes);
+        }
+
+        written = KeepEdit(written, here => Named(keys, here), "set", isForced: match is Anything or Overwrite);
+        return Record(written, Contributors(written));
+    }
+
+    /// <summary>
+    /// A key that is set to the value that was read is no change for a merge, so the other person's value would win.
+    /// But the writer has asked for this value.
+    /// </summary>
+    private void RequireSet(List<string> keys, ConfigDocument edited, ConfigDocument? merged, bool isPublished)
+    {
+        var (here, there) = (KeyDiff.Settings(path, edited), KeyDiff.Settings(path, merged));
+        var lost = Named(keys, here)
+            .Select(key => new KeyCollision(key, here[key].Text, there.GetValueOrDefault(key).Text, here[key].Text))
+            .Where(static one => one.Theirs != one.Yours)
+            .ToList();
+        if (lost.Count > 0)
+        {
+            throw Collision(lost, _read ?? 0, MatchField, isPublished);
+        }
+    }
+
+    /// <summary>
+    /// A draft that collides with a newer release stays on its older one. If the edit gives a key the value of that
+    /// older release, a publish would see no change there and keep the newer value. So the draft moves to the newer
+    /// release now, with the value of the edit.
+    /// </summary>
+    /// <param name="asked">Picks the keys whose values the writer has asked for.</param>
+    private ConfigDocument? KeepEdit(
+        ConfigDocument? written,
+        Func<Dictionary<string, Written>, IEnumerable<string>> asked,
+        string field,
+        bool isForced
+    )
+    {
+        if (!_isFromDraft || written is null || !state.Rights.MayRead(path) || Published is not { } published)
+        {
+            return written;
+        }
+
+        var before = DraftBase;
+        var here = KeyDiff.Settings(path, written);
+        var chosen = DocumentMerge
+            .Changes(KeyDiff.Settings(path, _draft!.Record.Document), here)
+            .Union(asked(here), KeyText.Identity)
+            .Intersect(DocumentMerge.Changes(KeyDiff.Settings(path, published), here), KeyText.Identity)
+            .Except(DocumentMerge.Changes(KeyDiff.Settings(path, before), here), KeyText.Identity)
+            .ToList();
+        if (chosen.Count == 0)
+        {
+            return written;
+        }
+
+        var merged = DocumentMerge.Merge(path, before, published, written, new(chosen, []));
+        if (isForced && merged.Collisions.Count > 0)
+        {
+            chosen.AddRange(merged.Collisions.Select(static one => one.Key));
+            merged = DocumentMerge.Merge(path, before, published, written, new(chosen, []));
+        }
+
+        if (merged.Collisions.Count > 0)
+        {
+            throw Collision(merged.Collisions, _draft.Record.BaseRelease, field, isPublished: true);
+        }
+
+        _isFromDraft = false;
+        NoteOverwritten(chosen);
+        NoteMerged(merged);
+        return merged.Document;
+    }
+
+    /// <summary>The settings that were meant by keys as people type them.</summary>
+    private static IEnumerable<string> Named(List<string> keys, Dictionary<string, Written> settings) =>
+        keys.Select(key => settings.ContainsKey(key) ? key : KeyText.Normalise(key)).Where(settings.ContainsKey);
+
+    /// <summary>
+    /// The document to set keys in. A draft that was begun on an older release first gets what was published since.
+    /// Otherwise, setting a key back to its value in the older release would not count as a change. The next release
+    /// would then miss it.
+    /// </summary>
+    private ConfigDocument? StartOfEdit(string? match)
+    {
+        if (_draft is null)
+        {
+            return Published;
+        }
+
+        if (_draft.Record.Removes)
+        {
+            return StartAfterRemoval(match);
+        }
+
+        var renewed = Renewed();
+        _isFromDraft = renewed is null;
+        return renewed ?? _draft.Record.Document;
+    }
+
+    /// <summary>
+    /// The draft with what was published since it was begun. Null if the two collide, if there is no such document, or
+    /// if the writer may not see what is published.
+    /// </summary>
+    private ConfigDocument? Renewed() =>
+        _draft is not null
+        && state.Rights.MayRead(path)
+        && DraftRebase.Of(state, _draft) is { Collisions.Count: 0, Document: { } renewed }
+            ? renewed
+            : null;
+
+    /// <summary>
+    /// The document to edit if the draft withdraws the configuration. A writer who sets a key wants the configuration
+    /// to stay, with all its other keys.
+    /// </summary>
+    private ConfigDocument? StartAfterRemoval(string? match)
+    {
+        if (match is null && !IsOwnDraft)
+        {
+            throw Collision([Withdrawn(_draft!.Record.Format)], _head?.Release ?? 0, "set");
+        }
+
+        RequireSight("set");
+        _notes.Add("The draft was going to remove the configuration. After this edit, the configuration stays.");
+        return Published;
+    }
+
+    /// <summary>
+    /// Single keys are set without a check, and so is a document that replaces the writer's own draft. If somebody else
+    /// had just drafted the keys, the writer gets a note. That includes the same name on another host, because
+    /// <c>root@one</c> and <c>root@two</c> may be two people.
+    /// </summary>
+    private void NoteReplaced(ConfigDocument written)
+    {
+        if (
+            _draft?.Record.Document is not { } drafted
+            || (IsOwnDraft && _draft.Record.Author == author)
+            || !state.Rights.MayRead(path)
+            || !state.Rights.MayReadDraft(path)
+        )
+        {
+            return;
+        }
+
+        var (old, there, here) = (
+            KeyDiff.Settings(path, DraftBase),
+            KeyDiff.Settings(path, drafted),
+            KeyDiff.Settings(path, written)
+        );
+        var replaced = DocumentMerge
+            .Changes(there, here)
+            .FindAll(key => there.GetValueOrDefault(key) != old.GetValueOrDefault(key));
+        if (replaced.Count > 0)
+        {
+            var writers = IsOwnDraft
+                ? _draft.Record.Author
+                : string.Join(", ", DraftAuthors.Others(state, _draft, author));
+            _notes.Add($"This replaces what {writers} had drafted: {Keys(replaced)}.");
+        }
+    }
+
+    /// <summary>Fails if the configuration has changed since it was read.</summary>
+    public static void Require(string match, PublishedHead? head, StoredDraft? draft, ConfigPath path)
+    {
+        if (
+            match is not (Anything or Overwrite)
+            && (!ConfigETag.TryParse(match, out var mark) || mark != ConfigETag.Of(head, draft))
+        )
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.Conflict,
+                    $"{path} has changed since it was read.",
+                    MatchField,
+                    "Read it again."
+                )
+                {
+                    ActualRelease = head?.Release ?? 0,
+                    ExpectedRelease = mark.Release,
+                    Path = path,
+                }
+            );
+        }
+    }
+
+    /// <summary>
+    /// Handles a write by a program that does not say what it had read. The write works as before, but it must not undo
+    /// the work of others. That means a draft of another person, or a release that is missing in the document.
+    /// </summary>
+    private ConfigDocument? PutUnread(ConfigDocument? document)
+    {
+        var isDraftOld = _draft is not null && _draft.Record.BaseRelease != (_head?.Release ?? 0);
+        if (_draft is null || IsOwnDraft)
+        {
+            return isDraftOld ? NoteUndone(Rebase(document, "document")) : KeepReleases(document);
+        }
+
+        RequireSight("document");
+        var before = DraftBase;
+        if (_draft.Record.Document == before)
+        {
+            // A draft that changes nothing does not tell what the writer has read.
+            return KeepReleases(document);
+        }
+
+        if (KnowsDraft(before, document))
+        {
+            NoteLeftOut(before, document);
+            return NoteUndone(Rebase(document, "document"));
+        }
+
+        return isDraftOld
+            ? NoteUndone(Merge(before, document, "document"))
+            : Merge(before, KeepReleases(document), "document");
+    }
+
+    /// <summary>
+    /// Warns if a document that continues the draft undoes a release of others. It is not merged with that release,
+    /// because the draft may take back a part of it on purpose.
+    /// </summary>
+    private ConfigDocument? NoteUndone(ConfigDocument? written)
+    {
+        if (state.Rights.MayReadDraft(path) && FindBase(written) is { } found)
+        {
+            var (drafted, here) = (KeyDiff.Settings(path, _draft!.Record.Document), KeyDiff.Settings(path, written));
+            NoteUndone(found, DocumentMerge.Changes(drafted, here));
+        }
+
+        return written;
+    }
+
+    /// <summary>Names those of <paramref name="changed"/> that undo a release of others.</summary>
+    private void NoteUndone(AssumedBase.Found found, IEnumerable<string> changed)
+    {
+        var keys = changed.Where(found.Undone.ContainsKey).ToList();
+        if (keys.Count == 0)
+        {
+            return;
+        }
+
+        var by = keys.Select(key => found.Undone[key]).Distinct().ToList() is [var release]
+            ? $"release {release}{state.ByWhom(release)} has"
+            : "others have";
+        _notes.Add(
+            $"This undoes what {by} published: {Keys(keys)}. "
+                + $"If your file is an old copy, get the present one with 'concord config export {path}'."
+        );
+    }
+
+    private AssumedBase.Found? FindBase(ConfigDocument? document) =>
+        document is not null && _head is { Removed: false } && state.Rights.MayRead(path)
+            ? AssumedBase.Of(state, _head, document, author)
+            : null;
+
+    /// <summary>Adds what others have published since the release that the document seems to be made from.</summary>
+    private ConfigDocument? KeepReleases(ConfigDocument? document)
+    {
+        if (FindBase(document) is not { } found)
+        {
+            return document;
+        }
+
+        var undone = found.Undone.Keys.Order(KeyText.ByteOrder);
+        if (found.Base is not { } copied)
+        {
+            NoteUndone(found, undone);
+            return document;
+        }
+
+        if (copied.Differences == 0)
+        {
+            _notes.Add(
+                $"This is the content of release {copied.Release}. "
+                    + $"It undoes what others have published since: {Keys(copied.Since)}."
+            );
+            return document;
+        }
+
+        var merged = DocumentMerge.Merge(path, copied.Document, Published, document);
+        if (merged.Collisions.Count > 0)
+        {
+            throw Collision(merged.Collisions, copied.Release, "document", isPublished: true);
+        }
+
+        _notes.Add(
+            $"The document looks like an edited copy of release {copied.Release}. "
+                + $"What others have published since is kept: {Keys(merged.Kept)}."
+        );
+        NoteUndone(found, undone.Except(merged.Kept, KeyText.Identity));
+        NoteLoss(merged.Loss);
+        return merged.Document;
+    }
+
+    /// <summary>
+    /// The writer knows the draft, but the text may still lack a release that came after the draft was begun. Where the
+    /// two changed the same keys, the writer has chosen. Everything else of that release stays.
+    /// </summary>
+    private ConfigDocument? Rebase(ConfigDocument? document, string field)
+    {
+        if (
+            _draft is null
+            || _draft.Record.BaseRelease == (_head?.Release ?? 0)
+            || document is null
+            || !state.Rights.MayRead(path)
+        )
+        {
+            return document;
+        }
+
+        var (before, published) = (DraftBase, Published);
+        var merged = DocumentMerge.Merge(path, before, published, document);
+        if (merged.Document is null)
+        {
+            // A writer who puts a document wants it to stay, also if the release has withdrawn the configuration.
+            var chosen = published is null
+                ? [""]
+                : merged
+                    .Collisions.Where(one => one.Key.Length == 0 ? !UndoesKeys() : one.Yours != one.Before)
+                    .Select(static one => one.Key)
+                    .ToList();
+            merged = DocumentMerge.Merge(path, before, published, document, new(chosen, []));
+            if (merged.Collisions.Count > 0)
+            {
+                // The other changes of the release cannot be set in this text, for example in XML.
+                throw Collision(merged.Collisions, _draft.Record.BaseRelease, field, isPublished: true);
+            }
+
+            NoteOverwritten(chosen);
+        }
+
+        NoteMerged(merged);
+        return merged.Document;
+
+        // Texts that cannot be merged are no decision against the values of the release.
+        bool UndoesKeys() => KeyDiff.Of(path, before, published).Any();
+    }
+
+    /// <summary>
+    /// True if the document has every change of the draft: then it was made from the draft. If the draft changes only
+    /// comments or order, its keys do not tell that.
+    /// </summary>
+    private bool KnowsDraft(ConfigDocument? before, ConfigDocument? document)
+    {
+        if (document is null || _draft!.Record.Document is not { } drafted)
+        {
+            return document is null && _draft!.Record.Removes;
+        }
+
+        var settings = new ComparedSettings(path, before, drafted, document);
+        var (old, there, here) = (settings.Of(before), settings.Of(drafted), settings.Of(document));
+        var changes = DocumentMerge.Changes(old, there);
+        // The keys of a list are places. Two who remove different elements both remove the last key, so the other
+        // elements must agree too.
+        var units = changes.Select(DocumentMerge.UnitOf).ToHashSet(KeyText.Identity);
+        return changes.Count > 0
+            && changes
+                .Concat(there.Keys.Where(key => units.Contains(DocumentMerge.UnitOf(key))))
+                .All(key => ComparedSettings.Agree(key, old, there, here));
+    }
+
+    /// <param name="replacesOwn">The present draft is the writer's own and is replaced. The text is compared only with
+    /// what is published.</param>
+    /// <param name="keepsTheirText">As in <see cref="DocumentMerge.Merge"/>.</param>
+    private ConfigDocument? Merge(
+        ConfigDocument? before,
+        ConfigDocument? document,
+        string field,
+        bool replacesOwn = false,
+        ConflictResolution? settled = null,
+        bool keepsTheirText = false
+    )
+    {
+        RequireSight(field);
+        var renewed = replacesOwn ? null : Renewed();
+        _isFromDraft = _draft is not null && !replacesOwn && renewed is null;
+        var there = replacesOwn ? Published : renewed ?? Present;
+        if (before == there)
+        {
+            return document;
+        }
+
+        var merged = DocumentMerge.Merge(path, before, there, document, settled, keepsTheirText);
+        var isWithdrawn = document is not null && merged.Document is null && settled?.Theirs.Contains("") is not true;
+        if (merged.Collisions.Count > 0 || isWithdrawn)
+        {
+            // A writer who puts a document wants it to stay, even if it is the same as before.
+            throw Collision(
+                merged.Collisions.Count > 0 ? merged.Collisions : [Withdrawn(document!.Format)],
+                _read ?? _draft?.Record.BaseRelease ?? _head?.Release ?? 0,
+                field,
+                isPublished: replacesOwn
+            );
+        }
+
+        NoteMerged(merged);
+        return merged.Document;
+    }
+
+    /// <summary>The document has the keys of the draft, but it may lack what no key shows.</summary>
+    private void NoteLeftOut(ConfigDocument? before, ConfigDocument? document)
+    {
+        if (document is not null && _draft!.Record.Document is { } drafted)
+        {
+            var settings = new ComparedSettings(path, before, drafted, document);
+            var theirs = TextLoss.Side.Of(drafted, settings.Of(before), settings.Of(drafted));
+            NoteLoss(TextLoss.Find(before, new(document, []), theirs, document, []));
+        }
+    }
+
+    private void NoteLoss(TextLoss? loss)
+    {
+        if (loss is not null)
+        {
+            _notes.Add(
+                $"The new draft lacks changes that no key shows, such as {loss.Change}. "
+                    + "Make them again if they are needed."
+            );
+        }
+    }
+
+    private void NoteOverwritten(List<string> keys) =>
+        _notes.Add(
+            $"This replaces what release {_head?.Release}{state.ByWhom(_head?.Release ?? 0)} "
+                + $"has published{(keys.Contains("") ? "" : $": {Keys(keys)}")}."
+        );
+
+    private void NoteMerged(DocumentMerge.Result merged)
+    {
+        NoteLoss(merged.Loss);
+        if (merged.Kept.Count > 0)
+        {
+            _notes.Add($"Changes by others are kept: {Keys(merged.Kept)}.");
+        }
+    }
+
+    /// <summary>
+    /// Refuses writers who may not read the configuration. A merge shows them its texts, and even "they are equal"
+    /// would reveal something.
+    /// </summary>
+    private void RequireSight(string field)
+    {
+        if (!state.Rights.MayRead(path) || (_draft is not null && !state.Rights.MayReadDraft(path)))
+        {
+            throw Collision([], _head?.Release ?? 0, field);
+        }
+    }
+
+    private bool IsOwnDraft => _draft is not null && DraftAuthors.Others(state, _draft, author).Count == 0;
+
+    /// <summary>
+    /// True if only a release was named. That says nothing about drafts, while an ETag also says which draft was read,
+    /// or that there was none.
+    /// </summary>
+    private static bool IsRelease(string match) =>
+        !match.Contains('-', StringComparison.Ordinal) && ConfigETag.TryParse(match, out _);
+
+    private bool IsPresent(string match) =>
+        ConfigETag.TryParse(match, out var mark) && mark == ConfigETag.Of(_head, _draft);
+
+    /// <summary>The text that the writer started from.</summary>
+    private ConfigDocument? Read(string match)
+    {
+        if (!ConfigETag.TryParse(match, out var mark))
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.Conflict,
+                    $"'{ConfigNames.Shorten(match)}' is not a version of {path}.",
+                    MatchField,
+                    "Give the ETag of the configuration as it was read, a release, or '*' for any version."
+                )
+                {
+                    Path = path,
+                }
+            );
+        }
+
+        _read = mark.Release;
+        if (mark == ConfigETag.Of(_head, _draft))
+        {
+            return Present;
+        }
+
+        if (mark.DraftRevision != 0)
+        {
+            var drafted = state.Rights.MayReadDraft(path) ? state.DraftAt(path, mark.DraftRevision) : null;
+            return drafted is null ? throw Collision([], mark.Release, MatchField) : drafted.Document;
+        }
+
+        if (mark.Release > state.LastRelease().Number)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.UnknownRelease,
+                    $"There is no release {mark.Release}.",
+                    MatchField,
+                    "Give the ETag of the configuration as it was read, or a release of the history."
+                )
+                {
+                    Path = path,
+                }
+            );
+        }
+
+        return mark.Release == 0 ? null : state.At(path, mark.Release).Document;
+    }
+
+    private IReadOnlyList<string> Contributors(ConfigDocument? written) =>
+        _draft is null ? [] : DraftAuthors.Remaining(state, _draft, written, author);
+
+    private DraftRecord Record(ConfigDocument? document, IReadOnlyList<string> others) =>
+        new(
+            document?.Format ?? _head?.Format ?? ConfigFormat.Properties,
+            document?.Content,
+            document is null,
+            author,
+            0,
+            _isFromDraft ? _draft!.Record.BaseRelease : _head?.Release ?? 0
+        )
+        {
+            Others = others.Count == 0 ? null : others,
+            KeepsReferences = document?.KeepsReferences is true,
+        };
+
+    private ConfigException Collision(
+        IReadOnlyList<KeyCollision> collisions,
+        long expected,
+        string field,
+        bool isPublished = false
+    )
+    {
+        var mayRead = state.Rights.MayRead(path) && state.Rights.MayReadDraft(path);
+        var by =
+            _draft is not null && !isPublished
+                ? (state.Rights.MayReadDraft(path) ? $"{_draft.Record.Author} has drafted" : "Somebody has drafted")
+                : $"Release {_head?.Release ?? 0}{state.ByWhom(_head?.Release ?? 0)} has published";
+        var shown = mayRead ? collisions : [];
+        var sides =
+            shown.Count == 0
+                ? "."
+                : $": {string.Join("; ", shown.Take(5))}{(shown.Count > 5 ? $"; and {shown.Count - 5} more" : "")}.";
+        return new(
+            new ConfigError(
+                ConfigErrorCode.Conflict,
+                $"{by} changes to {path} that this would overwrite{sides}",
+                field,
+                "Read the configuration again (draft and published) and put your change into it. To overwrite it "
+                    + "on purpose, send If-Match: * ('--force' on the command line), or discard the draft first."
+            )
+            {
+                ExpectedRelease = expected,
+                ActualRelease = _head?.Release ?? 0,
+                Path = path,
+                Collisions = shown,
+            }
+        );
+    }
+
+    private static KeyCollision Withdrawn(ConfigFormat format) =>
+        new("", $"({format.Word()})", null, $"({format.Word()})");
+
+    private ConfigException Gone() =>
+        new(
+            new ConfigError(
+                ConfigErrorCode.Conflict,
+                $"{path} does not exist.",
+                MatchField,
+                "Leave the precondition out to create it."
+            )
+            {
+                Path = path,
+            }
+        );
+
+    private static string Keys(IReadOnlyList<string> keys) =>
+        string.Join(", ", keys.Take(5)) + (keys.Count > 5 ? $" and {keys.Count - 5} more" : "");
+}

@@ -1,0 +1,33 @@
+using System.Text.RegularExpressions;
+using Concord.Configuration.Storage;
+
+namespace Concord.Configuration.Drafts;
+
+/// <summary>
+/// Compares authors. The command line adds the host to the name that it gives (<c>ann@laptop</c>), and Ann is the same
+/// person on every host. The name of a signed-in user is compared whole, because <c>ann@a.com</c> and <c>ann@b.com</c>
+/// are two users.
+/// </summary>
+public static partial class People
+{
+    /// <summary>Each author once, except <paramref name="self"/>.</summary>
+    public static IReadOnlyList<string> Others(ConfigRights caller, IEnumerable<string> authors, string self)
+    {
+        var known = new HashSet<(string Given, string? User)> { Person(self, caller.IsSignedIn) };
+        return authors.Where(author => known.Add(Person(author, caller.IsSignedIn))).ToList();
+    }
+
+    /// <param name="isSignedIn">While people sign in, a name that stands alone is the name of a user.</param>
+    private static (string Given, string? User) Person(string author, bool isSignedIn) =>
+        WithUser().Match(author) is { Success: true } both ? (Name(both.Groups[1].Value), both.Groups[2].Value)
+        : isSignedIn ? ("", author)
+        : (Name(author), null);
+
+    private static string Name(string given) => Host().Replace(given, "").ToUpperInvariant();
+
+    [GeneratedRegex(@"\A(.+) \(as (.+)\)\z")]
+    private static partial Regex WithUser();
+
+    [GeneratedRegex(@"(?<=\S)@\S+")]
+    private static partial Regex Host();
+}

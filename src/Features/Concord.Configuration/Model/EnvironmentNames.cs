@@ -1,0 +1,20 @@
+namespace Concord.Configuration.Model;
+
+/// <summary>
+/// People write <c>prod</c> and <c>dev</c>, while .NET hosts say Production and Development. Each pair is one
+/// environment: both names mean the one that the application has. Some applications have both from earlier versions.
+/// There each name means itself.
+/// </summary>
+public static class EnvironmentNames
+{
+    /// <summary>The other name of the same environment; null for most.</summary>
+    public static string? Twin(string environment) =>
+        environment switch
+        {
+            "prod" => "production",
+            "production" => "prod",
+            "dev" => "development",
+            "development" => "dev",
+            _ => null,
+        };
+}

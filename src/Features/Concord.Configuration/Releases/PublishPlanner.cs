@@ -1,0 +1,157 @@
+using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>
+/// Plans a release of drafts: <c>targets + state → transaction</c>. It is a pure function and writes nothing.
+/// </summary>
+public static class PublishPlanner
+{
+    /// <exception cref="ConfigException">The drafts cannot become a release; the error says why and what to
+    /// do.</exception>
+    public static ReleasePlan Plan(ConfigState state, IReadOnlyList<ReleaseTarget> targets, ReleaseOrigin origin)
+    {
+        ReleaseTarget.Check(targets, state);
+        var drafts = targets
+            .SelectMany(target => DraftsOf(state, target))
+            .DistinctBy(static draft => draft.Path)
+            .ToBoundedList(static draft => draft.Characters)
+            .OrderBy(static draft => draft.Path.Text, StringComparer.Ordinal)
+            .ToList();
+
+        // A draft that changes nothing is removed with the release, but only if the user may publish it.
+        drafts.RemoveAll(draft => !state.Rights.MayPublish(draft.Path) && IsUnchanged(state, draft));
+        state.Rights.RequirePublish(drafts.Select(static draft => draft.Path), targets);
+        CheckSize(drafts);
+        var steps = new List<ReleaseStep>();
+        var unchanged = new List<StoredDraft>();
+
+        // A short draft, or one that removes, may replace a long document.
+        var replaced = drafts
+            .Select(draft => (Draft: draft, Head: state.Head(draft.Path)))
+            .Select(one => (one.Draft, one.Head, Before: one.Head is null ? null : state.Document(one.Head)))
+            .ToBoundedList(static one => one.Before?.Content.Length);
+        foreach (var (draft, head, before) in replaced)
+        {
+            var after = Rebase(state, draft, head);
+            if (before == after)
+            {
+                unchanged.Add(draft);
+                continue;
+            }
+
+            ReleaseContent content = after is null ? new ReleaseContent.Removed() : new ReleaseContent.Written(after);
+            IReadOnlyList<string> writers = [draft.Record.Author, .. draft.Record.Others ?? []];
+            steps.Add(
+                new(draft.Path, (head?.Release ?? 0, before), after, content, draft.Revision)
+                {
+                    DraftedBy = People.Others(state.Rights, writers, origin.Author).Count == 0 ? null : writers,
+                }
+            );
+        }
+
+        if (steps.Count == 0)
+        {
+            throw Nothing(
+                $"The drafts of {string.Join(", ", targets)} equal what is published.",
+                "Change something, or discard the drafts."
+            );
+        }
+
+        var reached = ReleaseCheck.Check(state, steps);
+        var published = steps.Select(static step => step.Path).ToHashSet();
+        return ReleasePlan.Of(state, steps, unchanged, origin, rollbackTo: 0) with
+        {
+            Reaches = reached,
+            Others = Others(state, drafts.FindAll(draft => published.Contains(draft.Path)), origin.Author),
+        };
+    }
+
+    private static bool IsUnchanged(ConfigState state, StoredDraft draft) =>
+        (state.Head(draft.Path) is { } head ? state.Document(head) : null) == draft.Record.Document;
+
+    private static List<StoredDraft> DraftsOf(ConfigState state, ReleaseTarget target)
+    {
+        var drafts = state
+            .Drafts(target.Application, target.Environment)
+            .Where(draft => target.Includes(draft.Path))
+            .ToBoundedList(static draft => draft.Characters);
+        if (drafts.Count > 0)
+        {
+            return drafts;
+        }
+
+        var path = target.Name is null
+            ? null
+            : new ConfigPath(target.Application, target.Environment, target.Name, target.Selector);
+        throw path is not null && state.Head(path) is null
+            ? Known.Configuration(state, path, "targets")
+            : Nothing($"{target} has no draft.", $"Edit it first, such as 'concord config put {target} KEY=VALUE'.");
+    }
+
+    /// <summary>The configurations with changes that others have drafted, also those that are hidden.</summary>
+    private static List<DraftedByOthers> Others(ConfigState state, IEnumerable<StoredDraft> drafts, string publisher) =>
+        drafts
+            .Select(draft => new DraftedByOthers(
+                draft.Path,
+                People.Others(state.Rights, [draft.Record.Author, .. draft.Record.Others ?? []], publisher)
+            ))
+            .Where(static drafted => drafted.Authors.Count > 0)
+            .ToList();
+
+    private static ConfigDocument? Rebase(ConfigState state, StoredDraft draft, PublishedHead? head)
+    {
+        var rebased = DraftRebase.Of(state, draft);
+        if (rebased.Collisions.Count == 0)
+        {
+            return rebased.Document;
+        }
+
+        var actual = head?.Release ?? 0;
+        var mayRead = state.Rights.MayReadDraft(draft.Path) && state.Rights.MayRead(draft.Path);
+        var by = state.Rights.MayReadDraft(draft.Path) ? $" by {draft.Record.Author}" : "";
+        var sides = mayRead ? $" They collide: {string.Join("; ", rebased.Collisions.Take(5))}." : "";
+        throw new ConfigException(
+            new ConfigError(
+                ConfigErrorCode.Conflict,
+                $"The draft of {draft.Path}{by} is based on release {draft.Record.BaseRelease}, "
+                    + $"but release {actual}{state.ByWhom(actual)} is published.{sides}",
+                "targets",
+                $"Compare the two with 'concord config diff {draft.Path}'. Then put the document that you want "
+                    + $"('concord config put {draft.Path} --file FILE'), "
+                    + $"or start again after 'concord config discard {draft.Path}'."
+            )
+            {
+                ExpectedRelease = draft.Record.BaseRelease,
+                ActualRelease = actual,
+                Path = draft.Path,
+                Collisions = mayRead ? rebased.Collisions : [],
+            }
+        );
+    }
+
+    private static void CheckSize(List<StoredDraft> drafts)
+    {
+        var bytes = drafts.Sum(static draft => (long)KeyText.Bytes(draft.Record.Content ?? ""));
+        if (drafts.Count > ConfigLimits.TargetsPerRelease || bytes > ConfigLimits.ReleaseBytes)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.TooLarge,
+                    $"{drafts.Count} drafts with {bytes} bytes; one release can have at most "
+                        + $"{ConfigLimits.TargetsPerRelease} with {ConfigLimits.ReleaseBytes} bytes.",
+                    "targets",
+                    "Publish in several releases: name fewer targets."
+                )
+            );
+        }
+    }
+
+    public static ConfigException Nothing(string message, string remedy) =>
+        new(new ConfigError(ConfigErrorCode.NothingToPublish, message, "targets", remedy));
+}

@@ -1,0 +1,331 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Routing;
+
+namespace Concord.Configuration.Resolution;
+
+/// <summary>One setting of a view: the value that clients get, and the value in its document.</summary>
+public readonly record struct ResolvedSetting(string Key, string Value, ConfigValue Raw)
+{
+    /// <summary>
+    /// True for null, which is not the same as an empty text. Programs without null get an empty text.
+    /// </summary>
+    public bool IsNull => Raw.IsNull;
+}
+
+/// <summary>The effective configuration of one view. Immutable.</summary>
+public sealed class ResolvedView
+{
+    private const int TextVersionDigits = 16;
+
+    /// <summary>Memory for one group or setting in addition to its text, in the tree and in the list.</summary>
+    private const int NodeBytes = 256;
+
+    /// <summary>Memory of a followed view without settings: its lists, and its places in the hub.</summary>
+    private const int EmptyBytes = 4096;
+
+    /// <summary>The key is kept in its parts and in several texts.</summary>
+    private const int BytesPerKeyCharacter = 8;
+
+    /// <summary>How many copies of the text are in memory: as strings, and encoded for followers.</summary>
+    private const int CopiesOfText = 4;
+
+    /// <summary>An escape of JSON makes a character five bytes longer, in the whole view and in its changes.</summary>
+    private const int EscapeBytes = 10;
+
+    private ResolvedView(
+        ViewKey key,
+        ViewLayers layers,
+        ConfigNode tree,
+        ResolvedSetting[] settings,
+        long textBytes,
+        List<ViewProblem> problems
+    )
+    {
+        Key = key;
+        Layers = layers;
+        Tree = tree;
+        Settings = settings;
+        Problems = problems;
+        Version = VersionOf(settings);
+        var parts = layers.Layers.Count + layers.Scopes.Count + layers.AskedLabels.Count + layers.Selectors.Count;
+        HeldBytes =
+            EmptyBytes
+            + (BytesPerKeyCharacter * key.Text.Length)
+            + (NodeBytes * ((long)tree.Nodes + parts + (2 * problems.Count)))
+            + (CopiesOfText * textBytes)
+            + settings.Sum(ExtraBytes)
+            + layers.Selectors.Sum(static selector => (long)selector.HeldBytes)
+            + problems.Sum(static problem => (long)sizeof(char) * problem.Reason.Length);
+    }
+
+    public ViewKey Key { get; }
+
+    public ViewLayers Layers { get; }
+
+    /// <summary>The merged tree, before interpolation.</summary>
+    public ConfigNode Tree { get; }
+
+    /// <summary>In byte order of the keys.</summary>
+    public IReadOnlyList<ResolvedSetting> Settings { get; }
+
+    public IReadOnlyList<ViewProblem> Problems { get; }
+
+    /// <summary>The memory that the view needs, roughly.</summary>
+    public long HeldBytes { get; }
+
+    /// <summary>Stands for this object where it must not be kept in memory.</summary>
+    public object Token { get; } = new();
+
+    public long Release => Layers.Release;
+
+    public long Revision => Layers.Revision;
+
+    /// <summary>
+    /// Equal versions have equal settings, and null is not equal to an empty text. It is the <see cref="TextVersion"/>
+    /// and, if there are nulls, 8 more digits for their keys.
+    /// </summary>
+    public string Version { get; }
+
+    /// <summary>
+    /// The version for programs that see null as an empty text: 16 hexadecimal digits of the SHA-256. When servers
+    /// learned to distinguish null, this version stayed the same, so these programs saw no change. <see
+    /// cref="Version"/> changed, so followers got the nulls.
+    /// </summary>
+    public string TextVersion => TextOf(Version);
+
+    /// <summary>So many of the first problems do not depend on how references are filled in.</summary>
+    private int ProblemsOfMerge { get; init; }
+
+    public static string TextOf(string version) =>
+        version.Length > TextVersionDigits ? version[..TextVersionDigits] : version;
+
+    /// <param name="maySee">Says whether other configurations may refer to this one; null if all may. It shows a view
+    /// as a publisher may see it, and is not used for services.</param>
+    /// <param name="isForeign">Says whether this configuration may refer to all others anyway.</param>
+    /// <param name="withoutHidden">True leaves out the keys of configurations that may not be seen. Then nothing in the
+    /// result depends on them.</param>
+    public static ResolvedView Of(
+        ConfigState state,
+        ViewKey key,
+        Func<ConfigPath, bool>? maySee = null,
+        Func<ConfigPath, bool>? isForeign = null,
+        bool withoutHidden = false
+    )
+    {
+        state = state.After(key.Release);
+        var layers = ViewLayers.Of(state, key);
+        var problems = layers.Problems.ToList();
+        if (IsMisspelt(state, key))
+        {
+            problems.Add(
+                new(
+                    "",
+                    -1,
+                    0,
+                    ConfigErrorCode.UnknownEnvironment,
+                    $"'{key.Application}' has no environment '{key.Environment}', but one with a similar name. "
+                        + $"Only the defaults are in use."
+                )
+            );
+        }
+
+        var tree = new ConfigNode("");
+        var size = new ViewSize(state, layers);
+        for (var i = 0; i < layers.Layers.Count; i++)
+        {
+            if (!withoutHidden || maySee?.Invoke(layers.Layers[i].Head.Path) != false)
+            {
+                size.Add(layers.Layers[i], Apply(state, layers.Layers[i].Head, tree, i, problems), tree);
+            }
+        }
+
+        var flat = FlatSettings.Of(tree);
+        if (flat.Count > ConfigLimits.KeysPerView)
+        {
+            problems.Add(
+                new(
+                    "",
+                    -1,
+                    0,
+                    ConfigErrorCode.TooLarge,
+                    $"The view has {flat.Count} keys; at most {ConfigLimits.KeysPerView} are allowed."
+                )
+            );
+        }
+
+        return FilledIn(key, layers, tree, flat, problems, maySee, isForeign);
+    }
+
+    /// <summary>
+    /// The same view, with references that must not lead to hidden keys. It shares the tree and the keys, because the
+    /// check of a release keeps both views at once.
+    /// </summary>
+    /// <param name="maySee">False for the configurations that are hidden.</param>
+    /// <param name="isForeign">True for the configurations that may refer to hidden ones anyway.</param>
+    public ResolvedView Hiding(Func<ConfigPath, bool> maySee, Func<ConfigPath, bool>? isForeign = null) =>
+        FilledIn(
+            Key,
+            Layers,
+            Tree,
+            [.. Settings.Select(static setting => new FlatSetting(setting.Key, setting.Raw))],
+            [.. Problems.Take(ProblemsOfMerge)],
+            maySee,
+            isForeign
+        );
+
+    private static ResolvedView FilledIn(
+        ViewKey key,
+        ViewLayers layers,
+        ConfigNode tree,
+        List<FlatSetting> flat,
+        List<ViewProblem> problems,
+        Func<ConfigPath, bool>? maySee,
+        Func<ConfigPath, bool>? isForeign
+    )
+    {
+        var problemsOfMerge = problems.Count;
+        var (values, unresolved) = Interpolation.Resolve(
+            flat,
+            maySee is null ? null : layers.Layers.Select(layer => !maySee(layer.Head.Path)).ToList(),
+            isForeign is null ? null : layers.Layers.Select(layer => isForeign(layer.Head.Path)).ToList()
+        );
+        problems.AddRange(unresolved);
+        var settings = new ResolvedSetting[flat.Count];
+        var bytes = 0L;
+        for (var i = 0; i < settings.Length; i++)
+        {
+            settings[i] = new(flat[i].Key, values[i], flat[i].Value);
+            bytes += KeyText.Bytes(flat[i].Key) + KeyText.Bytes(values[i]);
+        }
+
+        if (bytes > ConfigLimits.ViewBytes)
+        {
+            problems.Add(
+                new(
+                    "",
+                    -1,
+                    0,
+                    ConfigErrorCode.TooLarge,
+                    $"The view has {bytes} bytes; at most {ConfigLimits.ViewBytes} are allowed."
+                )
+            );
+        }
+
+        return new(key, layers, tree, settings, bytes, problems) { ProblemsOfMerge = problemsOfMerge };
+    }
+
+    /// <summary>
+    /// An environment that the application does not have gets the defaults. If another one has a similar name, that is
+    /// probably a mistake. The similar name is not shown, because the reader may not be allowed to know it.
+    /// </summary>
+    private static bool IsMisspelt(ConfigState state, ViewKey key)
+    {
+        // Two letters are too few to compare, and names with numbers are often one of a series. The applications that
+        // steer traffic have defaults for most callers.
+        if (
+            key.Environment.Length < 3
+            || HasDigit(key.Environment)
+            || TrafficDocuments.IsJudged(key.Application)
+            || state.Heads(key.Application, state.Spelled(key.Application, key.Environment)).Count > 0
+        )
+        {
+            return false;
+        }
+
+        return state
+            .Environments(key.Application)
+            .SelectMany(static name => EnvironmentNames.Twin(name) is { } twin ? [name, twin] : (string[])[name])
+            .Any(name => !HasDigit(name) && NearestName.Distance(name, key.Environment, limit: 2) < 2);
+
+        static bool HasDigit(string name) => name.AsSpan().ContainsAnyInRange('0', '9');
+    }
+
+    /// <summary>The problems as clients get them.</summary>
+    public IEnumerable<string> ProblemTexts() =>
+        Problems.Count <= ConfigLimits.ProblemsListed
+            ? Problems.Select(static problem => problem.Message)
+            : Problems
+                .Take(ConfigLimits.ProblemsListed)
+                .Select(static problem => problem.Message)
+                .Append(
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"… and {Problems.Count - ConfigLimits.ProblemsListed} more."
+                    )
+                );
+
+    /// <summary>The text as written is kept too, and its references may be far longer than their values.</summary>
+    private static long ExtraBytes(ResolvedSetting setting) =>
+        (ReferenceEquals(setting.Value, setting.Raw.Text) ? 0 : sizeof(char) * setting.Raw.Text.Length)
+        + (EscapeBytes * (Escapes(setting.Key) + Escapes(setting.Value)));
+
+    private static long Escapes(string text)
+    {
+        var count = 0;
+        foreach (var one in text)
+        {
+            count += (char.IsControl(one) && one is not ('\n' or '\r' or '\t')) || char.IsSurrogate(one) ? 1 : 0;
+        }
+
+        return count;
+    }
+
+    /// <returns>The <see cref="ViewSize.Weight"/> of the layer.</returns>
+    private static int Apply(
+        ConfigState state,
+        PublishedHead head,
+        ConfigNode tree,
+        int layer,
+        List<ViewProblem> problems
+    )
+    {
+        try
+        {
+            var upper = state.Tree(head);
+            LayerMerge.Apply(tree, upper, layer);
+            return ViewSize.Weight(upper);
+        }
+        catch (ConfigException e)
+        {
+            // Publish refuses such a document. A server with other limits may have stored it.
+            problems.Add(new("", layer, e.Error.Line, e.Error.Code, $"{head.Path}: {e.Error.Message}"));
+            return 0;
+        }
+    }
+
+    private static string VersionOf(ResolvedSetting[] settings)
+    {
+        var texts = Hash(
+            settings.SelectMany(static setting => (string[])[setting.Key, setting.Value]),
+            TextVersionDigits
+        );
+        return Array.Exists(settings, static setting => setting.IsNull)
+            ? texts + Hash(settings.Where(static setting => setting.IsNull).Select(static setting => setting.Key), 8)
+            : texts;
+    }
+
+    /// <summary>
+    /// Each text has its length before it. So two different lists of texts never give the same bytes.
+    /// </summary>
+    private static string Hash(IEnumerable<string> texts, int digits)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        Span<byte> length = stackalloc byte[4];
+        foreach (var text in texts)
+        {
+            var bytes = Encoding.UTF8.GetBytes(text);
+            BinaryPrimitives.WriteInt32LittleEndian(length, bytes.Length);
+            hash.AppendData(length);
+            hash.AppendData(bytes);
+        }
+
+        return Convert.ToHexStringLower(hash.GetHashAndReset().AsSpan(0, digits / 2));
+    }
+}

@@ -1,0 +1,229 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Resolution;
+
+public enum LayerKind : byte
+{
+    ImportedDefault,
+    ImportedEnvironment,
+    ImportedOverlay,
+    Default,
+    Environment,
+    Overlay,
+}
+
+public sealed record Layer(PublishedHead Head, LayerKind Kind);
+
+/// <summary>An application in an environment. The layers of a view come from such scopes.</summary>
+public readonly record struct Scope(string Application, string Environment);
+
+/// <summary>
+/// Which documents make up a view, lowest first: the imports in their order, then for each name in order the defaults
+/// of the application, its environment, and the overlays that match the labels. Overlays of the defaults are below
+/// those of the environment, and overlays with few labels below those with many. Equal ones are in the order of their
+/// texts. Each import is layered in the same way.
+/// </summary>
+public sealed class ViewLayers
+{
+    private readonly ViewKey _key;
+    private readonly List<Layer> _layers = [];
+    private readonly List<ViewProblem> _problems = [];
+    private readonly HashSet<Scope> _scopes = [];
+    private readonly HashSet<(string Name, string Value)> _askedLabels = [];
+    private readonly List<Labels> _selectors = [];
+    private readonly List<Import> _imports = [];
+
+    private ViewLayers(ViewKey key) => _key = key;
+
+    public IReadOnlyList<Layer> Layers => _layers;
+
+    /// <summary>The imports that exist, at least as overlays.</summary>
+    public IReadOnlyList<Import> FoundImports => _imports;
+
+    /// <summary>The release of the list of imports. 0 if there is none, or if it is only planned.</summary>
+    public long ImportsRelease { get; private set; }
+
+    /// <summary>Imports that do not exist.</summary>
+    public IReadOnlyList<ViewProblem> Problems => _problems;
+
+    /// <summary>Only changes in these scopes can change the view.</summary>
+    public IReadOnlySet<Scope> Scopes => _scopes;
+
+    /// <summary>
+    /// The labels, with their values, that overlays in these scopes ask for. Other labels make no difference.
+    /// </summary>
+    public IReadOnlySet<(string Name, string Value)> AskedLabels => _askedLabels;
+
+    /// <summary>The labels of each overlay in these scopes.</summary>
+    public IReadOnlyList<Labels> Selectors => _selectors;
+
+    /// <summary>The newest release that changed the view, and the newest revision. Removals count too.</summary>
+    public long Release { get; private set; }
+
+    public long Revision { get; private set; }
+
+    /// <param name="now">The state is not kept: it holds all keys and values of the store, and layers live as long as
+    /// somebody follows the view.</param>
+    public static ViewLayers Of(ConfigState now, ViewKey key)
+    {
+        var layers = new ViewLayers(key);
+        var state = now.After(key.Release);
+        layers.AddImports(state);
+        foreach (var name in key.Names)
+        {
+            layers.Add(state, key.Application, name, LayerKind.Default);
+        }
+
+        return layers;
+    }
+
+    private void AddImports(ConfigState state)
+    {
+        var head = ImportsHead(state, _key.Environment);
+        if (head is not { Removed: false } && _key.Environment != ConfigNames.DefaultEnvironment)
+        {
+            head = ImportsHead(state, ConfigNames.DefaultEnvironment);
+        }
+
+        if (head is not { Removed: false })
+        {
+            return;
+        }
+
+        ImportsRelease = head.Release;
+        foreach (var import in ReadImports(state, head))
+        {
+            if (Add(state, import.Application, import.Name, LayerKind.ImportedDefault))
+            {
+                _imports.Add(import);
+            }
+            else
+            {
+                _problems.Add(
+                    new(
+                        ConfigNames.ImportsName,
+                        -1,
+                        0,
+                        ConfigErrorCode.UnknownImport,
+                        $"{head.Path}: '{import}' is imported, but nothing of that name is published for "
+                            + (_key.Environment == ConfigNames.DefaultEnvironment ? "" : $"{_key.Environment} or ")
+                            + $"{ConfigNames.DefaultEnvironment}."
+                    )
+                );
+            }
+        }
+    }
+
+    private IReadOnlyList<Import> ReadImports(ConfigState state, PublishedHead head)
+    {
+        try
+        {
+            return Imports.Parse(state.Document(head)!, _key.Application);
+        }
+        catch (ConfigException e)
+        {
+            _problems.Add(
+                new(ConfigNames.ImportsName, -1, e.Error.Line, e.Error.Code, $"{head.Path}: {e.Error.Message}")
+            );
+            return [];
+        }
+    }
+
+    private PublishedHead? ImportsHead(ConfigState state, string environment)
+    {
+        var head = Heads(state, _key.Application, environment).FirstOrDefault(static head => head.Path.IsImports);
+        Touch(head);
+        return head;
+    }
+
+    /// <summary>Adds one configuration with its overlays. False if none of it is published.</summary>
+    /// <param name="lowest">
+    /// The layer kind of its defaults. The next two kinds are those of its environment and its overlays.
+    /// </param>
+    private bool Add(ConfigState state, string application, string name, LayerKind lowest)
+    {
+        var defaults = Named(state, application, ConfigNames.DefaultEnvironment, name);
+        var environment =
+            _key.Environment == ConfigNames.DefaultEnvironment ? [] : Named(state, application, _key.Environment, name);
+        AddPlain(defaults, lowest);
+        AddPlain(environment, lowest + 1);
+        AddOverlays(defaults, lowest + 2);
+        AddOverlays(environment, lowest + 2);
+        return defaults.Concat(environment).Any(static head => !head.Removed);
+    }
+
+    private List<PublishedHead> Named(ConfigState state, string application, string environment, string name)
+    {
+        return Heads(state, application, environment).Where(head => head.Path.Name == name).ToList();
+    }
+
+    /// <summary>Applications may have different names for the same environment, or get one later.</summary>
+    private IReadOnlyList<PublishedHead> Heads(ConfigState state, string application, string environment)
+    {
+        _scopes.Add(new(application, environment));
+        if (EnvironmentNames.Twin(environment) is { } twin)
+        {
+            _scopes.Add(new(application, twin));
+        }
+
+        return state.Heads(application, state.Spelled(application, environment));
+    }
+
+    private void AddPlain(List<PublishedHead> heads, LayerKind kind)
+    {
+        foreach (var head in heads.Where(static head => !head.Path.IsOverlay))
+        {
+            AddLayer(head, kind);
+        }
+    }
+
+    private void AddOverlays(List<PublishedHead> heads, LayerKind kind)
+    {
+        var overlays = heads.Where(static head => head.Path.IsOverlay).ToList();
+        foreach (var overlay in overlays.Where(static overlay => !overlay.Removed))
+        {
+            _selectors.Add(overlay.Path.Selector);
+            _askedLabels.UnionWith(overlay.Path.Selector.Items.Select(static label => (label.Key, label.Value)));
+        }
+
+        foreach (var withdrawn in overlays.Where(static overlay => overlay is { Removed: true, IsUnreadable: false }))
+        {
+            // Followers share a view if no overlay asks for their labels, and a withdrawn overlay asks for none. So its
+            // last release counts for every reader. Otherwise a reader and a follower would show different releases.
+            Touch(withdrawn);
+        }
+
+        var matching = overlays
+            .Where(overlay => _key.Labels.Match(overlay.Path.Selector))
+            .OrderBy(static overlay => overlay.Path.Selector.Count)
+            .ThenBy(static overlay => overlay.Path.Selector.Text, StringComparer.Ordinal);
+        foreach (var overlay in matching)
+        {
+            AddLayer(overlay, kind);
+        }
+    }
+
+    private void AddLayer(PublishedHead head, LayerKind kind)
+    {
+        Touch(head);
+        if (!head.Removed)
+        {
+            _layers.Add(new(head, kind));
+        }
+    }
+
+    /// <exception cref="InvalidDataException">A head cannot be read, so the view is not known.</exception>
+    private void Touch(PublishedHead? head)
+    {
+        if (head?.IsUnreadable == true)
+        {
+            throw new InvalidDataException($"The stored head record of {head.Path} cannot be read. Publish it again.");
+        }
+
+        Release = Math.Max(Release, head?.Release ?? 0);
+        Revision = Math.Max(Revision, head?.Revision ?? 0);
+    }
+}

@@ -1,0 +1,25 @@
+using Concord.Admission;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Storage;
+
+/// <summary>The caches of one store, which all its users share.</summary>
+public sealed class ConfigCaches
+{
+    /// <inheritdoc cref="ConfigLimits.HeadBytes"/>
+    public long HeadBytes { get; init; } = ConfigLimits.HeadBytes;
+
+    /// <inheritdoc cref="ConfigLimits.MergedBytes"/>
+    public long MergedBytes { get; init; } = ConfigLimits.MergedBytes;
+
+    public DocumentCache Documents { get; } = new();
+
+    public KeyHistory History { get; } = new();
+
+    public ImportIndex Imports { get; } = new();
+
+    public FairPlaces Releasing { get; } = new(1);
+
+    public FairPlaces Searching { get; } = new(1);
+}

@@ -1,0 +1,234 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Http.Errors;
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Protocol.V1;
+
+namespace Concord.Configuration.Storage;
+
+/// <summary>
+/// The permissions of a caller for configurations. They follow from its permissions for two kinds of keys. For the key
+/// of a head, read permission shows the published settings, and write permission allows publishing. For the key of a
+/// draft, read permission shows the draft, and write permission allows editing.
+/// </summary>
+/// <param name="user">The name for refusals.</param>
+public sealed class ConfigRights(AccessRights rights, string user)
+{
+    public static ConfigRights Everything { get; } = new(AccessRights.Everything, "");
+
+    public bool IsSignedIn => user.Length > 0;
+
+    public bool IsRoot => rights.IsRoot;
+
+    public bool MayRead(ConfigPath path) => rights.Allows(Access.Read, Head(path));
+
+    public bool MayReadDraft(ConfigPath path) => rights.Allows(Access.Read, Draft(path));
+
+    public bool MayEdit(ConfigPath path) => rights.Allows(Access.Write, Draft(path));
+
+    public bool MayPublish(ConfigPath path) => rights.Allows(Access.Write, Head(path));
+
+    /// <summary>
+    /// True if the caller may see at least something there. Then the caller may also know that other things do not
+    /// exist.
+    /// </summary>
+    public bool MayReadSome(string application, string? environment) =>
+        rights.AllowsSome(
+            Access.Read,
+            environment is null ? ConfigKeys.Heads(application) : ConfigKeys.Heads(application, environment)
+        )
+        || rights.AllowsSome(
+            Access.Read,
+            environment is null ? ConfigKeys.Drafts(application) : ConfigKeys.Drafts(application, environment)
+        );
+
+    public void RequireSome(string application, string? environment)
+    {
+        if (!MayReadSome(application, environment))
+        {
+            throw Denied(
+                "read",
+                environment is null ? application : $"{application}/{environment}",
+                new(application, environment),
+                ConfigurationRight.Read
+            );
+        }
+    }
+
+    /// <summary>Refuses callers who may see no draft there. An empty list would tell them that there is none.</summary>
+    public void RequireSomeDrafts(string application, string environment)
+    {
+        if (!rights.AllowsSome(Access.Read, ConfigKeys.Drafts(application, environment)))
+        {
+            throw Denied(
+                "read the drafts of",
+                $"{application}/{environment}",
+                (application, environment),
+                ConfigurationRight.Edit
+            );
+        }
+    }
+
+    public bool MayPublishSome(ReleaseTarget target) =>
+        target.Name is null
+            ? rights.AllowsSome(Access.Write, ConfigKeys.Heads(target.Application, target.Environment))
+            : MayPublish(new(target.Application, target.Environment, target.Name, target.Selector));
+
+    /// <summary>Call this before a publish is planned, because the errors of the plan show what exists.</summary>
+    public void RequirePublishSome(ReleaseTarget target)
+    {
+        if (target.Name is not null)
+        {
+            RequirePublish(new(target.Application, target.Environment, target.Name, target.Selector));
+        }
+        else if (!MayPublishSome(target))
+        {
+            throw Denied(
+                "publish",
+                target.ToString(),
+                new(target.Application, target.Environment),
+                ConfigurationRight.Publish
+            );
+        }
+    }
+
+    /// <summary>
+    /// Checks the configurations of a release. If the request names only environments, the server has found the
+    /// configurations itself. Then a refusal names only those that the user may see.
+    /// </summary>
+    public void RequirePublish(IEnumerable<ConfigPath> found, IReadOnlyList<ReleaseTarget> targets)
+    {
+        foreach (var path in found.Where(path => !MayPublish(path)))
+        {
+            if (
+                MayRead(path)
+                || MayReadDraft(path)
+                || targets.Any(target => target.Name is not null && target.Includes(path))
+            )
+            {
+                RequirePublish(path);
+            }
+
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.PermissionDenied,
+                    "The release would contain configurations that the user may not publish.",
+                    "targets",
+                    "Name the configurations that you mean, such as orders/prod/limits."
+                )
+            );
+        }
+    }
+
+    /// <summary>If only the defaults serve an environment, the right to read the defaults is enough.</summary>
+    public void RequireSomeView(string application, string environment)
+    {
+        if (!MayReadSome(application, ConfigNames.DefaultEnvironment))
+        {
+            RequireSome(application, environment);
+        }
+    }
+
+    public void RequireRead(ConfigPath path) => Require(MayRead(path), "read", path, ConfigurationRight.Read);
+
+    public void RequireReadDraft(ConfigPath path) =>
+        Require(MayReadDraft(path), "read the draft of", path, ConfigurationRight.Edit);
+
+    public void RequireEdit(ConfigPath path) => Require(MayEdit(path), "edit", path, ConfigurationRight.Edit);
+
+    public void RequirePublish(ConfigPath path) =>
+        Require(MayPublish(path), "publish", path, ConfigurationRight.Publish);
+
+    /// <summary>
+    /// Requires the right to read every layer of a view, also imported ones. So nobody can read the settings of another
+    /// application by importing them.
+    /// </summary>
+    public void RequireView(ResolvedView view)
+    {
+        foreach (var layer in view.Layers.Layers)
+        {
+            RequireRead(layer.Head.Path);
+        }
+    }
+
+    /// <summary>
+    /// Requires the right to read what a new import names, because the publisher can then use it and see it in errors.
+    /// The refusal is the same whether such a configuration exists or not.
+    /// </summary>
+    public void RequireImport(ConfigPath imports, Import import, IEnumerable<PublishedHead> found)
+    {
+        var named = new ConfigPath(import.Application, imports.Environment, import.Name, Labels.Empty);
+        if (
+            !(MayRead(named) || MayRead(named with { Environment = ConfigNames.DefaultEnvironment }))
+            || !found.All(head => MayRead(head.Path))
+        )
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.PermissionDenied,
+                    $"{imports} imports '{import}', which the user may not read.",
+                    "targets",
+                    $"Publishing an import needs read permission on what it names, for its defaults and "
+                        + $"every environment ('concord role grant-config ROLE read {import.Application}')."
+                )
+            );
+        }
+    }
+
+    public bool MayReadView(ResolvedView view) => view.Layers.Layers.All(layer => MayRead(layer.Head.Path));
+
+    public static IReadOnlyList<RequiredRight> ToEdit(ConfigPath path) => [new(Access.Write, Draft(path))];
+
+    public static IReadOnlyList<RequiredRight> ToPublish(IEnumerable<ConfigPath> paths) =>
+        [.. paths.Select(path => new RequiredRight(Access.Write, Head(path)))];
+
+    /// <summary>
+    /// The error if the credentials of the caller were not accepted, or if a refusal names no single key.
+    /// </summary>
+    public static ConfigException Refused(StoreError error)
+    {
+        var (_, message, remedy) = AuthRefusalAnswer.Words(AuthRefusals.Of(error));
+        return new(
+            new ConfigError(
+                error == StoreError.PermissionDenied
+                    ? ConfigErrorCode.PermissionDenied
+                    : ConfigErrorCode.Unauthenticated,
+                message,
+                "",
+                remedy
+            )
+        );
+    }
+
+    private void Require(bool isAllowed, string verb, ConfigPath path, ConfigurationRight right)
+    {
+        if (!isAllowed)
+        {
+            throw Denied(verb, path.Text, new(path.Application, path.Environment), right);
+        }
+    }
+
+    /// <param name="scope">What the missing right is for. Without an environment it is for all of them.</param>
+    private ConfigException Denied(
+        string verb,
+        string what,
+        (string Application, string? Environment) scope,
+        ConfigurationRight right
+    ) =>
+        new(
+            new ConfigError(
+                ConfigErrorCode.PermissionDenied,
+                $"Permission denied: user {user} may not {verb} {what}.",
+                "",
+                $"Ask for a role with this permission: 'concord role grant-config ROLE {right.Name} "
+                    + $"{scope.Application}{(scope.Environment is null ? "" : $"/{scope.Environment}")}' grants it."
+            )
+        );
+
+    private static KeyRange Head(ConfigPath path) => KeyRange.Single(ConfigKeys.Head(path));
+
+    private static KeyRange Draft(ConfigPath path) => KeyRange.Single(ConfigKeys.Draft(path));
+}

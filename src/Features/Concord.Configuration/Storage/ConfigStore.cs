@@ -1,0 +1,160 @@
+using Concord.Admission;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Store;
+
+namespace Concord.Configuration.Storage;
+
+/// <summary>The store as the configuration centre uses it on behalf of one caller.</summary>
+public sealed class ConfigStore : CallerStore
+{
+    private readonly ConfigCaches _caches;
+
+    /// <summary>For the server itself.</summary>
+    public ConfigStore(IStore store)
+        : this(store, null, isServer: true, new()) { }
+
+    private ConfigStore(IStore store, Caller? caller, bool isServer, ConfigCaches caches)
+        : base(store, caller, isServer) => _caches = caches;
+
+    /// <summary>
+    /// The call that uses the store. Memory that is kept for it counts there. Null where calls are not counted.
+    /// </summary>
+    public CallReservation? Call { get; private init; }
+
+    /// <summary>
+    /// Lets only one release of this member be written at a time. Several at once would only make each other plan
+    /// again. Users take turns.
+    /// </summary>
+    public FairPlaces Releasing => _caches.Releasing;
+
+    /// <summary>
+    /// Lets only one search run at a time, and users take turns. A search reads every setting that its user may see,
+    /// and the processors have other work too.
+    /// </summary>
+    public FairPlaces Searching => _caches.Searching;
+
+    public TimeProvider Time => Store.Time;
+
+    /// <summary>The name of the user. Empty if there is none.</summary>
+    public string User => Caller?.User ?? "";
+
+    /// <summary>Who takes turns with others: the user, or the client address if there is none.</summary>
+    public string UserOrAddress => User.Length > 0 ? User : Call?.Address ?? "";
+
+    /// <summary>The name of this member, for the list of instances.</summary>
+    public string MemberName() => Store.Status.MemberName;
+
+    public bool HasLeader() => Store.Status.HasLeader;
+
+    /// <summary>
+    /// A check for the steps of a call that has one of these places. Other users wait there before they ask for a turn,
+    /// so the turn of the call does not see them. The time begins with the first step.
+    /// </summary>
+    public Action GivingWayAt(FairPlaces places)
+    {
+        long? began = null;
+        return () =>
+        {
+            began ??= Time.GetTimestamp();
+            if (Time.GetElapsedTime(began.Value) > ConfigCallLimiter.WorkMax && places.HasWaitingBesides(UserOrAddress))
+            {
+                throw ConfigCallLimiter.TookTooLong();
+            }
+        };
+    }
+
+    /// <summary>The store as one caller may use it.</summary>
+    public ConfigStore For(Caller? caller, CallReservation? call = null, bool isForPage = false) =>
+        new(Store, caller, isServer: false, _caches) { Call = call, IsForPage = isForPage };
+
+    /// <summary>What the caller may do in a state.</summary>
+    /// <exception cref="ConfigException">The caller's credentials were rejected.</exception>
+    public ConfigRights Rights(KeySpaceView view) =>
+        Identify(view, out var rights) is not StoreError.None and var error ? throw ConfigRights.Refused(error)
+        : rights is null ? ConfigRights.Everything
+        : new(rights, User);
+
+    /// <summary>Counts the items of a list for the call, one by one while the list is made.</summary>
+    /// <param name="earlier">The bytes of the lists that the call keeps already.</param>
+    /// <exception cref="StoreException">There is no room for the next item.</exception>
+    public IEnumerable<T> Counted<T>(IEnumerable<T> items, Func<T, long> bytes, long earlier = 0)
+    {
+        var sum = earlier;
+        foreach (var item in items)
+        {
+            sum += bytes(item);
+            yield return Call?.TryGrowList(sum) == false
+                ? throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message)
+                : item;
+        }
+    }
+
+    public ConfigState State() => State(View());
+
+    public ConfigState State(KeySpaceView view) => new(view, _caches, Rights(view));
+
+    public async ValueTask<ConfigState> ReadAsync(CancellationToken cancellation) =>
+        State(await ReadForWorkAsync(cancellation));
+
+    /// <summary>
+    /// The state for services: the newest one if this member can get it, otherwise that of this member.
+    /// </summary>
+    public async ValueTask<ConfigState> ReadToServeAsync(CancellationToken cancellation) =>
+        State((await ReadIfPossibleAsync(cancellation)).View);
+
+    /// <summary>As <see cref="ReadToServeAsync"/>, for a view that must exist.</summary>
+    /// <exception cref="ConfigException">It does not exist, or this member cannot tell.</exception>
+    public async ValueTask<ConfigState> ReadWithViewAsync(ViewKey key, CancellationToken cancellation)
+    {
+        var (view, isNewest) = await ReadIfPossibleAsync(cancellation);
+        var state = State(view);
+        try
+        {
+            Known.RequireView(state, key, "view");
+            return state;
+        }
+        catch (ConfigException e) when (!isNewest && !IsForPage && Known.IsMissing(e.Error))
+        {
+            // A page says itself that its server has no leader.
+            throw Known.Uncertain(key, e.Error);
+        }
+    }
+
+    /// <summary>Runs a transaction. Returns its revision, or null if a comparison failed.</summary>
+    /// <param name="required">The rights that the caller needs. They are checked again when the write is
+    /// applied.</param>
+    /// <exception cref="ConfigException">The caller no longer has the rights.</exception>
+    public async ValueTask<long?> TryWriteAsync(
+        TransactionOperation transaction,
+        IReadOnlyList<RequiredRight> required,
+        CancellationToken cancellation
+    )
+    {
+        var result = await WriteAsync(transaction, required, cancellation);
+        return result.Result is TransactionResult { Succeeded: true } ? result.Revision : null;
+    }
+
+    /// <summary>As <see cref="TryWriteAsync"/>, for an operation that has nothing to compare.</summary>
+    public async ValueTask<CommandResult> WriteAsync(
+        Operation operation,
+        IReadOnlyList<RequiredRight> required,
+        CancellationToken cancellation
+    )
+    {
+        var result = await Store.ProposeAsync(
+            new WriteCommand(operation) { Caller = Requiring(required) },
+            cancellation
+        );
+        return result.Error switch
+        {
+            StoreError.None => result,
+            StoreError.PermissionDenied or StoreError.UserEmpty or StoreError.AuthOldRevision =>
+                throw ConfigRights.Refused(result.Error),
+            var error => throw new InvalidOperationException($"The store refused a write: {error}."),
+        };
+    }
+}

@@ -1,0 +1,103 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Concord.Documents.Formats;
+
+namespace Concord.Configuration.Storage;
+
+/// <summary>The records in the store. They are JSON, so a person can read them with any key-value client.</summary>
+public sealed record ConfigHead(long Release, ConfigFormat Format, bool Removed);
+
+/// <param name="BaseRelease">The release that the draft started from; 0 if the configuration was not published.</param>
+public sealed record DraftRecord(
+    ConfigFormat Format,
+    string? Content,
+    bool Removes,
+    string Author,
+    long TimeUnixMs,
+    long BaseRelease
+)
+{
+    /// <summary>As <see cref="ConfigDocument.KeepsReferences"/>.</summary>
+    public bool KeepsReferences { get; init; }
+
+    /// <summary>The other people with changes in it; null if there are none.</summary>
+    public IReadOnlyList<string>? Others { get; init; }
+
+    [JsonIgnore]
+    public ConfigDocument? Document =>
+        Removes ? null : new(Format, Content ?? "") { KeepsReferences = KeepsReferences };
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    UseStringEnumConverter = true,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault
+)]
+[JsonSerializable(typeof(ConfigHead))]
+[JsonSerializable(typeof(DraftRecord))]
+[JsonSerializable(typeof(ReleaseRecord))]
+public sealed partial class RecordsJson : JsonSerializerContext;
+
+public static class Records
+{
+    /// <summary>
+    /// Characters of an author together with the user. Root can store longer ones by hand, and the time to compare
+    /// authors grows with the square of their length.
+    /// </summary>
+    private const int AuthorMax = 1_000;
+
+    /// <summary>Characters are not escaped for HTML, because the store is not a web page.</summary>
+    private static readonly RecordsJson Json = new(
+        new JsonSerializerOptions(RecordsJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
+    );
+
+    public static byte[] Encode(ConfigHead head) => JsonSerializer.SerializeToUtf8Bytes(head, Json.ConfigHead);
+
+    public static byte[] Encode(DraftRecord draft) => JsonSerializer.SerializeToUtf8Bytes(draft, Json.DraftRecord);
+
+    public static byte[] Encode(ReleaseRecord release) =>
+        JsonSerializer.SerializeToUtf8Bytes(release, Json.ReleaseRecord);
+
+    /// <summary>
+    /// Null if it is not a valid record. Root can write anything there, and one bad record must not hide the others.
+    /// </summary>
+    public static ConfigHead? DecodeHead(ReadOnlySpan<byte> value) =>
+        Read(value, Json.ConfigHead) is { } head && (head.Removed || Enum.IsDefined(head.Format)) ? head : null;
+
+    /// <summary>
+    /// An unreadable record becomes an empty text without an author, so that people can replace or discard it.
+    /// </summary>
+    public static DraftRecord DecodeDraft(ReadOnlySpan<byte> value) =>
+        Read(value, Json.DraftRecord) is { Author: not null } draft
+        && (draft.Removes || Enum.IsDefined(draft.Format))
+        && draft.Others?.Contains(null!) != true
+            ? draft with
+            {
+                Author = Cut(draft.Author),
+                Others = draft.Others?.Select(Cut).ToList(),
+            }
+            : new(ConfigFormat.Text, "", false, "", 0, 0);
+
+    public static ReleaseRecord DecodeRelease(ReadOnlySpan<byte> value) =>
+        JsonSerializer.Deserialize(value, Json.ReleaseRecord)!;
+
+    private static string Cut(string author) =>
+        author.Length <= AuthorMax
+            ? author
+            : author[..(char.IsLowSurrogate(author[AuthorMax]) ? AuthorMax - 1 : AuthorMax)];
+
+    private static T? Read<T>(ReadOnlySpan<byte> value, JsonTypeInfo<T> type)
+        where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(value, type);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

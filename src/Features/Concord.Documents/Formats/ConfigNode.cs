@@ -1,0 +1,107 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Concord.Documents.Formats;
+
+/// <summary>
+/// The kind of a value in its document. Clients get every value as text. In a rendered document, each value has its
+/// kind again.
+/// </summary>
+public enum ScalarKind : byte
+{
+    Text,
+    Number,
+    Boolean,
+    Null,
+
+    /// <summary>
+    /// <c>{}</c>. It is a setting too, because an entry of a dictionary or of a list may consist of nothing else.
+    /// </summary>
+    EmptyObject,
+    EmptyList,
+}
+
+/// <param name="Text">
+/// The value as clients get it: <c>true</c> for a JSON true, numbers as written, empty for null.
+/// </param>
+/// <param name="Line">Its line in the document, from 1; 0 if unknown.</param>
+/// <param name="Layer">Which layer of a view it comes from, counted from the lowest; 0 in a document by itself.</param>
+public readonly record struct ConfigValue(string Text, ScalarKind Kind, int Line, int Column, int Layer = 0)
+{
+    /// <summary>
+    /// Follows .NET's JSON provider: <c>null</c> and <c>{}</c> are null, and <c>[]</c> is an empty text.
+    /// </summary>
+    public bool IsNull => Kind is ScalarKind.Null or ScalarKind.EmptyObject;
+}
+
+/// <summary>
+/// One place in the tree of a document. It is a value, an object or a list. In formats with flat keys it can be a value
+/// and have children as well (<c>a=1</c>, <c>a.b=2</c>). Names are compared without regard to case, as in .NET's
+/// configuration.
+/// </summary>
+public sealed class ConfigNode(string name)
+{
+    /// <summary>
+    /// A single child. A dictionary takes three times the memory of a node, and in a tree with many more groups than
+    /// values, most groups have one child.
+    /// </summary>
+    private ConfigNode? _only;
+
+    /// <summary>Null while there are fewer than two children.</summary>
+    private Dictionary<string, ConfigNode>? _children;
+
+    /// <summary>The name as written. In a merged tree, it is the spelling of the highest layer.</summary>
+    public string Name { get; set; } = name;
+
+    public ConfigValue? Value { get; set; }
+
+    /// <summary>The children are elements named 0, 1, …; an empty list has none.</summary>
+    public bool IsList { get; set; }
+
+    /// <summary>True for an empty object, an empty list, and an XML element without content.</summary>
+    public bool IsEmpty => Value is null && _only is null && _children is null;
+
+    /// <summary>In the order of the document.</summary>
+    public IReadOnlyCollection<ConfigNode> Children =>
+        _children?.Values ?? (IReadOnlyCollection<ConfigNode>)(_only is null ? [] : [_only]);
+
+    /// <summary>How many groups and values there are at and below this place.</summary>
+    public int Nodes => 1 + Children.Sum(static child => child.Nodes);
+
+    public bool TryGet(string name, [NotNullWhen(true)] out ConfigNode? child)
+    {
+        child = IsOnly(name) ? _only : _children?.GetValueOrDefault(name);
+        return child is not null;
+    }
+
+    /// <summary>Returns the child with this name. Creates it if it does not exist.</summary>
+    public ConfigNode Child(string name)
+    {
+        if (!TryGet(name, out var child))
+        {
+            child = new(name);
+            Replace(child);
+        }
+
+        return child;
+    }
+
+    /// <summary>Puts a child in the place of the one with the same name, if there is one.</summary>
+    public void Replace(ConfigNode child)
+    {
+        if (_children is null && (_only is null || IsOnly(child.Name)))
+        {
+            _only = child;
+            return;
+        }
+
+        _children ??= new(StringComparer.OrdinalIgnoreCase) { [_only!.Name] = _only };
+        _children[child.Name] = child;
+        _only = null;
+    }
+
+    /// <summary>The value of an empty place: <c>{}</c> or <c>[]</c>.</summary>
+    public ConfigValue Emptiness(int layer = 0) =>
+        new("", IsList ? ScalarKind.EmptyList : ScalarKind.EmptyObject, 0, 0, layer);
+
+    private bool IsOnly(string child) => child.Equals(_only?.Name, StringComparison.OrdinalIgnoreCase);
+}

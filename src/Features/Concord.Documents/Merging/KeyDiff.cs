@@ -1,0 +1,147 @@
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Documents.Merging;
+
+public enum KeyChangeKind : byte
+{
+    Added = 1,
+    Changed = 2,
+    Removed = 3,
+}
+
+/// <summary>
+/// One key of one configuration, before and after, as its documents have it (references not filled in).
+/// </summary>
+public sealed record KeyDifference(ConfigPath Path, string Key, KeyChangeKind Kind, string? Old, string? New)
+{
+    /// <summary>
+    /// The document has null or an empty object there. The text is empty then. If one of them becomes the other, the
+    /// object has the text <c>{}</c> instead.
+    /// </summary>
+    public bool OldIsNull { get; init; }
+
+    public bool NewIsNull { get; init; }
+
+    /// <summary>The characters that it adds to an answer, including the field names and the path.</summary>
+    public long Characters =>
+        100L + (Path.AnswerBytes / sizeof(char)) + Key.Length + (Old?.Length ?? 0) + (New?.Length ?? 0);
+}
+
+/// <summary>
+/// A value in a document. Null is not equal to an empty text, and a reference is not equal to a text that looks the
+/// same. The default means that the key is not there.
+/// </summary>
+public readonly record struct Written(string? Text, bool IsNull, bool IsKept)
+{
+    /// <summary>The kind of the value and of the groups above it. Null if only the texts are compared.</summary>
+    public string? Shape { get; init; }
+
+    /// <summary>YAML brings the value from another place, by an alias or <c>&lt;&lt;</c>.</summary>
+    public bool IsInherited { get; init; }
+
+    public static Written Of(ConfigValue value, bool keepsReferences)
+    {
+        var text = keepsReferences ? ReferenceText.Unescape(value.Text) : value.Text;
+        return new(text, value.IsNull, text != value.Text);
+    }
+}
+
+public static class KeyDiff
+{
+    private const string EmptyObject = "{}";
+
+    /// <summary>The changed keys, in byte order. There are none if only comments, order or spacing differ.</summary>
+    public static IEnumerable<KeyDifference> Of(ConfigPath path, ConfigDocument? before, ConfigDocument? after)
+    {
+        var old = Settings(path, before, EmptyObject);
+        var now = Settings(path, after, EmptyObject);
+        return old
+            .Keys.Union(now.Keys, KeyText.Identity)
+            .Order(KeyText.ByteOrder)
+            .Select(key => Compare(path, key, old, now))
+            .OfType<KeyDifference>();
+    }
+
+    /// <param name="characters">The sum for the differences of one answer.</param>
+    public static void CheckSize(long characters)
+    {
+        if (characters > ConfigLimits.DifferenceCharacters)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.TooLarge,
+                    $"The differences have more than {ConfigLimits.DifferenceCharacters} characters.",
+                    "targets",
+                    "Name fewer targets, or single configurations."
+                )
+            );
+        }
+    }
+
+    private static KeyDifference? Compare(
+        ConfigPath path,
+        string key,
+        Dictionary<string, Written> old,
+        Dictionary<string, Written> now
+    ) =>
+        (old.TryGetValue(key, out var before), now.TryGetValue(key, out var after)) switch
+        {
+            (false, _) => new(path, key, KeyChangeKind.Added, null, after.Text) { NewIsNull = after.IsNull },
+            (_, false) => new(path, key, KeyChangeKind.Removed, before.Text, null) { OldIsNull = before.IsNull },
+            _ when before == after => null,
+            // Null removes the keys of lower layers, and an empty object does not.
+            _ when before.IsNull && after.IsNull => new(
+                path,
+                key,
+                KeyChangeKind.Changed,
+                before.Shape ?? "",
+                after.Shape ?? ""
+            )
+            {
+                OldIsNull = before.Shape is null,
+                NewIsNull = after.Shape is null,
+            },
+            _ => new(path, key, KeyChangeKind.Changed, before.Text, after.Text)
+            {
+                OldIsNull = before.IsNull,
+                NewIsNull = after.IsNull,
+            },
+        };
+
+    /// <summary>The settings in a document, as written. There are none without a document.</summary>
+    public static Dictionary<string, Written> Settings(ConfigPath path, ConfigDocument? document) =>
+        Settings(path, document, null);
+
+    /// <param name="emptyObject">The shape of an empty object. Without one, it equals null.</param>
+    private static Dictionary<string, Written> Settings(ConfigPath path, ConfigDocument? document, string? emptyObject)
+    {
+        if (document is null)
+        {
+            return [];
+        }
+
+        return path.IsImports
+            ? Imports
+                .Parse(document, path.Application)
+                .Select(
+                    static (import, index) =>
+                        KeyValuePair.Create(
+                            $"{ConfigNames.ImportsName}:{index}",
+                            new Written(import.ToString(), false, false)
+                        )
+                )
+                .ToDictionary(KeyText.Identity)
+            : FlatSettings
+                .Of(document.Parse(path.Name))
+                .ToDictionary(
+                    static setting => setting.Key,
+                    setting =>
+                        Written.Of(setting.Value, document.KeepsReferences is true) with
+                        {
+                            Shape = setting.Value.Kind == ScalarKind.EmptyObject ? emptyObject : null,
+                        },
+                    KeyText.Identity
+                );
+    }
+}

@@ -1,0 +1,308 @@
+using System.Text.Json;
+using Concord.Admission;
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Protocol.V1;
+using Concord.Store;
+
+namespace Concord.Regions;
+
+/// <summary>
+/// Releases for all regions. One region publishes, and the others publish the same documents as soon as they can be
+/// reached. A region that is cut off keeps serving its current release.
+/// </summary>
+public sealed class SharedReleases(
+    RegionDirectory regions,
+    GlobalValues values,
+    ConfigStore configs,
+    IStore store,
+    TimeProvider time,
+    ILoggerFactory logging
+) : IDisposable
+{
+    private readonly RegionLog _log = new(logging.CreateLogger<SharedReleases>());
+
+    /// <summary>How long to wait before a release that breaks a rule of this region is tried again.</summary>
+    private static readonly TimeSpan RefusedPause = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<string, (long Version, long Time)> _refused = new(StringComparer.Ordinal);
+
+    /// <summary>A short request makes a release of up to 1 MB, and keeps it while it waits for the regions.</summary>
+    private readonly SemaphoreSlim _spreading = new((int)Math.Clamp(ProcessLimits.MemoryBytes >> 25, 1, 256));
+
+    public void Dispose() => _spreading.Dispose();
+
+    /// <summary>Makes what is published here the release of all regions.</summary>
+    public async Task<Paxos.RegisterValue> SpreadAsync(
+        string application,
+        string environment,
+        CancellationToken cancellation
+    )
+    {
+        await _spreading.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return await SpreadNowAsync(application, environment, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _spreading.Release();
+        }
+    }
+
+    private async Task<Paxos.RegisterValue> SpreadNowAsync(
+        string application,
+        string environment,
+        CancellationToken cancellation
+    )
+    {
+        // The call may wait for other regions, so it must not keep a view of the store.
+        var (shared, content, noted, revision) = Prepare(
+            await store.ReadAsync(cancellation).ConfigureAwait(false),
+            application,
+            environment
+        );
+        using var room = values.RequireRoom(RegionKeys.Releases + shared, content.Length);
+        var (value, hasChanged) = await values
+            .ChangeAsync(RegionKeys.Releases + shared, present => IsOvertakenBy(present) ? null : content, cancellation)
+            .ConfigureAwait(false);
+        try
+        {
+            if (hasChanged)
+            {
+                await WriteAsync(noted.Own(value.Version), cancellation).ConfigureAwait(false);
+            }
+        }
+        catch (StoreException)
+        {
+            // FollowAsync recognizes the release and writes the note.
+        }
+
+        return value;
+
+        // Another call may have spread a later state of this region while this one waited.
+        bool IsOvertakenBy(Paxos.RegisterValue present) =>
+            present.Version > 0
+            && SharedRelease.Decode(present.Data.Span) is { } other
+            && IsOwn(other)
+            && other.Revision > revision;
+    }
+
+    /// <summary>
+    /// Publishes what was released for all regions, each version once. So what is published here later stays.
+    /// </summary>
+    public async Task FollowAsync(CancellationToken cancellation)
+    {
+        var view = store.View;
+        foreach (
+            var key in KnownValues
+                .Names(view)
+                .Where(static key => key.StartsWith(RegionKeys.Releases, StringComparison.Ordinal))
+        )
+        {
+            var target = key[RegionKeys.Releases.Length..];
+            var value = KnownValues.Get(view, key);
+            if (
+                value.Version <= KnownValues.Number(view, RegionKeys.Followed + target)
+                || IsRefused(target, value.Version)
+            )
+            {
+                continue;
+            }
+
+            var noted = ReleaseNote.Read(view, target);
+            if (!await TryPublishAsync(target, value, noted, cancellation).ConfigureAwait(false))
+            {
+                _refused[target] = (value.Version, store.Time.GetTimestamp());
+            }
+        }
+    }
+
+    /// <summary>
+    /// Regions may have different names for one environment. Two values have no order, so a region that catches up
+    /// could publish the older one last. Therefore all regions use the shorter name. The longer one has its own value
+    /// only if some region has both environments.
+    /// </summary>
+    private static string SharedName(ConfigState state, string application, string environment)
+    {
+        var own = $"{application}/{environment}";
+        return
+            EnvironmentNames.Twin(environment) is { } twin
+            && twin.Length < environment.Length
+            && !state.Exists(application, twin)
+            && KnownValues.Get(state.Store, RegionKeys.Releases + own).Version == 0
+            ? $"{application}/{twin}"
+            : own;
+    }
+
+    /// <returns>The shared name, the release, its note, and the revision of the store.</returns>
+    private (string Shared, byte[] Content, ReleaseNote Noted, long Revision) Prepare(
+        KeySpaceView view,
+        string application,
+        string environment
+    )
+    {
+        var state = configs.State(view);
+        var target = state.Spelled([ReleaseTarget.From(application, environment, "", [], null)])[0];
+        (application, environment) = (target.Application, target.Environment);
+        var last = state.Release(state.LastRelease(application, environment))?.Record;
+        var documents = Published(state, application, environment);
+        if (documents.Count == 0)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.UnknownEnvironment,
+                    $"Nothing is published for {application}/{environment}.",
+                    "application",
+                    "Publish it here first."
+                )
+            );
+        }
+
+        var release = new SharedRelease(regions.Here?.Name ?? "", last?.Author ?? "", last?.Message ?? "", documents)
+        {
+            Environment = environment,
+            RegionId = regions.Here?.Id,
+            Revision = view.Revision,
+        };
+        var content = JsonSerializer.SerializeToUtf8Bytes(release, RegionJson.Default.SharedRelease);
+        if (content.Length > GlobalValues.BytesMax)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.TooLarge,
+                    $"{application}/{environment} has {content.Length} bytes, "
+                        + $"and the limit for a release of all regions is {GlobalValues.BytesMax}.",
+                    "application",
+                    "Divide the configuration into several applications."
+                )
+            );
+        }
+
+        var shared = SharedName(state, application, environment);
+        return (shared, content, ReleaseNote.Read(view, shared), view.Revision);
+    }
+
+    private ValueTask<CommandResult> WriteAsync(TransactionOperation note, CancellationToken cancellation) =>
+        store.ProposeAsync(new WriteCommand(note) { Caller = Caller.Server }, cancellation);
+
+    private bool IsOwn(SharedRelease release) => release.RegionId is { Length: > 0 } id && id == regions.Here?.Id;
+
+    private bool IsRefused(string target, long version) =>
+        _refused.TryGetValue(target, out var refused)
+        && refused.Version == version
+        && store.Time.GetElapsedTime(refused.Time) < RefusedPause;
+
+    private static List<SharedDocument> Published(ConfigState state, string application, string environment) =>
+        [
+            .. state
+                .Heads(application, environment)
+                .Where(static head => !head.Removed)
+                .Select(head => (head.Path, Document: state.Document(head)!))
+                .ToBoundedList(
+                    static one => one.Document.Content.Length,
+                    "Divide the configuration into several applications."
+                )
+                .Select(static one => new SharedDocument(
+                    one.Path.Name,
+                    one.Path.Selector.Items.ToDictionary(),
+                    one.Document.Format.ToString(),
+                    one.Document.Text,
+                    one.Document.KeepsReferences
+                )),
+        ];
+
+    /// <summary>
+    /// False if this region cannot publish the release. The note is part of the same transaction. Otherwise a crash or
+    /// a lost answer would make the region publish the release again, and that would undo later changes.
+    /// </summary>
+    private async Task<bool> TryPublishAsync(
+        string target,
+        Paxos.RegisterValue value,
+        ReleaseNote noted,
+        CancellationToken cancellation
+    )
+    {
+        if (
+            target.Split('/') is not [var application, var environment]
+            || SharedRelease.Decode(value.Data.Span) is not { } release
+        )
+        {
+            _log.Refused(target, "?", "It is not a release, or a newer version of Concord has made it.");
+            return false;
+        }
+
+        if (IsOwn(release) && noted.ReplacedAt <= release.Revision)
+        {
+            // The documents come from here, and no other shared release has replaced them since.
+            await WriteAsync(noted.Own(value.Version), cancellation).ConfigureAwait(false);
+            return true;
+        }
+
+        // The message may already have the maximum length.
+        var origin = $" (from region {release.Region})";
+        var room = ConfigLimits.MessageCharacters - origin.Length;
+        var message =
+            release.Message.Length <= room
+                ? release.Message
+                : release.Message[..(char.IsLowSurrogate(release.Message[room]) ? room - 1 : room)];
+        var note = noted.Adopted(value.Version);
+        var isOld = false;
+        try
+        {
+            await new ConfigReleases(configs, time, logging.CreateLogger<ConfigReleases>())
+                .AdoptAsync(
+                    ReleaseTarget.From(application, release.Environment ?? environment, "", [], null),
+                    known =>
+                    {
+                        // Another server of this region may have done more already.
+                        isOld =
+                            KnownValues.Get(store.View, RegionKeys.Releases + target).Version > value.Version
+                            || ReleaseNote.Read(store.View, target) != noted;
+                        return isOld
+                            ? throw PublishPlanner.Nothing("This was published before.", "No action is needed.")
+                            : release.Documents.ToDictionary(
+                                one =>
+                                    ConfigPath.From(known.Application, known.Environment, one.Name, one.Labels, "name"),
+                                Document
+                            );
+                    },
+                    new(release.Author, $"{message}{origin}".TrimStart()),
+                    cancellation,
+                    note
+                )
+                .ConfigureAwait(false);
+            _log.Released(target, release.Region);
+            return true;
+        }
+        catch (ConfigException error) when (error.Error.Code == ConfigErrorCode.NothingToPublish)
+        {
+            if (!isOld)
+            {
+                await WriteAsync(note, cancellation).ConfigureAwait(false);
+            }
+
+            return true;
+        }
+        catch (Exception error)
+            when (error is ConfigException or StoreException or InvalidOperationException or ArgumentException)
+        {
+            // The others must not wait for this one.
+            _log.Refused(target, release.Region, error.Message);
+            return false;
+        }
+    }
+
+    /// <summary>The other region has published it, perhaps with an earlier version that had fewer limits.</summary>
+    private static ConfigDocument Document(SharedDocument document) =>
+        new(Enum.Parse<ConfigFormat>(document.Format), document.Content)
+        {
+            KeepsReferences = document.KeepsReferences,
+            IsReleased = true,
+        };
+}

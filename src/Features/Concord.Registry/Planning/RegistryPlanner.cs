@@ -1,0 +1,699 @@
+using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Registry.Model;
+using Concord.Registry.Records;
+using Concord.Registry.Views;
+
+namespace Concord.Registry.Planning;
+
+/// <summary>
+/// Pure functions that turn a state and a request into a plan, or null if there is nothing to change. Nothing here
+/// reads a clock or waits. If the state has changed before the plan is written, the caller makes a new plan.
+/// </summary>
+/// <remarks>
+/// A generation is the revision that the registration was planned to get. So it grows with each registration of an id,
+/// and nothing has to be stored about removed ids.
+/// </remarks>
+public static class RegistryPlanner
+{
+    /// <summary>
+    /// Registers an instance, or continues one. If an operator has set the instance to draining, it stays draining when
+    /// it is continued, unless the client has become passing. The reason is that a client that only moved to another
+    /// server does not know about the operator's change.
+    /// </summary>
+    /// <param name="generation">The generation to continue. 0 means a new registration.</param>
+    /// <param name="lease">The lease that keeps the instance; none if it needs no renewal.</param>
+    public static RegistryPlan Register(
+        RegistryState state,
+        Registration registration,
+        long generation,
+        LeaseId lease,
+        long now,
+        RegistryRoom? room
+    )
+    {
+        var (service, id) = (registration.Service, registration.Id);
+        state.Rights.RequireRegister(service, id);
+        var known = state.Instance(service, id);
+        if (registration.Nonce != 0 && known?.Record.Nonce == registration.Nonce)
+        {
+            // This may be an abandoned attempt. It must not supersede the one that the client has made since.
+            StreamOwnership.RequireNewest(state, known, registration.Attempt);
+            generation = generation == 0 ? known.Record.Generation : generation;
+        }
+
+        if (generation != 0)
+        {
+            Require(known, service, id, generation);
+        }
+        else if (known is null && state.CountInstances(service) >= RegistryLimits.InstancesPerService)
+        {
+            throw new RegistryException(
+                RegistryErrorCode.TooMany,
+                $"{service} has {RegistryLimits.InstancesPerService} instances; more are not allowed.",
+                "service",
+                "Divide it into several services, such as one per region."
+            );
+        }
+
+        var number =
+            generation != 0 && !HasNewAgentCheck(registration, known!.Record) ? generation : state.Revision + 1;
+        var record = InstanceRecord.Of(registration, number, now);
+        var key = RegistryKeys.Instance(service, id);
+        var writes = new List<Operation>();
+        if (generation != 0 && known is not null)
+        {
+            if (
+                StaysDrained(known.Record, record.State)
+                || (known.Record.State == InstanceState.Draining && (known.Record.Said ?? record.State) == record.State)
+            )
+            {
+                record = record with { State = InstanceState.Draining, Reason = known.Record.Reason };
+            }
+
+            record = record with
+            {
+                RegisteredUnixMs = known.Record.RegisteredUnixMs,
+                StateSinceUnixMs = known.Record.State == record.State ? known.Record.StateSinceUnixMs : now,
+            };
+        }
+
+        var encoded = RegistryRecords.Encode(record);
+        var present = state.Get(key);
+        if (present?.ValueSpan.SequenceEqual(encoded) != true)
+        {
+            room?.Require(state.Store, encoded, present);
+            writes.Add(new PutOperation(key, encoded));
+        }
+
+        if (registration.NeedsRenewal)
+        {
+            writes.Add(StreamOwnership.Take(registration, lease));
+        }
+        else if (known is { BeatRevision: > 0 })
+        {
+            writes.Add(new DeleteOperation(KeyRange.Single(RegistryKeys.Beat(service, id))));
+        }
+
+        return RegistryPlan.Of(
+            known is null
+                ? [RegistryPlan.At(key, present?.ModRevision ?? 0)]
+                : [Unchanged(known), StreamOwnership.SameLease(known)],
+            writes,
+            RegistryRights.ToRegister(service, id)
+        ) with
+        {
+            Generation = number,
+            IsAboutKnown = known is not null,
+        };
+    }
+
+    /// <summary>
+    /// An agent checks its own host for the generations that it has forwarded, and any caller can name that agent. So
+    /// such a generation must not get another target, not even by leaving the agent and returning to it.
+    /// </summary>
+    private static bool HasNewAgentCheck(Registration registration, InstanceRecord known) =>
+        registration is { Node: { } node, Check: { Kind: not HealthCheckKind.Ttl } check }
+        && (known.Node != node || (known.Check?.Kind, known.Check?.Target) != (check.Kind, check.Target));
+
+    /// <summary>
+    /// A renewal makes an instance passing only if a missing renewal was the reason for its state. Any other reason is
+    /// more specific and stays.
+    /// </summary>
+    public static bool IsRevivedByRenewal(InstanceRecord record) =>
+        record is { Check.Kind: HealthCheckKind.Ttl }
+        && (
+            record.State == InstanceState.Starting
+            || record.IsSilent
+            || record is { State: InstanceState.Critical, Said: InstanceState.Critical, Reason: "" }
+        );
+
+    /// <summary>
+    /// A renewal with a new lease, for an instance whose time to live was over or that has no lease yet.
+    /// </summary>
+    public static RegistryPlan Revive(
+        RegistryState state,
+        string service,
+        string id,
+        long generation,
+        LeaseId lease,
+        long now
+    )
+    {
+        state.Rights.RequireRegister(service, id);
+        var known = Require(state.Instance(service, id), service, id, generation);
+        var writes = new List<Operation>
+        {
+            new PutOperation(RegistryKeys.Beat(service, id), default) { Lease = lease },
+        };
+        if (IsRevivedByRenewal(known.Record))
+        {
+            writes.Add(
+                Put(
+                    service,
+                    id,
+                    known.Record with
+                    {
+                        State = InstanceState.Passing,
+                        Reason = "",
+                        StateSinceUnixMs = now,
+                    }
+                )
+            );
+        }
+
+        return Known([Unchanged(known)], writes, RegistryRights.ToRegister(service, id));
+    }
+
+    /// <summary>
+    /// A state reported by the instance or by an operator. The last report wins, with one exception. An instance does
+    /// not know that an operator has drained it. So its own report ends that drain only if the reported state is
+    /// passing.
+    /// </summary>
+    /// <param name="generation">0: any generation.</param>
+    /// <param name="isOwn">The instance reports it itself, on its own stream.</param>
+    public static RegistryPlan? SetState(
+        RegistryState state,
+        string service,
+        string id,
+        long generation,
+        InstanceState next,
+        string reason,
+        long now,
+        bool isOwn = false
+    )
+    {
+        state.Rights.RequireRegister(service, id);
+        var known = Require(state.Instance(service, id), service, id, generation);
+
+        // Without a stream that accepts its reports, an instance reports by a call that names its generation.
+        if ((isOwn || generation != 0) && StaysDrained(known.Record, next))
+        {
+            return Write(known, known.Record with { Said = next });
+        }
+
+        // Register must know that the instance was passing before a drain, or it would take that for a recovery. Other
+        // states in a call are not noted, because an operator may name the generation too.
+        return Evaluate(known, next, reason, now, isOwn || (generation != 0 && next == InstanceState.Passing));
+    }
+
+    /// <summary>An operator has drained the instance, and this report of the instance does not end that.</summary>
+    private static bool StaysDrained(InstanceRecord record, InstanceState reported) =>
+        record is { State: InstanceState.Draining, Said: not InstanceState.Draining }
+        && reported is not (InstanceState.Passing or InstanceState.Draining);
+
+    /// <summary>
+    /// The result of a check by the servers. It does not change a draining instance or another generation. If the
+    /// instance's host is lost, it changes the state that the instance gets when the host returns, unless the host's
+    /// agent knows better.
+    /// </summary>
+    /// <param name="isHostForgotten">The gossip group no longer knows the host. Then the instance is treated like any
+    /// other.</param>
+    public static RegistryPlan? CheckResult(
+        RegistryState state,
+        string service,
+        string id,
+        long generation,
+        InstanceState next,
+        string reason,
+        long now,
+        bool isHostForgotten = false
+    )
+    {
+        if (
+            state.Instance(service, id) is not { } known
+            || known.Record.Generation != generation
+            || known.Record.State == InstanceState.Draining
+        )
+        {
+            return null;
+        }
+
+        return known.Record.BeforeLoss is not { } before || (isHostForgotten && next != InstanceState.Critical)
+                ? Change(known, next, reason, now)
+            : before == next || (next == InstanceState.Critical && known.Record.LostRun is null) ? null
+            : Evaluate(known, next, reason, now);
+    }
+
+    /// <summary>The result of a check by the agent of its host.</summary>
+    public static RegistryPlan? CheckReport(
+        RegistryState state,
+        string node,
+        string service,
+        string id,
+        long generation,
+        InstanceState next,
+        string reason,
+        long now
+    )
+    {
+        state.Rights.RequireRegister(service, id);
+        var known = Require(state.Instance(service, id), service, id, generation);
+        if (known.Record.Node != node)
+        {
+            throw new RegistryException(
+                RegistryErrorCode.InvalidRequest,
+                $"{service}/{id} was not registered through {node}.",
+                "id",
+                "Only the agent that registered the instance may report on it. Register it again."
+            );
+        }
+
+        if (known.Record.State == InstanceState.Draining)
+        {
+            return null;
+        }
+
+        return Evaluate(known, next, reason, now, isFromHost: true);
+    }
+
+    /// <summary>
+    /// The stream of the instance broke. The instance is critical until it returns or its time to live is over.
+    /// </summary>
+    /// <param name="lease">The lease of the stream. A later stream that continues the instance has another one.</param>
+    public static RegistryPlan? Lost(
+        RegistryState state,
+        string service,
+        string id,
+        long generation,
+        LeaseId lease,
+        string reason,
+        long now
+    ) =>
+        state.Instance(service, id) is { } known
+        && known.Record.Generation == generation
+        && !StreamOwnership.HasMoved(known, lease)
+        && known.Record.State != InstanceState.Draining
+            ? StreamOwnership.Guard(Change(known, InstanceState.Critical, reason, now), known, lease)
+            : null;
+
+    /// <summary>Null if there is no such instance.</summary>
+    /// <param name="generation">0: any generation.</param>
+    public static RegistryPlan? Deregister(RegistryState state, string service, string id, long generation)
+    {
+        state.Rights.RequireRegister(service, id);
+        if (state.Instance(service, id) is not { } known)
+        {
+            return null;
+        }
+
+        Require(known, service, id, generation);
+        return Known([Unchanged(known)], Removal(known), RegistryRights.ToRegister(service, id));
+    }
+
+    /// <summary>
+    /// Marks expired instances as critical, or removes them. One transaction covers many, because a dead member leaves
+    /// many at once.
+    /// </summary>
+    public static RegistryPlan Expire(
+        IReadOnlyList<RegistryInstance> critical,
+        IReadOnlyList<RegistryInstance> gone,
+        long now
+    )
+    {
+        var comparisons = new List<Comparison>();
+        var writes = new List<Operation>();
+        foreach (var one in critical)
+        {
+            comparisons.Add(Unchanged(one));
+            comparisons.Add(RegistryPlan.At(RegistryKeys.Beat(one.Service, one.Id), 0));
+            writes.Add(
+                Put(
+                    one.Service,
+                    one.Id,
+                    one.Record with
+                    {
+                        State = InstanceState.Critical,
+                        Reason = InstanceRecord.NoSignOfLife,
+                        StateSinceUnixMs = now,
+                        BeforeLoss = null,
+                        LostRun = null,
+                    }
+                )
+            );
+        }
+
+        foreach (var one in gone)
+        {
+            comparisons.Add(Unchanged(one));
+            comparisons.Add(RegistryPlan.At(RegistryKeys.Beat(one.Service, one.Id), 0));
+            writes.Add(new DeleteOperation(KeyRange.Single(RegistryKeys.Instance(one.Service, one.Id))));
+        }
+
+        return Known(comparisons, writes, []);
+    }
+
+    /// <summary>
+    /// The gossip group has found the host dead. Its instances become critical, although their leases may still run.
+    /// Their former state is kept, in case the host was only cut off.
+    /// </summary>
+    /// <param name="runs">The value of <see cref="Concord.Registry.Expiry.HostView.Runs"/>.</param>
+    public static RegistryPlan LoseHost(
+        IReadOnlyList<RegistryInstance> lost,
+        long now,
+        IReadOnlyDictionary<string, long>? runs = null
+    ) =>
+        Known(
+            [
+                .. lost.SelectMany(static one =>
+                    new[] { Unchanged(one), RegistryPlan.At(RegistryKeys.Beat(one.Service, one.Id), one.BeatRevision) }
+                ),
+            ],
+            [
+                .. lost.Select(one =>
+                    Put(
+                        one.Service,
+                        one.Id,
+                        one.Record with
+                        {
+                            State = InstanceState.Critical,
+                            Reason = HostIsDead(one.Record),
+                            StateSinceUnixMs = now,
+                            BeforeLoss = one.Record.State,
+                            LostRun = RunOf(one, runs),
+                        }
+                    )
+                ),
+            ],
+            []
+        );
+
+    /// <summary>
+    /// The host is back, and its instances get their former state, unless another one was reported meanwhile. If the
+    /// agent was restarted, perhaps the host was too, and the processes may be gone. Then instances with a check wait
+    /// for the next result.
+    /// </summary>
+    /// <param name="runs">The value of <see cref="Concord.Registry.Expiry.HostView.Runs"/>.</param>
+    public static RegistryPlan FindHost(
+        IReadOnlyList<RegistryInstance> found,
+        long now,
+        IReadOnlyDictionary<string, long>? runs = null
+    ) =>
+        Known(
+            [.. found.Select(Unchanged)],
+            [
+                .. found.Select(one =>
+                {
+                    var isNewRun =
+                        one.Record is { Check.Spec: not null, LostRun: { } lost }
+                        && RunOf(one, runs) is { } run
+                        && run != lost;
+                    return Put(
+                        one.Service,
+                        one.Id,
+                        one.Record with
+                        {
+                            State = isNewRun ? InstanceState.Starting : one.Record.OnReturn!.Value,
+                            Reason =
+                                isNewRun
+                                    ? $"its host {one.Record.Node} was started anew, "
+                                        + $"and the instance was not checked since"
+                                : one.Record.OnReturn == InstanceState.Critical ? one.Record.Reason
+                                : "",
+                            StateSinceUnixMs = now,
+                            BeforeLoss = null,
+                            BeforeForgotten = null,
+                            LostRun = null,
+                        }
+                    );
+                }),
+            ],
+            []
+        );
+
+    /// <summary>
+    /// The gossip group no longer knows the lost host. Instances with checks or renewals get their former state, and
+    /// the checks or renewals correct it later. Nothing is known about the other instances, so they stay critical until
+    /// the host is back or a new state is reported.
+    /// </summary>
+    public static RegistryPlan ForgetHost(IReadOnlyList<RegistryInstance> forgotten, long now) =>
+        Known(
+            [.. forgotten.Select(Unchanged)],
+            [
+                .. forgotten.Select(one =>
+                    Put(
+                        one.Service,
+                        one.Id,
+                        one.Record.NeedsRenewal || one.Record.Check is not null
+                            ? one.Record with
+                            {
+                                State = one.Record.BeforeLoss!.Value,
+                                Reason = "",
+                                StateSinceUnixMs = now,
+                                BeforeLoss = null,
+                                LostRun = null,
+                            }
+                            : one.Record with
+                            {
+                                BeforeForgotten = one.Record.BeforeLoss,
+                                BeforeLoss = null,
+                                LostRun = null,
+                            }
+                    )
+                ),
+            ],
+            []
+        );
+
+    /// <summary>Null if there is nothing to change.</summary>
+    public static RegistryPlan? Maintain(RegistryState state, string service, string id, MaintenanceRecord? record)
+    {
+        state.Rights.RequireMaintain(service, id);
+        var present = state.Get(RegistryKeys.Maintenance(service, id));
+
+        // Maintenance lasts longer than the instance, so it can be ended even if the instance is gone.
+        if (record is not null && state.Instance(service, id) is null)
+        {
+            throw Unknown(state, service, id);
+        }
+
+        return Maintain(RegistryKeys.Maintenance(service, id), present, record, RegistryRights.ToMaintain(service, id));
+    }
+
+    public static RegistryPlan? MaintainZone(RegistryState state, string zone, MaintenanceRecord? record)
+    {
+        state.Rights.RequireMaintainZone(zone);
+        if (record is not null && !RegistryRoom.HasPlaceForZone(state.Store, RegistryKeys.Zone(zone).Span))
+        {
+            throw new RegistryException(
+                RegistryErrorCode.TooMany,
+                $"{RegistryLimits.ZonesOut} zones are in maintenance; more are not allowed.",
+                "zone",
+                "End the maintenance of zones that no longer exist."
+            );
+        }
+
+        return Maintain(
+            RegistryKeys.Zone(zone),
+            state.Get(RegistryKeys.Zone(zone)),
+            record,
+            RegistryRights.ToMaintainZone(zone)
+        );
+    }
+
+    public static RegistryPlan Configure(RegistryState state, string service, ServiceRecord record)
+    {
+        state.Rights.RequireConfigure(service);
+        return RegistryPlan.Of(
+            [],
+            [new PutOperation(RegistryKeys.Service(service), RegistryRecords.Encode(record))],
+            RegistryRights.ToConfigure(service)
+        );
+    }
+
+    /// <summary>Returns the instance; throws unless it exists and has this generation (0: any).</summary>
+    public static RegistryInstance Require(RegistryInstance? known, string service, string id, long generation)
+    {
+        if (known is null)
+        {
+            throw new RegistryException(
+                RegistryErrorCode.UnknownInstance,
+                $"{service} has no instance {id}.",
+                "id",
+                "Register it (again); 'concord service show' lists the existing instances."
+            );
+        }
+
+        return generation == 0 || known.Record.Generation == generation ? known
+            : generation < known.Record.Generation
+                ? throw new RegistryException(
+                    RegistryErrorCode.Superseded,
+                    $"{service}/{id} was registered again since, as generation {known.Record.Generation}; "
+                        + $"{generation} is no longer valid.",
+                    "generation",
+                    "Give each process its own id, or stop the one that has this id."
+                )
+            // The store was restored from a copy that is older than the registration.
+            : throw new RegistryException(
+                RegistryErrorCode.UnknownInstance,
+                $"{service}/{id} has generation {known.Record.Generation}; the store does not know {generation}.",
+                "generation",
+                "Register it again."
+            );
+    }
+
+    /// <summary>No such instance, or no such service.</summary>
+    public static RegistryException Unknown(RegistryState state, string service, string id) =>
+        state.CountInstances(service) == 0
+            ? new(
+                RegistryErrorCode.UnknownService,
+                $"There is no service {service}.",
+                "service",
+                "'concord service list' lists the existing services."
+            )
+            : new(
+                RegistryErrorCode.UnknownInstance,
+                $"{service} has no instance {id}.",
+                "id",
+                "'concord service show' lists the existing instances."
+            );
+
+    /// <summary>
+    /// Applies a reported state. While the host counts as dead, this changes only the state that the instance gets when
+    /// the host returns. Gossip decides about hosts. Otherwise the report and gossip would keep overwriting each other.
+    /// </summary>
+    /// <param name="isFromHost">The host's agent reports it, so the real state of the instance is known.</param>
+    private static RegistryPlan? Evaluate(
+        RegistryInstance known,
+        InstanceState next,
+        string reason,
+        long now,
+        bool isOwn = false,
+        bool isFromHost = false
+    )
+    {
+        if (known.Record.BeforeLoss is null || next == InstanceState.Draining)
+        {
+            return Change(known, next, reason, now, isOwn);
+        }
+
+        return Write(
+            known,
+            known.Record with
+            {
+                BeforeLoss = next,
+                Reason = next == InstanceState.Critical ? reason : HostIsDead(known.Record),
+                LostRun = isFromHost ? null : known.Record.LostRun,
+                Said = isOwn ? next : known.Record.Said,
+            }
+        );
+    }
+
+    private static RegistryPlan? Change(
+        RegistryInstance known,
+        InstanceState next,
+        string reason,
+        long now,
+        bool isOwn = false
+    ) =>
+        Write(
+            known,
+            known.Record with
+            {
+                State = next,
+                Reason = reason,
+                StateSinceUnixMs = known.Record.State == next ? known.Record.StateSinceUnixMs : now,
+                BeforeLoss = null,
+                BeforeForgotten = null,
+                LostRun = null,
+                Said = isOwn ? next : known.Record.Said,
+            }
+        );
+
+    /// <summary>Null if there is nothing to change.</summary>
+    private static RegistryPlan? Write(RegistryInstance known, InstanceRecord record) =>
+        record == known.Record
+            ? null
+            : Known(
+                [Unchanged(known)],
+                [Put(known.Service, known.Id, record)],
+                RegistryRights.ToRegister(known.Service, known.Id)
+            );
+
+    private static string HostIsDead(InstanceRecord record) =>
+        $"its host {record.Node} is dead, say the members that gossip";
+
+    private static long? RunOf(RegistryInstance one, IReadOnlyDictionary<string, long>? runs) =>
+        runs is not null && one.Record.Node is { } node && runs.TryGetValue(node, out var run) ? run : null;
+
+    private static RegistryPlan Known(
+        IReadOnlyList<Comparison> comparisons,
+        IReadOnlyList<Operation> writes,
+        IReadOnlyList<Mvcc.Auth.RequiredRight> required
+    ) => RegistryPlan.Of(comparisons, writes, required) with { IsAboutKnown = true };
+
+    private static RegistryPlan? Maintain(
+        ReadOnlyMemory<byte> key,
+        KeyVersion? present,
+        MaintenanceRecord? record,
+        IReadOnlyList<Mvcc.Auth.RequiredRight> required
+    )
+    {
+        if (record is null)
+        {
+            return present is null
+                ? null
+                : Known(
+                    [RegistryPlan.At(key, present.ModRevision)],
+                    [new DeleteOperation(KeyRange.Single(key))],
+                    required
+                );
+        }
+
+        return present is not null && RegistryRecords.DecodeMaintenance(present.ValueSpan) == record.Reason
+            ? null
+            : Known(
+                [RegistryPlan.At(key, present?.ModRevision ?? 0)],
+                [new PutOperation(key, RegistryRecords.Encode(record))],
+                required
+            );
+    }
+
+    private static List<Operation> Removal(RegistryInstance known)
+    {
+        var writes = new List<Operation>
+        {
+            new DeleteOperation(KeyRange.Single(RegistryKeys.Instance(known.Service, known.Id))),
+        };
+        if (known.BeatRevision > 0)
+        {
+            writes.Add(new DeleteOperation(KeyRange.Single(RegistryKeys.Beat(known.Service, known.Id))));
+        }
+
+        return writes;
+    }
+
+    private static Comparison Unchanged(RegistryInstance known) =>
+        RegistryPlan.At(RegistryKeys.Instance(known.Service, known.Id), known.Revision);
+
+    private static PutOperation Put(string service, string id, InstanceRecord record) =>
+        new(RegistryKeys.Instance(service, id), RegistryRecords.Encode(record));
+}
+
+/// <summary>
+/// A change that is ready to be written, as one transaction. If the state has changed since, the transaction does
+/// nothing.
+/// </summary>
+/// <param name="Required">The permissions that the caller needs. They are checked again when the transaction is
+/// applied.</param>
+public sealed record RegistryPlan(TransactionOperation Transaction, IReadOnlyList<RequiredRight> Required)
+{
+    /// <summary>The generation of the registered instance.</summary>
+    public long Generation { get; init; }
+
+    /// <summary>
+    /// True if the change concerns a registered instance. Such changes succeed even when the store has reached its
+    /// quota: a registry that cannot mark dead instances does more harm than a little more data.
+    /// </summary>
+    public bool IsAboutKnown { get; init; }
+
+    public static RegistryPlan Of(
+        IReadOnlyList<Comparison> comparisons,
+        IReadOnlyList<Operation> writes,
+        IReadOnlyList<RequiredRight> required
+    ) => new(new(comparisons, writes, []), required);
+
+    /// <summary>The key has not changed since it was read. Revision 0: the key does not exist.</summary>
+    public static Comparison At(ReadOnlyMemory<byte> key, long revision) =>
+        new(KeyRange.Single(key), ComparisonTarget.ModRevision, ComparisonResult.Equal) { Number = revision };
+}

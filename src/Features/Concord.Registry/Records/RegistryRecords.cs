@@ -1,0 +1,120 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Concord.Registry.Model;
+
+namespace Concord.Registry.Records;
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    UseStringEnumConverter = true,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault
+)]
+[JsonSerializable(typeof(InstanceRecord))]
+[JsonSerializable(typeof(MaintenanceRecord))]
+[JsonSerializable(typeof(ServiceRecord))]
+public sealed partial class RegistryRecordsJson : JsonSerializerContext;
+
+public static class RegistryRecords
+{
+    /// <summary>More than the longest reason and author take, even if each character is escaped.</summary>
+    private const int MaintenanceBytesMax = 16 << 10;
+
+    private static readonly long UnixMsMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
+    /// <summary>Writes no escapes for HTML, because the store is not a web page.</summary>
+    private static readonly RegistryRecordsJson Json = new(
+        new JsonSerializerOptions(RegistryRecordsJson.Default.Options)
+        {
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        }
+    );
+
+    public static byte[] Encode(InstanceRecord instance) =>
+        JsonSerializer.SerializeToUtf8Bytes(instance, Json.InstanceRecord);
+
+    public static byte[] Encode(MaintenanceRecord maintenance) =>
+        JsonSerializer.SerializeToUtf8Bytes(maintenance, Json.MaintenanceRecord);
+
+    public static byte[] Encode(ServiceRecord service) =>
+        JsonSerializer.SerializeToUtf8Bytes(service, Json.ServiceRecord);
+
+    /// <summary>
+    /// Null if the value is not a record of an instance. Anybody who may write the keys can store any value, and one
+    /// invalid record must not hide the others.
+    /// </summary>
+    public static InstanceRecord? DecodeInstance(ReadOnlySpan<byte> value) =>
+        Read(value, Json.InstanceRecord) is { } record && IsWhole(record) ? WithinLimits(record) : null;
+
+    /// <summary>The reason for the maintenance. An unreadable or too long record still means maintenance.</summary>
+    public static string DecodeMaintenance(ReadOnlySpan<byte> value) =>
+        value.Length <= MaintenanceBytesMax
+        && Read(value, Json.MaintenanceRecord)?.Reason is { Length: <= RegistryLimits.ReasonCharacters } reason
+            ? reason
+            : "maintenance";
+
+    /// <summary>Null if the value is not a record of a service.</summary>
+    public static ServiceRecord? DecodeService(ReadOnlySpan<byte> value) => Read(value, Json.ServiceRecord);
+
+    /// <summary>
+    /// True if the record has every value that the code uses without a check. Its lists must be no longer than those of
+    /// a registration, because their elements take many times more memory than their text.
+    /// </summary>
+    private static bool IsWhole(InstanceRecord record) =>
+        Enum.IsDefined(record.State)
+        && record.State != InstanceState.Maintenance
+        && record
+            is {
+                Endpoints.Count: <= RegistryLimits.Endpoints,
+                Tags.Count: <= RegistryLimits.Tags,
+                Metadata.Count: <= RegistryLimits.Metadata,
+                Reason: not null,
+                Zone: not null,
+                Region: not null,
+                Version: not null,
+                Check: null or { Target: not null, GrpcService: not null }
+            }
+        && record.Endpoints.All(static one => one is { Name: not null, Scheme: not null, Host: not null })
+        && !record.Tags.Contains(null!)
+        && !record.Metadata.Values.Contains(null);
+
+    /// <summary>
+    /// A plain put can store any numbers. A check without a timeout would keep its place for ever, one without an
+    /// interval would never pause, and lists would fail on a time that is not a date.
+    /// </summary>
+    private static InstanceRecord WithinLimits(InstanceRecord record) =>
+        record with
+        {
+            StateSinceUnixMs = Math.Clamp(record.StateSinceUnixMs, 0, UnixMsMax),
+            RegisteredUnixMs = Math.Clamp(record.RegisteredUnixMs, 0, UnixMsMax),
+            Check = record.Check is { Kind: not HealthCheckKind.Ttl } check
+                ? check with
+                {
+                    IntervalMs = Math.Clamp(
+                        check.IntervalMs,
+                        RegistryLimits.CheckIntervalMsMin,
+                        RegistryLimits.CheckIntervalMsMax
+                    ),
+                    TimeoutMs = Math.Clamp(
+                        check.TimeoutMs,
+                        RegistryLimits.CheckTimeoutMsMin,
+                        RegistryLimits.CheckTimeoutMsMax
+                    ),
+                }
+                : record.Check,
+        };
+
+    private static T? Read<T>(ReadOnlySpan<byte> value, JsonTypeInfo<T> type)
+        where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(value, type);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

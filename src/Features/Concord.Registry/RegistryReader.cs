@@ -1,0 +1,171 @@
+using Concord.Admission;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
+using Concord.Registry.Model;
+using Concord.Registry.Planning;
+using Concord.Registry.Push;
+using Concord.Registry.Views;
+using Concord.Store;
+
+namespace Concord.Registry;
+
+/// <summary>Reads the registry with the permissions of one caller.</summary>
+public sealed class RegistryReader(RegistryStore store)
+{
+    /// <summary>The objects that an answer has for an instance. It shares the texts with the record.</summary>
+    private const long InstanceBytes = 512;
+
+    /// <summary>The same for each endpoint and each entry of the metadata.</summary>
+    private const long EntryBytes = 100;
+
+    /// <summary>The same for a service.</summary>
+    private const long ServiceBytes = 256;
+
+    /// <summary>The same for each tag of an instance or a service. A service has those of all its instances.</summary>
+    private const long TagBytes = 16;
+
+    /// <summary>The same for a zone.</summary>
+    private const long ZoneBytes = 128;
+
+    /// <summary>An instance in a version of a followed view, without the characters of its names.</summary>
+    private const long ViewedBytes = 128;
+
+    /// <summary>
+    /// Lists the services whose names begin with a prefix. If a tag is given, a service must have an instance with that
+    /// tag.
+    /// </summary>
+    /// <param name="withZones">Also lists the zones that have instances, and every zone that is out of service.</param>
+    public async Task<ServicesPage> ServicesAsync(
+        string prefix,
+        string tag,
+        Page page,
+        CancellationToken cancellation,
+        bool withZones = false
+    )
+    {
+        var query = InstanceQuery.From("", prefix, tag.Length == 0 ? [] : [tag], "", "", [], healthy: false, "");
+        await store.ReadToServeAsync(cancellation);
+        return await store.Places.RunAsync(store, Count, List, cancellation);
+
+        long Count(RegistryState state) => Math.Max(state.CountListedFor(query), withZones ? state.CountZonesOut() : 0);
+
+        ServicesPage List(RegistryState state)
+        {
+            var (services, next) = page.Of(ResolvedInstances.ServicesOf(state, query), static one => one.Name);
+            var zones = withZones
+                ? ZoneView.Of(state.InstancesFor(query).Where(one => state.Rights.MaySee(one.Service)), state.ZonesOut)
+                : [];
+            return TryHold(BytesOf(services) + (ZoneBytes * zones.Count))
+                ? new(services, zones, next, state.Revision)
+                : throw new StoreException(
+                    StoreFailure.TooManyRequests,
+                    $"{CallGate.Message} A list of fewer than {services.Count} services needs less."
+                );
+        }
+    }
+
+    /// <summary>
+    /// The view for the answer of a long poll, as in <see cref="InstancesSubscription.Present"/>. One change wakes all
+    /// polls, and each of them makes its own JSON. So they take turns like lists.
+    /// </summary>
+    /// <exception cref="StoreException">There is no room.</exception>
+    public ValueTask<(ResolvedInstances View, long Revision)> PresentAsync(
+        InstancesSubscription following,
+        long since,
+        CancellationToken cancellation
+    )
+    {
+        var query = following.Published.View.Query;
+        return store.Places.RunInPlaceAsync(store, store.State(), query, Present, cancellation);
+
+        (ResolvedInstances, long) Present(RegistryState state)
+        {
+            // The permissions may have changed during the wait.
+            state.Rights.RequireSee(query);
+            var present = following.Present(since);
+            Keep(present.View);
+            return present;
+        }
+    }
+
+    /// <summary>
+    /// Counts a version of a followed view from which an answer is written. The hub counts only the newest versions,
+    /// and the client may read slowly.
+    /// </summary>
+    /// <exception cref="StoreException">There is no room.</exception>
+    public void Keep(ResolvedInstances view) =>
+        Hold(view, view.Instances.Sum(static one => ViewedBytes + NameBytesOf(one)));
+
+    public async Task<ResolvedInstances> InstancesAsync(InstanceQuery query, CancellationToken cancellation) =>
+        (await InstancesAsync(query, Page.All, cancellation)).Found;
+
+    /// <summary>One page of the instances, and where it ends.</summary>
+    public async Task<(ResolvedInstances Found, string Next)> InstancesAsync(
+        InstanceQuery query,
+        Page page,
+        CancellationToken cancellation
+    ) =>
+        await store.Places.RunAsync(
+            store,
+            await store.ReadToServeAsync(cancellation),
+            query,
+            state => Resolve(state, query, page),
+            cancellation
+        );
+
+    public async Task<RegistryInstance> InstanceAsync(string service, string id, CancellationToken cancellation)
+    {
+        var state = await store.ReadToServeAsync(cancellation);
+        state.Rights.RequireSee(service);
+        return state.Instance(service, id) ?? throw RegistryPlanner.Unknown(state, service, id);
+    }
+
+    private (ResolvedInstances Found, string Next) Resolve(RegistryState state, InstanceQuery query, Page page)
+    {
+        if (query.Service.Length > 0)
+        {
+            state.Rights.RequireSee(query.Service);
+        }
+
+        // The answer counts before it is made, because a few long ones at the same time could use up the memory.
+        var (found, next) = ResolvedInstances.Of(state, query, page);
+        Hold(
+            found,
+            found.Instances.Sum(static one =>
+                InstanceBytes
+                + NameBytesOf(one)
+                + (TagBytes * one.Record.Tags.Count)
+                + (EntryBytes * (one.Record.Endpoints.Count + one.Record.Metadata.Count))
+            )
+        );
+        return (found, next);
+    }
+
+    private void Hold(ResolvedInstances found, long instanceBytes)
+    {
+        if (!TryHold(Math.Max(instanceBytes, BytesOf(found.Services))))
+        {
+            throw new StoreException(
+                StoreFailure.TooManyRequests,
+                $"{CallGate.Message} A list of fewer than {found.Instances.Count} instances needs less."
+            );
+        }
+    }
+
+    /// <summary>Each list decodes these texts for itself.</summary>
+    private static long NameBytesOf(RegistryInstance one) =>
+        sizeof(char) * (one.Service.Length + one.Id.Length + (one.Maintenance?.Length ?? 0));
+
+    private static long BytesOf(IReadOnlyList<ServiceView> services) =>
+        services.Sum(static one => ServiceBytes + (TagBytes * one.Tags.Count));
+
+    private bool TryHold(long bytes) => bytes <= CallMemory.BytesPerCall || store.Call?.TryHoldList(bytes) != false;
+}
+
+/// <param name="Next">Where the page ends. Empty if nothing follows.</param>
+public sealed record ServicesPage(
+    IReadOnlyList<ServiceView> Services,
+    IReadOnlyList<ZoneView> Zones,
+    string Next,
+    long Revision
+);

@@ -1,0 +1,394 @@
+using Concord.Mvcc;
+using Concord.Registry.Model;
+using Concord.Registry.Planning;
+using Concord.Registry.Records;
+using Concord.Registry.Views;
+
+namespace Concord.Registry;
+
+/// <summary>The answer to a registration.</summary>
+/// <param name="TtlSeconds">0 if the instance needs no renewal.</param>
+public sealed record Registered(long Generation, long Revision, int TtlSeconds);
+
+/// <summary>
+/// Registers, renews, changes and removes instances. Each call makes a plan from the newest state and writes it. If the
+/// state has changed meanwhile, it makes a new plan.
+/// </summary>
+public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
+{
+    /// <summary>
+    /// The agent that forwarded the call. Null if there was none. The instance then depends on the agent's host.
+    /// </summary>
+    public string? Node { get; init; }
+
+    /// <summary>Null where memory is not counted.</summary>
+    public RegistryRoom? Room { get; init; }
+
+    private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Registers an instance without a stream. If it needs renewal, it gets a lease of its own.</summary>
+    public async Task<Registered> RegisterAsync(
+        Registration registration,
+        long generation,
+        int ttlSeconds,
+        CancellationToken cancellation
+    )
+    {
+        var ttl = registration.Check is { Kind: HealthCheckKind.Ttl } check
+            ? check.TtlSeconds
+            : RegistryNames.Number(
+                ttlSeconds,
+                RegistryLimits.TtlSecondsMin,
+                RegistryLimits.TtlSecondsMax,
+                RegistryLimits.TtlSecondsDefault,
+                "ttl_seconds"
+            );
+        if (!registration.NeedsRenewal)
+        {
+            return await RegisterAsync(registration, generation, LeaseId.None, 0, cancellation);
+        }
+
+        var isKnown = await CheckAsync(registration, generation, cancellation);
+        return await OnLeaseAsync(
+            ttl,
+            isKnown,
+            lease => RegisterAsync(registration, generation, lease, ttl, cancellation),
+            cancellation
+        );
+    }
+
+    /// <summary>
+    /// Checks whether the instance can be registered, so that no lease is granted for a refused registration. True if
+    /// it exists already.
+    /// </summary>
+    public async Task<bool> CheckAsync(Registration registration, long generation, CancellationToken cancellation) =>
+        RegistryPlanner
+            .Register(
+                await store.ReadAsync(cancellation),
+                registration with
+                {
+                    Node = Node,
+                },
+                generation,
+                LeaseId.None,
+                Now,
+                Room
+            )
+            .IsAboutKnown;
+
+    /// <summary>The reason why the caller may no longer renew an instance. Null if it may.</summary>
+    public RegistryError? Refusal(string service, string id)
+    {
+        try
+        {
+            store.State().Rights.RequireRegister(service, id);
+            return null;
+        }
+        catch (RegistryException refusal)
+        {
+            return refusal.Error;
+        }
+    }
+
+    /// <exception cref="RegistryException">The user was deleted, or its credentials are no longer valid.</exception>
+    public void RequireCaller() => store.State();
+
+    /// <summary>Registers an instance on a lease that the caller renews.</summary>
+    public async Task<Registered> RegisterAsync(
+        Registration registration,
+        long generation,
+        LeaseId lease,
+        int ttlSeconds,
+        CancellationToken cancellation
+    )
+    {
+        RegistryPlan? written = null;
+        var revision = await WriteAsync(
+            state =>
+                written = RegistryPlanner.Register(
+                    state,
+                    registration with
+                    {
+                        Node = Node,
+                    },
+                    generation,
+                    lease,
+                    Now,
+                    Room
+                ),
+            $"{registration.Service}/{registration.Id}",
+            cancellation
+        );
+        return new(written!.Generation, revision.GetValueOrDefault(), ttlSeconds);
+    }
+
+    /// <summary>Renews an instance. Returns the seconds until the next renewal is due.</summary>
+    public async Task<int> RenewAsync(string service, string id, long generation, CancellationToken cancellation)
+    {
+        var state = await store.ReadAsync(cancellation);
+        state.Rights.RequireRegister(service, id);
+        var known = RegistryPlanner.Require(state.Instance(service, id), service, id, generation);
+        if (!known.Record.NeedsRenewal)
+        {
+            throw new RegistryException(
+                RegistryErrorCode.InvalidRequest,
+                $"{service}/{id} is persistent and needs no renewal.",
+                "id",
+                "Set its state instead, or register it with a TTL check."
+            );
+        }
+
+        var left = known.BeatRevision > 0 ? await store.KeepAlive(new(known.Lease), cancellation) : 0;
+        if (known.Record.Check is not { Kind: HealthCheckKind.Ttl } check)
+        {
+            return left > 0
+                ? (int)left
+                : throw new RegistryException(
+                    RegistryErrorCode.Expired,
+                    $"The time to live of {service}/{id} ended before this renewal.",
+                    "generation",
+                    "Register it again. Pass the same generation to continue the registration."
+                );
+        }
+
+        if (left > 0 && !RegistryPlanner.IsRevivedByRenewal(known.Record))
+        {
+            return (int)left;
+        }
+
+        return left > 0
+            ? await ReviveAsync(new(known.Lease))
+            : await OnLeaseAsync(check.TtlSeconds, isForKnown: true, ReviveAsync, cancellation);
+
+        async Task<int> ReviveAsync(LeaseId lease)
+        {
+            await WriteAsync(
+                now => RegistryPlanner.Revive(now, service, id, generation, lease, Now),
+                $"{service}/{id}",
+                cancellation
+            );
+            return check.TtlSeconds;
+        }
+    }
+
+    /// <param name="isOwn">The instance reports it itself, on its own stream.</param>
+    /// <param name="stream">The lease of that stream.</param>
+    public Task<long?> SetStateAsync(
+        string service,
+        string id,
+        long generation,
+        InstanceState next,
+        string reason,
+        CancellationToken cancellation,
+        bool isOwn = false,
+        LeaseId stream = default
+    )
+    {
+        var said = InstanceStates.Said(next, "state");
+        RegistryNames.Text(reason, RegistryLimits.ReasonCharacters, "reason");
+        return WriteAsync(
+            state =>
+                StreamOwnership.Guard(
+                    RegistryPlanner.SetState(state, service, id, generation, said, Fit(reason), Now, isOwn),
+                    state.Instance(service, id),
+                    stream
+                ),
+            $"{service}/{id}",
+            cancellation
+        );
+    }
+
+    /// <summary>Stores the result of a check by this server.</summary>
+    /// <param name="isHostForgotten">True if the gossip group no longer knows the host of the instance.</param>
+    public Task<long?> CheckedAsync(
+        string service,
+        string id,
+        long generation,
+        InstanceState next,
+        string reason,
+        bool isHostForgotten,
+        CancellationToken cancellation
+    ) =>
+        WriteAsync(
+            state => RegistryPlanner.CheckResult(state, service, id, generation, next, reason, Now, isHostForgotten),
+            $"{service}/{id}",
+            cancellation
+        );
+
+    /// <summary>Stores the result of a check by the calling agent.</summary>
+    public Task<long?> ReportAsync(
+        string service,
+        string id,
+        long generation,
+        InstanceState next,
+        string reason,
+        CancellationToken cancellation
+    )
+    {
+        if (Node is not { } node)
+        {
+            throw NoNode();
+        }
+
+        if (generation <= 0 || next is not (InstanceState.Passing or InstanceState.Warning or InstanceState.Critical))
+        {
+            throw new RegistryException(
+                RegistryErrorCode.InvalidRequest,
+                "A check result must name one registration, and be passing, warning or critical.",
+                generation <= 0 ? "generation" : "state",
+                "Report the generation and one of these states."
+            );
+        }
+
+        RegistryNames.Text(reason, RegistryLimits.ReasonCharacters, "reason");
+        return WriteAsync(
+            state => RegistryPlanner.CheckReport(state, node, service, id, generation, next, Fit(reason), Now),
+            $"{service}/{id}",
+            cancellation
+        );
+    }
+
+    public Task<long?> LoseAsync(
+        string service,
+        string id,
+        long generation,
+        LeaseId lease,
+        string reason,
+        CancellationToken cancellation
+    ) =>
+        WriteAsync(
+            state => RegistryPlanner.Lost(state, service, id, generation, lease, reason, Now),
+            $"{service}/{id}",
+            cancellation
+        );
+
+    /// <summary>Returns the revision of the removal. Null if there was no such instance.</summary>
+    /// <param name="stream">The lease of a stream that must still have the instance.</param>
+    public Task<long?> DeregisterAsync(
+        string service,
+        string id,
+        long generation,
+        CancellationToken cancellation,
+        LeaseId stream = default
+    ) =>
+        WriteAsync(
+            state =>
+                StreamOwnership.Guard(
+                    RegistryPlanner.Deregister(state, service, id, generation),
+                    state.Instance(service, id),
+                    stream
+                ),
+            $"{service}/{id}",
+            cancellation
+        );
+
+    public Task<long?> MaintainAsync(
+        string service,
+        string id,
+        bool enabled,
+        string reason,
+        string author,
+        CancellationToken cancellation
+    )
+    {
+        var record = enabled ? Maintenance(reason, author) : null;
+        return WriteAsync(
+            state =>
+                RegistryPlanner.Maintain(
+                    state,
+                    service,
+                    id,
+                    record is null ? null : record with { Reason = Fit(record.Reason) }
+                ),
+            $"{service}/{id}",
+            cancellation
+        );
+    }
+
+    public Task<long?> MaintainZoneAsync(
+        string zone,
+        bool enabled,
+        string reason,
+        string author,
+        CancellationToken cancellation
+    )
+    {
+        var record = enabled ? Maintenance(reason, author) : null;
+        return WriteAsync(state => RegistryPlanner.MaintainZone(state, zone, record), zone, cancellation);
+    }
+
+    public Task<long?> ConfigureAsync(string service, int panicPercent, CancellationToken cancellation) =>
+        panicPercent is >= 0 and <= 100
+            ? WriteAsync(state => RegistryPlanner.Configure(state, service, new(panicPercent)), service, cancellation)
+            : throw new RegistryException(
+                RegistryErrorCode.InvalidRequest,
+                $"{panicPercent} is not a valid percentage.",
+                "panic_percent",
+                "Use 0 to 100; 0 switches it off."
+            );
+
+    private string Fit(string reason) => Room?.Fit(store.View(), reason) ?? reason;
+
+    private MaintenanceRecord Maintenance(string reason, string author) =>
+        new(
+            RegistryNames.Text(reason.Length == 0 ? "maintenance" : reason, RegistryLimits.ReasonCharacters, "reason"),
+            store.AuthorOf(RegistryNames.Text(author, RegistryLimits.AuthorCharacters, "author")),
+            Now
+        );
+
+    /// <summary>Returns the revision of the change. Null if nothing had to change.</summary>
+    private async Task<long?> WriteAsync(
+        Func<RegistryState, RegistryPlan?> make,
+        string what,
+        CancellationToken cancellation
+    )
+    {
+        for (var attempt = 0; attempt < RegistryLimits.WriteAttempts; attempt++)
+        {
+            if (make(await store.ReadAsync(cancellation)) is not { } plan)
+            {
+                return null;
+            }
+
+            if (await store.TryWriteAsync(plan, cancellation) is { } revision)
+            {
+                return revision;
+            }
+        }
+
+        throw new RegistryException(
+            RegistryErrorCode.Contention,
+            $"Other callers changed {what} during every attempt to write it.",
+            "",
+            "Try again, and check who else registers under this id."
+        );
+    }
+
+    /// <summary>Grants a lease for the following write, and revokes it if that fails.</summary>
+    private async Task<T> OnLeaseAsync<T>(
+        int ttlSeconds,
+        bool isForKnown,
+        Func<LeaseId, Task<T>> write,
+        CancellationToken cancellation
+    )
+    {
+        var lease = await store.GrantAsync(ttlSeconds, cancellation, isForKnown);
+        try
+        {
+            return await write(lease);
+        }
+        catch (RegistryException)
+        {
+            await store.RevokeAsync(lease, cancellation);
+            throw;
+        }
+    }
+
+    public static RegistryException NoNode() =>
+        new(
+            RegistryErrorCode.InvalidRequest,
+            "This call is only for agents, and the request has no agent name.",
+            Protocol.V1.ConcordHeaders.Node,
+            "Only concord-agent uses this method."
+        );
+}

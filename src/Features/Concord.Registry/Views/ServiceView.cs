@@ -1,0 +1,49 @@
+using Concord.Registry.Model;
+
+namespace Concord.Registry.Views;
+
+/// <summary>The health of a service.</summary>
+/// <param name="Held">The number of expired instances that still have their former state.</param>
+/// <param name="IsPanic">True if too few instances are healthy. Callers that ask for healthy instances then get the
+/// critical ones too.</param>
+public sealed record ServiceView(
+    string Name,
+    int Total,
+    int Healthy,
+    int Held,
+    bool IsPanic,
+    int PanicPercent,
+    IReadOnlyList<string> Tags
+)
+{
+    public static ServiceView Of(string name, ReadOnlySpan<RegistryInstance> instances, int panicPercent)
+    {
+        var (healthy, counted, held) = (0, 0, 0);
+        var tags = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var one in instances)
+        {
+            healthy += one.State.IsHealthy() ? 1 : 0;
+            counted += one.State.CountsForPanic() ? 1 : 0;
+            held += one.IsHeld ? 1 : 0;
+            tags.UnionWith(one.Record.Tags);
+        }
+
+        return new(
+            name,
+            instances.Length,
+            healthy,
+            held,
+            healthy * 100L < (long)counted * panicPercent,
+            panicPercent,
+            [.. tags.Order(StringComparer.Ordinal).Take(RegistryLimits.TagsPerService)]
+        );
+    }
+
+    public bool LooksLike(ServiceView other) =>
+        Total == other.Total
+        && Healthy == other.Healthy
+        && Held == other.Held
+        && IsPanic == other.IsPanic
+        && PanicPercent == other.PanicPercent
+        && Tags.SequenceEqual(other.Tags);
+}

@@ -1,0 +1,134 @@
+namespace Concord.Admission;
+
+/// <summary>How the memory of the process is divided if no flag sets it.</summary>
+public static class MemoryShare
+{
+    /// <summary>
+    /// A larger key space must be set with the flag, because it takes long to load, to copy and to send to a new
+    /// member.
+    /// </summary>
+    private const long QuotaMax = 8L << 30;
+
+    /// <summary>The memory of the program with an empty key space.</summary>
+    private const long ProgramBytes = 48 << 20;
+
+    /// <summary>The memory of an idle connection with TLS and its buffers.</summary>
+    public const long ConnectionBytes = 64 << 10;
+
+    /// <summary>
+    /// The memory of a watch without events, as measured. The first watch of a range takes about twice as much.
+    /// </summary>
+    public const long WatchBytes = 512;
+
+    /// <summary>The message and the answer of a short call.</summary>
+    private const long HotCallBytes = 32 << 10;
+
+    /// <summary>
+    /// File descriptors for the files of the program (about 330), for its log and its connections to members and a
+    /// collector (about 50), for 16 deleted files, for 128 health checks, and for 32 connections to the addresses of
+    /// metrics.
+    /// </summary>
+    private const long OwnDescriptors = 560;
+
+    /// <summary>
+    /// With a lower limit, even a small fleet would be refused. Then it is better to run out of descriptors.
+    /// </summary>
+    private const int ConnectionsMin = 64;
+
+    /// <summary>
+    /// The maximum size of the key space. A member that gets a whole state from the leader has two key spaces for a
+    /// moment, and the garbage collector needs room too. So this is about a third of the memory.
+    /// </summary>
+    public static long QuotaBytes(long memoryBytes) =>
+        Math.Clamp((memoryBytes - ProgramBytes) / 20 * 7, 16 << 20, QuotaMax);
+
+    /// <summary>
+    /// The size of the key space up to which known instances can still change: the quota and a sixteenth of the memory.
+    /// The replica allows at most 64 MiB beyond the quota.
+    /// </summary>
+    public static long BeyondQuota(long quotaBytes, long memoryBytes) =>
+        quotaBytes + Math.Min(memoryBytes / 16, long.MaxValue - quotaBytes);
+
+    /// <summary>
+    /// The bytes of the log in memory, before a snapshot and for members that are behind. Half of it is for calls in
+    /// progress. With 1 GiB, this is as much as on a large host.
+    /// </summary>
+    public static long LogBytes(long memoryBytes) => Math.Clamp(memoryBytes / 16, 4 << 20, 64 << 20);
+
+    /// <summary>The log that a leader keeps for a member that receives a snapshot: an eighth of the memory.</summary>
+    public static long TransferLogBytes(long memoryBytes) => memoryBytes / 8;
+
+    /// <summary>
+    /// The number of client connections: a quarter of the memory, and all file descriptors that the server does not
+    /// need itself.
+    /// </summary>
+    public static int Connections(long memoryBytes, long? descriptors) =>
+        (int)
+            Math.Clamp(
+                Math.Min(memoryBytes / 4 / ConnectionBytes, (descriptors ?? long.MaxValue) - OwnDescriptors),
+                ConnectionsMin,
+                1_000_000
+            );
+
+    /// <summary>
+    /// The memory for open calls and their messages: a quarter of the total. With 1 GiB, this is enough for about
+    /// 16,000 watches.
+    /// </summary>
+    public static long CallBytes(long memoryBytes) => Math.Max(memoryBytes / 4, 32 << 20);
+
+    /// <summary>Users and roles: an eighth of the memory. With 1 GiB, these are about 200,000 users.</summary>
+    public static long AuthBytes(long memoryBytes) => Math.Max(memoryBytes / 8, 16 << 20);
+
+    /// <summary>The TLS handshakes in progress: a sixteenth of the memory. With 1 GiB, these are 256.</summary>
+    public static long HandshakeBytes(long memoryBytes) => Math.Max(memoryBytes / 16, 16 << 20);
+
+    /// <summary>The events that wait for the clients of all watches: an eighth of the memory.</summary>
+    public static long BacklogBytes(long memoryBytes) => Math.Max(memoryBytes / 8, 16 << 20);
+
+    /// <summary>
+    /// The number of short KV calls that are answered without being counted: one thirty-second of the memory.
+    /// </summary>
+    public static int HotCalls(long memoryBytes) => (int)Math.Clamp(memoryBytes / 32 / HotCallBytes, 64, 4096);
+
+    /// <summary>
+    /// How many large values are written as JSON at the same time. Each may take some 15 MB, and together they may take
+    /// an eighth of the memory.
+    /// </summary>
+    public static int LargeTexts(long memoryBytes) => Places(memoryBytes / 8 / (15 << 20));
+
+    /// <summary>
+    /// How many calls read configurations at the same time, and how many edit them. Each may take some 60 MB, and each
+    /// of the two groups may take an eighth of the memory.
+    /// </summary>
+    public static int ConfigCalls(long memoryBytes) => Places(memoryBytes / 8 / (60 << 20));
+
+    /// <summary>
+    /// How many long lists of keys are made at the same time. The key space grows with the memory, so each list may
+    /// take a twentieth of it, however large it is.
+    /// </summary>
+    public static int LongReads(long memoryBytes) => Math.Min(ConfigCalls(memoryBytes), 4);
+
+    /// <summary>
+    /// The hashes of one release for Redis clients. Those of the release before are kept too, so together they may take
+    /// an eighth of the memory.
+    /// </summary>
+    public static long HashBytes(long memoryBytes) => Math.Clamp(memoryBytes / 16, 8 << 20, 64 << 20);
+
+    /// <summary>
+    /// The decoded records of the registry: a third of the memory. With 1 GiB, these are about 200,000 usual ones.
+    /// </summary>
+    public static long RecordBytes(long memoryBytes) => memoryBytes / 3;
+
+    /// <summary>
+    /// The number of watches in all calls of etcd's API. With 1 GiB, these are about 520,000. They count in the memory
+    /// of open calls, where one address gets half. With a lower limit, that address could take all watches.
+    /// </summary>
+    public static int Watches(long memoryBytes) => (int)Math.Min(CallBytes(memoryBytes) / WatchBytes, 20_000_000);
+
+    /// <summary>
+    /// Two places for each processor keep it busy. Each further call in a place would only delay the short calls of
+    /// others, because they wait behind it in the thread pool.
+    /// </summary>
+    private static int Places(long forMemory) =>
+        (int)Math.Clamp(forMemory, 1, Math.Min(64, 2 * Environment.ProcessorCount));
+}

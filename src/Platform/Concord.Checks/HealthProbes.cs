@@ -1,0 +1,246 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
+using Concord.Admission;
+using Grpc.Core;
+using Grpc.Health.V1;
+using Grpc.Net.Client;
+
+namespace Concord.Checks;
+
+/// <summary>Runs single checks. Each one makes a new connection, as a new caller would.</summary>
+public sealed class HealthProbes(CheckTargets targets) : IDisposable
+{
+    /// <summary>A running check has several copies of its URL. Usual web servers accept less than this.</summary>
+    public const int TargetCharactersMax = 18_432;
+
+    /// <summary>A longer chain of redirects is probably a loop.</summary>
+    private const int RedirectsMax = 3;
+
+    /// <summary>The limit for the headers of an answer, in KiB.</summary>
+    private const int HeadersKilobytesMax = 16;
+
+    /// <summary>The answer of the gRPC health service is one number.</summary>
+    private const int GrpcAnswerBytesMax = 1024;
+
+    /// <summary>The limits for reading a body. It does not change the result.</summary>
+    private const int BodyBytesMax = 64 << 10;
+    private static readonly TimeSpan BodyTimeMax = TimeSpan.FromMilliseconds(250);
+
+    private volatile bool _isDisposed;
+
+    /// <summary>The places for checks whose targets send long certificates. Each can take 4 MB.</summary>
+    public FairPlaces LongHandshakes { get; init; } = new(4);
+
+    /// <summary>
+    /// The places in which the TLS library works on handshakes. The signatures of a target's certificates can take a
+    /// second, also if they are not trusted. One processor stays free.
+    /// </summary>
+    public FairPlaces HandshakeTurns { get; init; } = new(Math.Max(1, Environment.ProcessorCount - 1));
+
+    /// <summary>Null: the authorities of the system decide. Tests replace it.</summary>
+    internal RemoteCertificateValidationCallback? Trusts { get; init; }
+
+    /// <summary>No check can begin afterwards. Running checks close their connections themselves.</summary>
+    public void Dispose() => _isDisposed = true;
+
+    /// <summary>Runs one check. If the target cannot be reached, that is a result and not an exception.</summary>
+    public async Task<ProbeResult> RunAsync(CheckSpec check, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(check);
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        if (check.Target.Length > TargetCharactersMax)
+        {
+            // An earlier version or a direct write of the key can have stored such a check.
+            return ProbeResult.Critical($"the URL of the check has more than {TargetCharactersMax} characters");
+        }
+
+        await using var connections = new CheckConnections(targets, LongHandshakes, HandshakeTurns);
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(check.TimeoutMs);
+        try
+        {
+            return check.Kind switch
+            {
+                CheckKind.Http => await HttpAsync(connections, new(check.Target), timeLimit.Token),
+                CheckKind.Tcp => await TcpAsync(connections, check.Target, timeLimit.Token),
+                CheckKind.Grpc => await GrpcAsync(connections, new(check.Target), check.GrpcService, timeLimit.Token),
+                _ => throw new ArgumentOutOfRangeException(
+                    nameof(check),
+                    check.Kind,
+                    "This kind of check has no probe."
+                ),
+            };
+        }
+        catch (Exception) when (timeLimit.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        {
+            return ProbeResult.Critical($"no answer within {check.TimeoutMs} ms");
+        }
+        catch (Exception error)
+            when (error
+                    is HttpRequestException
+                        or SocketException
+                        or IOException
+                        or ForbiddenTargetException
+                        or RpcException
+                        or UriFormatException
+                        or ArgumentException
+            )
+        {
+            // A URL can have a host that is not a valid name. Without a result, the instance would keep its state.
+            return ProbeResult.Critical(ReasonOf(error));
+        }
+    }
+
+    private SocketsHttpHandler Handler(CheckConnections connections) =>
+        new()
+        {
+            AllowAutoRedirect = false,
+            UseCookies = false,
+            UseProxy = false,
+            MaxResponseHeadersLength = HeadersKilobytesMax,
+
+            // A certificate can name any address for its issuer. .NET would load up to 100 MB from there, on a thread
+            // of the pool and without the rules for targets.
+            SslOptions = new()
+            {
+                CertificateChainPolicy = new()
+                {
+                    RevocationMode = X509RevocationMode.NoCheck,
+                    DisableCertificateDownloads = true,
+                },
+
+                // .NET would keep a session with all certificates for each of hundreds of names, even untrusted ones.
+                AllowTlsResume = false,
+
+                // The certificates of a second handshake would take no place, and their signatures no turn.
+                AllowRenegotiation = false,
+                RemoteCertificateValidationCallback = Trusts,
+            },
+
+            // The check must show whether a new caller can connect.
+            PooledConnectionLifetime = TimeSpan.Zero,
+            ResponseDrainTimeout = TimeSpan.Zero,
+            ConnectCallback = (context, _) => connections.OpenAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port),
+            PlaintextStreamFilter = (context, _) =>
+            {
+                connections.EndHandshake();
+                return ValueTask.FromResult(context.PlaintextStream);
+            },
+        };
+
+    /// <summary>Many programs log an error if their client leaves before it has read the answer.</summary>
+    private static async Task SkipBodyAsync(HttpContent body, CancellationToken cancellation)
+    {
+        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeLimit.CancelAfter(BodyTimeMax);
+        try
+        {
+            await body.LoadIntoBufferAsync(BodyBytesMax, timeLimit.Token);
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
+        {
+            // The body is too long, too slow or cut off. Only the status counts.
+        }
+    }
+
+    private async Task<ProbeResult> HttpAsync(CheckConnections connections, Uri url, CancellationToken cancellation)
+    {
+        using var http = new HttpMessageInvoker(Handler(connections));
+        for (var redirects = 0; ; redirects++)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, url);
+            request.Headers.UserAgent.ParseAdd("concord-health-check");
+            using var answer = await http.SendAsync(request, cancellation);
+            await SkipBodyAsync(answer.Content, cancellation);
+            var status = (int)answer.StatusCode;
+            if (status is >= 200 and < 300)
+            {
+                return ProbeResult.Passing;
+            }
+
+            if (answer.StatusCode == HttpStatusCode.TooManyRequests)
+            {
+                return new(CheckState.Warning, "HTTP 429: the instance is overloaded");
+            }
+
+            if (status is not (301 or 302 or 303 or 307 or 308) || answer.Headers.Location is not { } location)
+            {
+                return ProbeResult.Critical($"HTTP {status}");
+            }
+
+            if (!Uri.TryCreate(url, location, out var next))
+            {
+                return ProbeResult.Critical($"HTTP {status}: a redirect to an address that is not valid");
+            }
+
+            if (!targets.AllowsRedirectTo(next) || next.Scheme is not ("http" or "https"))
+            {
+                return ProbeResult.Critical(
+                    $"HTTP {status}: a redirect to {next.IdnHost}, which --check-redirect-hosts does not name"
+                );
+            }
+
+            if (redirects == RedirectsMax)
+            {
+                return ProbeResult.Critical($"more than {RedirectsMax} redirects");
+            }
+
+            url = next;
+        }
+    }
+
+    private static async Task<ProbeResult> TcpAsync(
+        CheckConnections connections,
+        string target,
+        CancellationToken cancellation
+    )
+    {
+        var address = new Uri($"tcp://{target}");
+        await connections.ConnectAsync(address.DnsSafeHost, address.Port).WaitAsync(cancellation);
+        return ProbeResult.Passing;
+    }
+
+    private async Task<ProbeResult> GrpcAsync(
+        CheckConnections connections,
+        Uri url,
+        string service,
+        CancellationToken cancellation
+    )
+    {
+        using var channel = GrpcChannel.ForAddress(
+            url,
+            new GrpcChannelOptions
+            {
+                HttpHandler = Handler(connections),
+                DisposeHttpClient = true,
+                MaxReceiveMessageSize = GrpcAnswerBytesMax,
+            }
+        );
+        var answer = await new Health.HealthClient(channel).CheckAsync(
+            new HealthCheckRequest { Service = service },
+            cancellationToken: cancellation
+        );
+        return answer.Status == HealthCheckResponse.Types.ServingStatus.Serving
+            ? ProbeResult.Passing
+            : ProbeResult.Critical($"it says {answer.Status}");
+    }
+
+    private static string ReasonOf(Exception error)
+    {
+        var cause = error is RpcException { Status.DebugException: { } inner }
+            ? inner.GetBaseException()
+            : error.GetBaseException();
+        return cause switch
+        {
+            RpcException status => $"gRPC status {status.StatusCode}",
+
+            // These messages would contain the line or the header that could not be read.
+            HttpIOException { HttpRequestError: HttpRequestError.InvalidResponse }
+            or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } => "the answer is not HTTP",
+            InvalidOperationException when error is RpcException => "the answer is not gRPC",
+            _ => string.Concat(cause.Message.Select(static one => char.IsControl(one) ? ' ' : one)),
+        };
+    }
+}

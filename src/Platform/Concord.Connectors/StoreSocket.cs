@@ -1,0 +1,118 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Concord.Protocol;
+
+namespace Concord.Connectors;
+
+/// <summary>Connects to another store, with TLS or without.</summary>
+public static class StoreSocket
+{
+    /// <summary>
+    /// The HTTP/2 window for the answers of another store. The server does not let .NET enlarge windows, so a distant
+    /// store could otherwise send only 64 KiB in each round trip.
+    /// </summary>
+    public const int WindowBytes = 4 << 20;
+
+    private const int KeepAliveSeconds = 30;
+
+    /// <summary>
+    /// Whoever answers at the address chooses the certificates. Before it trusts them, .NET would load up to 100 MB
+    /// from any address that they name for their issuer. A second handshake could bring new ones at any time.
+    /// </summary>
+    /// <param name="host">Null for an HTTP handler, which sets it itself.</param>
+    public static SslClientAuthenticationOptions TlsOptions(string? host = null) =>
+        new()
+        {
+            TargetHost = host,
+            AllowRenegotiation = false,
+            CertificateChainPolicy = new()
+            {
+                RevocationMode = X509RevocationMode.NoCheck,
+                DisableCertificateDownloads = true,
+            },
+        };
+
+    /// <summary>
+    /// Connects for gRPC, which keeps using a connection after a call has timed out. So the system must end it when the
+    /// other host is silent.
+    /// </summary>
+    /// <exception cref="SocketException">No server answers within the time limit.</exception>
+    public static async ValueTask<Stream> ConnectAsync(
+        DnsEndPoint target,
+        TimeSpan timeLimit,
+        CancellationToken cancellation
+    )
+    {
+        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        attempt.CancelAfter(timeLimit);
+        Socket? socket = null;
+        try
+        {
+            socket = await Dialer.ConnectAsync(target, attempt.Token).ConfigureAwait(false);
+            var seconds = (int)Math.Ceiling(timeLimit.TotalSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, (seconds + 2) / 3);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
+            if (OperatingSystem.IsLinux())
+            {
+                const int TcpUserTimeout = 18;
+                socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpUserTimeout, BitConverter.GetBytes(1000 * seconds));
+            }
+
+            return new StoreStream(socket);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new SocketException((int)SocketError.TimedOut);
+        }
+        catch
+        {
+            socket?.Dispose();
+            throw;
+        }
+    }
+
+    /// <exception cref="IOException">No server answers there.</exception>
+    /// <exception cref="SocketException">No server answers there.</exception>
+    /// <exception cref="AuthenticationException">Its certificate is not trusted, or it speaks no TLS.</exception>
+    internal static async Task<Stream> ConnectAsync(
+        string host,
+        int port,
+        bool isSecure,
+        CancellationToken cancellation
+    )
+    {
+        var socket = await Dialer.ConnectAsync(new(host, port), cancellation).ConfigureAwait(false);
+        try
+        {
+            // Firewalls forget connections that are silent for some minutes, and a request would then get no answer.
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
+            var stream = new StoreStream(socket);
+            if (!isSecure)
+            {
+                return stream;
+            }
+
+            var secure = new SslStream(stream);
+            await secure.AuthenticateAsClientAsync(TlsOptions(host), cancellation).ConfigureAwait(false);
+            return secure;
+        }
+        catch (CryptographicException error)
+        {
+            // The TLS library passes on the error of its parser.
+            socket.Dispose();
+            throw new AuthenticationException("The certificate is malformed.", error);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+}

@@ -1,0 +1,313 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net;
+using System.Runtime.CompilerServices;
+using System.Security.Authentication;
+using Concord.Admission;
+using Concord.Transport.Streams;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+
+namespace Concord.Http.Calls;
+
+/// <summary>
+/// Limits the memory of TLS handshakes with clients. The TLS library takes it outside of the heap, as much as the
+/// client announces, and it keeps parts of a long handshake as long as the connection exists.
+/// </summary>
+/// <param name="memory">Counts the handshakes in progress. One address cannot keep the others out.</param>
+/// <param name="calls">Counts the certificates of a connection if they are unusually large.</param>
+public sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvider time, ILogger<Handshakes> logger)
+{
+    /// <summary>The memory of a handshake whose client announces the longest message, as measured.</summary>
+    public const int BytesEach = 256 << 10;
+
+    /// <summary>How often a handshake without room looks again. Others end after one or two round trips.</summary>
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>The time limit with the wait for room. A whole fleet may connect at once after a restart.</summary>
+    public static readonly TimeSpan TotalMax = TimeSpan.FromSeconds(60);
+
+    /// <summary>The time limit of a handshake that has got room.</summary>
+    private static readonly TimeSpan CountedMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>A client sends about 2 KiB, and twice that if it has to offer another key.</summary>
+    private const int SentMax = 16 << 10;
+
+    /// <summary>The same with room for a long chain of certificates.</summary>
+    private const int SentWithCertificatesMax = 64 << 10;
+
+    /// <summary>The memory of the longest chain with the shortest names, as measured.</summary>
+    private const int LongBytesEach = 5 << 19;
+
+    /// <summary>The limit of connections provides for a chain of three or four usual certificates.</summary>
+    private const int UsualCertificateBytes = 64 << 10;
+
+    private readonly ConnectionsLog _log = new(logger);
+    private readonly PoolTurns _turns = new();
+
+    public CallMemory Memory => memory;
+
+    /// <summary>
+    /// Counts the handshakes beyond <see cref="SentMax"/>. They keep their first room while they wait, so they would
+    /// wait for each other in one limit.
+    /// </summary>
+    public CallMemory OfLong { get; } = new(memory.Most);
+
+    /// <summary>
+    /// The places in which the TLS library works on handshakes with client certificates. It checks each signature of a
+    /// chain before it knows whether the chain is trusted, and that can take a second. One processor stays free.
+    /// </summary>
+    public FairPlaces Places { get; } = new(PlaceCount);
+
+    public static int PlaceCount => Math.Max(1, Environment.ProcessorCount - 1);
+
+    /// <summary>The connection middleware before TLS.</summary>
+    public async Task LimitAsync(ConnectionDelegate next, ConnectionContext connection, bool demandsCertificate)
+    {
+        var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        var most = demandsCertificate ? SentWithCertificatesMax : SentMax;
+        var records = new RecordsInTurns(connection.Transport, () => _turns.WaitAsync(address));
+        var handshake = new Handshake(records, address, most, this)
+        {
+            Closed = connection.ConnectionClosed,
+            Places = demandsCertificate ? Places : null,
+        };
+        connection.Transport = handshake;
+        connection.Features.Set(handshake);
+        try
+        {
+            await next(connection).ConfigureAwait(false);
+        }
+        finally
+        {
+            End(connection);
+            handshake.Certificates?.End();
+        }
+    }
+
+    /// <summary>Counts the certificates of a client until its connection ends. False if there is no room.</summary>
+    public bool TryKeepCertificates(ConnectionContext connection, long bytes)
+    {
+        if (bytes <= UsualCertificateBytes)
+        {
+            return true;
+        }
+
+        var handshake = connection.Features.Get<Handshake>()!;
+        handshake.Certificates ??= new(calls, handshake.Address);
+        if (handshake.Certificates.TryResize(bytes - UsualCertificateBytes))
+        {
+            return true;
+        }
+
+        _log.CertificatesRefused(handshake.Address, bytes, calls.Taken, calls.Most);
+        return false;
+    }
+
+    /// <summary>Waits for room, after the first message has begun and before the TLS library gets it.</summary>
+    public async ValueTask BeginAsync(ConnectionContext connection, CancellationToken cancellation)
+    {
+        var handshake = connection.Features.Get<Handshake>()!;
+        if (handshake.TimeLimit is not null)
+        {
+            // The client had to offer another key.
+            return;
+        }
+
+        await TakeAsync(memory, BytesEach, handshake, cancellation).ConfigureAwait(false);
+        handshake.TimeLimit = time.CreateTimer(
+            static connection => ((ConnectionContext)connection!).Abort(new("The handshake takes too long.")),
+            connection,
+            CountedMax,
+            Timeout.InfiniteTimeSpan
+        );
+    }
+
+    /// <summary>Call this last before the TLS library begins. Its first bytes may have certificates.</summary>
+    public static Task WaitForTurnAsync(ConnectionContext connection) =>
+        connection.Features.Get<Handshake>()!.EnterPlaceAsync();
+
+    /// <summary>The connection middleware after TLS.</summary>
+    public Task ServeAsync(ConnectionDelegate next, ConnectionContext connection)
+    {
+        End(connection);
+        var handshake = connection.Features.Get<Handshake>()!;
+        if (connection.Features.Get<ITlsHandshakeFeature>()?.Protocol >= SslProtocols.Tls13)
+        {
+            // This version has no second handshake.
+            handshake.Records = null;
+        }
+        else
+        {
+            connection.Transport = handshake.Records!.Observe(connection.Transport);
+        }
+
+        return handshake.Records is { HasSecondHandshake: true } ? Task.CompletedTask : next(connection);
+    }
+
+    private async ValueTask TakeAsync(CallMemory room, long bytes, Handshake handshake, CancellationToken cancellation)
+    {
+        while (!room.TryTake(handshake.Address, bytes))
+        {
+            handshake.Closed.ThrowIfCancellationRequested();
+            await Task.Delay(Pause, time, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The handshake has succeeded or failed.</summary>
+    private void End(ConnectionContext connection)
+    {
+        var handshake = connection.Features.Get<Handshake>()!;
+        handshake.LeavePlace();
+        if (handshake.TimeLimit is { } timeLimit)
+        {
+            timeLimit.Dispose();
+            memory.Give(handshake.Address, BytesEach);
+        }
+
+        if (handshake.IsLong)
+        {
+            OfLong.Give(handshake.Address, LongBytesEach);
+        }
+
+        (handshake.TimeLimit, handshake.IsLong, handshake.IsOver) = (null, false, true);
+    }
+
+    /// <summary>
+    /// Shows only the first bytes until the handshake is over. A request that follows the handshake at once does not
+    /// count, because the handshake never asks for it.
+    /// </summary>
+    private sealed class Handshake(IDuplexPipe inner, string address, int most, Handshakes owner)
+        : PipeReader,
+            IDuplexPipe
+    {
+        private readonly PipeReader _input = inner.Input;
+        private ReadOnlySequence<byte> _shown;
+        private long _read;
+        private bool _hasPlace;
+
+        public string Address => address;
+
+        /// <summary>Null while the handshake is not counted.</summary>
+        public ITimer? TimeLimit { get; set; }
+
+        public CancellationToken Closed { get; init; }
+
+        /// <summary>Null if the client sends no certificate.</summary>
+        public FairPlaces? Places { get; init; }
+
+        /// <summary>It counts in <see cref="OfLong"/>.</summary>
+        public bool IsLong { get; set; }
+
+        public bool IsOver { get; set; }
+
+        /// <summary>Null for usual certificates.</summary>
+        public SharedReservation? Certificates { get; set; }
+
+        /// <summary>Null if the client cannot begin a second handshake.</summary>
+        public Tls12Records? Records { get; set; } = new();
+
+        public PipeReader Input => this;
+
+        public PipeWriter Output => inner.Output;
+
+        /// <summary>The library does no work before the handshake has room, so no place is needed until then.</summary>
+        public async Task EnterPlaceAsync()
+        {
+            if (Places is not null && TimeLimit is not null && !_hasPlace)
+            {
+                await Places.EnterToWorkAsync(address, CancellationToken.None).ConfigureAwait(false);
+                _hasPlace = true;
+            }
+        }
+
+        /// <summary>Call this before each wait. The writes of a handshake are too short to wait.</summary>
+        public void LeavePlace()
+        {
+            if (_hasPlace)
+            {
+                _hasPlace = false;
+                Places!.Leave();
+            }
+        }
+
+        public override bool TryRead(out ReadResult result)
+        {
+            result = default;
+            return Records is null && _input.TryRead(out result);
+        }
+
+        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
+            Records is null ? _input.ReadAsync(cancellationToken)
+            : IsOver ? ReadLaterAsync(Records, cancellationToken)
+            : ReadFirstAsync(cancellationToken);
+
+        public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
+
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+        {
+            if (!_shown.IsEmpty)
+            {
+                var taken = _shown.Slice(_shown.Start, consumed);
+                _read += taken.Length;
+                Records?.Follow(taken);
+                _shown = default;
+            }
+
+            _input.AdvanceTo(consumed, examined);
+            if (IsOver && Records is { HasSecondHandshake: true })
+            {
+                // The read fails, so the TLS library does not get these bytes.
+                throw SecondHandshake();
+            }
+        }
+
+        public override void CancelPendingRead() => _input.CancelPendingRead();
+
+        public override void Complete(Exception? exception = null) => _input.Complete(exception);
+
+        public override ValueTask CompleteAsync(Exception? exception = null) => _input.CompleteAsync(exception);
+
+        private static IOException SecondHandshake() => new("The client has begun a second handshake.");
+
+        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+        private async ValueTask<ReadResult> ReadLaterAsync(Tls12Records records, CancellationToken cancellation)
+        {
+            if (records.IsStuck)
+            {
+                throw SecondHandshake();
+            }
+
+            var result = await _input.ReadAsync(cancellation).ConfigureAwait(false);
+            _shown = result.Buffer;
+            return result;
+        }
+
+        private async ValueTask<ReadResult> ReadFirstAsync(CancellationToken cancellation)
+        {
+            if (_read >= most)
+            {
+                owner._log.HandshakeTooLong(address, most);
+                throw new IOException("The handshake is too long.");
+            }
+
+            if (_read >= SentMax && !IsLong)
+            {
+                LeavePlace();
+                await owner.TakeAsync(owner.OfLong, LongBytesEach, this, cancellation).ConfigureAwait(false);
+                IsLong = true;
+            }
+
+            var read = _input.ReadAsync(cancellation);
+            if (!read.IsCompleted)
+            {
+                LeavePlace();
+            }
+
+            var result = await read.ConfigureAwait(false);
+            await EnterPlaceAsync().ConfigureAwait(false);
+            _shown = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, (IsLong ? most : SentMax) - _read));
+            return new(_shown, result.IsCanceled, result.IsCompleted && _shown.Length == result.Buffer.Length);
+        }
+    }
+}
