@@ -296,7 +296,7 @@ public sealed class AuthService(
         where T : IMessage =>
         context
             .GetHttpContext()
-            .Features.Get<CallReservation>()
+            .Features.Get<RequestMemory>()
             ?.TryHoldAnswer(LeanCall.PrefixBytes + answer.CalculateSize()) == false
             ? throw EtcdErrors.TooManyRequests()
             : answer;

@@ -57,5 +57,5 @@ public sealed class EtcdLimits(ServerOptions options)
     /// Watches that may be open at once at this member, including those of the server itself. A client may ask for any
     /// number on one stream.
     /// </summary>
-    public int WatchesMax { get; init; } = MemoryShare.Watches(ProcessLimits.MemoryBytes);
+    public int WatchesMax { get; init; } = ResourceLimits.Watches(ProcessLimits.MemoryBytes);
 }

@@ -43,7 +43,7 @@ public sealed class KvFastPath
     /// message and 16 KiB for its answer, and does not count towards the limit of its address. With 1 GiB of memory the
     /// limit is 1,024. Further calls go through the middleware.
     /// </summary>
-    internal static readonly int AtOnceMax = MemoryShare.HotCalls(ProcessLimits.MemoryBytes);
+    internal static readonly int AtOnceMax = ResourceLimits.HotCalls(ProcessLimits.MemoryBytes);
 
     private readonly IStore _store;
     private readonly IOptions<GrpcServiceOptions> _grpc;

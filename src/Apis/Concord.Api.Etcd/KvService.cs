@@ -171,7 +171,7 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
 
         // The framework writes the answer in one piece, so it is counted before it is made.
         var bytes = RangeAnswerWriter.Size(answer) + ((long)TransactionCost.PairBytes * answer.Result.Items.Count);
-        return http.Features.Get<CallReservation>()?.TryHoldAnswer(bytes) == false
+        return http.Features.Get<RequestMemory>()?.TryHoldAnswer(bytes) == false
             ? throw EtcdErrors.TooManyRequests()
             : answer.ToMessage();
     }
@@ -208,7 +208,7 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
                 largest > GatewayRange.LargeBytes
                 && context
                     .GetHttpContext()
-                    .Features.Get<CallReservation>()
+                    .Features.Get<RequestMemory>()
                     ?.TryReserveAnswer(GatewayRange.Copies * largest) == false
             )
             {

@@ -22,7 +22,7 @@ public sealed class LongReads
     /// <summary>A key space of this size is hashed in a few milliseconds.</summary>
     private const long FewBytes = 1 << 20;
 
-    public static int Count { get; } = MemoryShare.LongReads(ProcessLimits.MemoryBytes);
+    public static int Count { get; } = ResourceLimits.LongReads(ProcessLimits.MemoryBytes);
 
     public FairPlaces Places { get; } = new(Count);
 

@@ -39,7 +39,7 @@ public sealed class WatchBacklogs : IDisposable
     }
 
     /// <summary>The bytes that the events of all streams may take. Tests set a low limit.</summary>
-    public long Most { get; set; } = MemoryShare.BacklogBytes(ProcessLimits.MemoryBytes);
+    public long Most { get; set; } = ResourceLimits.BacklogBytes(ProcessLimits.MemoryBytes);
 
     /// <summary>The stream counts until the result is disposed.</summary>
     public WatchBacklog Add(WatchStream stream, string address)

@@ -63,7 +63,7 @@ public sealed class WatchGrant(Caller? caller, KeyRange range, bool previousPair
 /// because the notices keep its keys. Thread-safe.
 /// </summary>
 /// <param name="share">Counts the memory of the watches. Null if calls are not counted.</param>
-public sealed class WatchGrants(WatchStream stream, CallReservation? share)
+public sealed class WatchGrants(WatchStream stream, RequestMemory? share)
 {
     private readonly Lock _lock = new();
 

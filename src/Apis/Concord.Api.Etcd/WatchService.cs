@@ -28,7 +28,7 @@ public sealed class WatchService(
         {
             var http = context.GetHttpContext();
             using var stream = store.Raw.Watches.OpenStream();
-            var share = http.Features.Get<CallReservation>();
+            var share = http.Features.Get<RequestMemory>();
             stream.TakeTurn = cancellation => streams.TakeTurnAsync(share?.Address ?? "", cancellation);
             var session = new WatchSession(store, stream, backlogs, DirectBody.For(http), share, () =>
                 callers.IdentifyAsync(http)

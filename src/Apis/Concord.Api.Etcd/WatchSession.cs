@@ -24,7 +24,7 @@ public sealed class WatchSession(
     WatchStream stream,
     WatchBacklogs backlogs,
     PipeWriter body,
-    CallReservation? share,
+    RequestMemory? share,
     Func<ValueTask<(Caller? Caller, AuthRefusal Refusal)>> identify
 )
 {

@@ -18,7 +18,7 @@ public sealed class HashCatalog(ConfigStore store, HashNames names, ServerOption
     /// Memory for the hashes of one release. A thousand services with fifty settings each take some 3 MB. If a client
     /// keeps asking for new names, all hashes are dropped and made again.
     /// </summary>
-    private static readonly long BytesMax = MemoryShare.HashBytes(ProcessLimits.MemoryBytes);
+    private static readonly long BytesMax = ResourceLimits.HashBytes(ProcessLimits.MemoryBytes);
 
     private Generation _current = new(0, null);
     private volatile Seen? _seen;

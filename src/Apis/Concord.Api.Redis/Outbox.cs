@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Resp;
+using Concord.Store;
 
 namespace Concord.Api.Redis;
 
@@ -14,7 +15,7 @@ public sealed class Outbox(
     PipeReader input,
     PipeWriter output,
     TimeProvider time,
-    SharedReservation? memory = null,
+    ViewMemory? memory = null,
     LongTurns? turns = null
 )
 {
@@ -127,7 +128,7 @@ public sealed class Outbox(
     private bool TryCount(long more)
     {
         var bytes = _noticeBytes + more;
-        if (memory?.TryResize(bytes > CallMemory.BytesPerCall ? bytes : 0) == false)
+        if (memory?.TryResize(bytes > MemoryBudget.BytesPerCall ? bytes : 0) == false)
         {
             return false;
         }

@@ -50,7 +50,7 @@ public sealed class RedisConnection : IDisposable
     private readonly PipeReader _input;
     private readonly Outbox _outbox;
     private readonly RedisSession _session;
-    private readonly CallReservation _share;
+    private readonly RequestMemory _share;
     private readonly CancellationTokenSource _gone = new();
 
     /// <summary>The client has signed in, or it has sent a command and access is not checked.</summary>
@@ -182,7 +182,7 @@ public sealed class RedisConnection : IDisposable
                     }
 
                     // One piece can hold a whole transaction. Its commands take twenty times their size while it waits.
-                    var hasGrown = _session.HeldBytes > _countedBytes + CallMemory.BytesPerCall;
+                    var hasGrown = _session.HeldBytes > _countedBytes + MemoryBudget.BytesPerCall;
                     if ((hasGrown || commands.Count > FewArguments) && !TryHold(commands))
                     {
                         return false;
@@ -227,8 +227,8 @@ public sealed class RedisConnection : IDisposable
     private void LogNoMemory() =>
         _redisPort.Log.NoMemory(
             _connection.RemoteEndPoint?.ToString() ?? "?",
-            _redisPort.Memory.Taken,
-            _redisPort.Memory.Most
+            _redisPort.Memory.Used,
+            _redisPort.Memory.Limit
         );
 
     private async ValueTask AnswerAsync(CommandReader commands)

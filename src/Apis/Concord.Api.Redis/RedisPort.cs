@@ -15,7 +15,7 @@ public sealed class RedisPort(
     HashNames names,
     RedisListeners listeners,
     CallerAuthenticator callers,
-    CallMemory memory,
+    MemoryBudget memory,
     TimeProvider time,
     ILogger<RedisPort> logger
 )
@@ -41,7 +41,7 @@ public sealed class RedisPort(
     public CallerAuthenticator Callers => callers;
 
     /// <summary>The memory limit for open calls of all kinds.</summary>
-    public CallMemory Memory => memory;
+    public MemoryBudget Memory => memory;
 
     public HashesInUse InUse { get; } = new(memory);
 

@@ -320,7 +320,7 @@ public sealed class RedisSession(
         const int ArrayBytes = 40;
         EndAnswer();
         var bytes = keys.Sum(static key => (long)ArrayBytes + key.Length);
-        if (bytes <= CallMemory.BytesPerCall)
+        if (bytes <= MemoryBudget.BytesPerCall)
         {
             return true;
         }

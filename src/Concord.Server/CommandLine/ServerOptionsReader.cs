@@ -136,7 +136,7 @@ internal static class ServerOptionsReader
 
         if (options.QuotaBackendBytes == 0 || !given.Contains("quota-backend-bytes"))
         {
-            options = options with { QuotaBackendBytes = MemoryShare.QuotaBytes(ProcessLimits.MemoryBytes) };
+            options = options with { QuotaBackendBytes = ResourceLimits.QuotaBytes(ProcessLimits.MemoryBytes) };
         }
 
         return options.DataDir.Length == 0 && !options.Dev

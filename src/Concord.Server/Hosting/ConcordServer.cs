@@ -235,7 +235,7 @@ internal sealed class ConcordServer : IAsyncDisposable
     public UnusedMemory CreateUnusedMemory()
     {
         var (calls, connections) = (
-            Services.GetRequiredService<CallMemory>(),
+            Services.GetRequiredService<MemoryBudget>(),
             Services.GetRequiredService<ConnectionLimit>()
         );
 
@@ -246,8 +246,8 @@ internal sealed class ConcordServer : IAsyncDisposable
                 Replica.Status.SizeBytes
                 - Replica.SpilledBytes
                 + Replica.LogMemoryBytes
-                + calls.Taken
-                + (connections.Open * MemoryShare.ConnectionBytes),
+                + calls.Used
+                + (connections.Open * ResourceLimits.ConnectionBytes),
             TimeSpan.FromTicks(Math.Min(Options.ElectionTimeout.Ticks / 4, UnusedMemory.UsualPauseMax.Ticks)),
             TimeProvider.System
         );
@@ -310,7 +310,7 @@ internal sealed class ConcordServer : IAsyncDisposable
                 ListensAlone = options.HasPeerPort,
 
                 // The limit is half of the share, because the running turn may hold the other half.
-                ReceivedBytesMax = MemoryShare.LogBytes(ProcessLimits.MemoryBytes) / 2,
+                ReceivedBytesMax = ResourceLimits.LogBytes(ProcessLimits.MemoryBytes) / 2,
                 GossipAddress = gossip?.Address.ToString() ?? "",
                 Tls = tls is null ? null : new(tls.ForConnect, tls.ForAccept),
             };
@@ -321,7 +321,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         var (founding, voter) = engine is null
             ? (await Task.Run(() => MemberFounding.Decide(disk, options, Peers, cancellation), cancellation), null)
             : await EngineFounding.DecideAsync(engine, disk, options, cancellation);
-        var logBytes = MemoryShare.LogBytes(ProcessLimits.MemoryBytes);
+        var logBytes = ResourceLimits.LogBytes(ProcessLimits.MemoryBytes);
         var replica = new ReplicaOptions
         {
             Metrics = telemetry.Replica,
@@ -340,7 +340,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             CatchUpEntries = options.SnapshotCatchUpEntries,
             SnapshotLogBytes = logBytes,
             CatchUpBytes = logBytes,
-            TransferLogBytes = MemoryShare.TransferLogBytes(ProcessLimits.MemoryBytes),
+            TransferLogBytes = ResourceLimits.TransferLogBytes(ProcessLimits.MemoryBytes),
             PendingBytesMax = logBytes / 2,
             QuotaBytes = options.QuotaBackendBytes,
             RequestBytesMax = options.MaxRequestBytes,

@@ -25,7 +25,7 @@ internal static class ServerConnectionLimits
         var most =
             options.MaxConnections > 0
                 ? options.MaxConnections
-                : MemoryShare.Connections(
+                : ResourceLimits.Connections(
                     ProcessLimits.MemoryBytes,
                     ProcessLimits.Descriptors
                         - (options.HasPeerPort ? PeerListener.ConnectionsMax : 0)

@@ -42,13 +42,15 @@ internal static class Slices
         });
         services.AddGrpcReflection();
         services.AddSingleton<LazyRoutes>();
-        services.AddSingleton(new CallMemory(MemoryShare.CallBytes(ProcessLimits.MemoryBytes)));
+        var admission = new AdmissionControl(TimeProvider.System, StoreException.Overloaded);
+        services.AddSingleton(admission);
+        services.AddSingleton(admission.Budget(MemoryPool.Requests));
         services.AddSingleton<CallGate>();
         services.AddSingleton(GuardHeap);
         services.AddHostedService(static all => all.GetRequiredService<HeapGuard>());
         services.AddSingleton(static all => new Handshakes(
-            new(MemoryShare.HandshakeBytes(ProcessLimits.MemoryBytes)),
-            all.GetRequiredService<CallMemory>(),
+            new(ResourceLimits.HandshakeBytes(ProcessLimits.MemoryBytes)),
+            all.GetRequiredService<MemoryBudget>(),
             TimeProvider.System,
             all.GetRequiredService<ILogger<Handshakes>>()
         ));
@@ -115,13 +117,16 @@ internal static class Slices
     private static HeapGuard GuardHeap(IServiceProvider services)
     {
         var connections = services.GetRequiredService<ConnectionLimit>();
-        var calls = services.GetRequiredService<CallMemory>();
+        var calls = services.GetRequiredService<MemoryBudget>();
         var streams = services.GetRequiredService<CallGate>().OfStreams;
         var log = new ConnectionsLog(services.GetRequiredService<ILogger<HeapGuard>>());
         var store = services.GetRequiredService<IStoreMaintenance>();
+        var admission = services.GetRequiredService<AdmissionControl>();
         return HeapGuard.OfProcess(
             (alive, most) =>
             {
+                admission.ReportHeapShortage();
+
                 // Nothing trims a replaced state. So one unread pair keeps the whole history of its key, and no call
                 // counts that.
                 if (store.StateReplacedAt is { } replaced && connections.CloseMadeBefore(replaced) is > 0 and var old)
@@ -129,7 +134,9 @@ internal static class Slices
                     log.OldStateKept(old, alive, most);
                 }
 
-                foreach (var (address, count) in connections.CloseBusiest(one => calls.Of(one) + streams.Of(one)))
+                foreach (
+                    var (address, count) in connections.CloseBusiest(one => calls.UsedBy(one) + streams.UsedBy(one))
+                )
                 {
                     log.HeapNearlyFull(count, address, alive, most);
                 }

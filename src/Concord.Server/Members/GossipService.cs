@@ -85,7 +85,7 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
             ClusterId = _gossip!.ClusterId,
             Encrypted = member.IsEncrypted,
         };
-        answer.Members.AddRange(Show(member.Members, context.GetHttpContext().Features.Get<CallReservation>()));
+        answer.Members.AddRange(Show(member.Members, context.GetHttpContext().Features.Get<RequestMemory>()));
         return answer;
     }
 
@@ -219,7 +219,7 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
 
     /// <summary>Counts the list while it is made. Metadata with many short URLs takes ten times its size.</summary>
     /// <exception cref="RpcException">There is no room for the next member.</exception>
-    internal static IEnumerable<Protocol.V1.GossipMember> Show(IEnumerable<MemberState> members, CallReservation? call)
+    internal static IEnumerable<Protocol.V1.GossipMember> Show(IEnumerable<MemberState> members, RequestMemory? call)
     {
         long bytes = -UsualListBytes;
         foreach (var state in members.OrderBy(static one => one.Info.Name, StringComparer.Ordinal))

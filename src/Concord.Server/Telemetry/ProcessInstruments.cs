@@ -15,7 +15,7 @@ internal static class ProcessInstruments
     private const string DescriptorDirectory = "/proc/self/fd";
     private const string TaskDirectory = "/proc/self/task";
 
-    public static void Add(Meter meter, ConnectionLimit connections, CallMemory calls)
+    public static void Add(Meter meter, ConnectionLimit connections, MemoryBudget calls)
     {
         // Reading the start time loads a library that the server needs only for metrics.
         var started = new Lazy<double>(StartSeconds, LazyThreadSafetyMode.PublicationOnly);
@@ -65,13 +65,13 @@ internal static class ProcessInstruments
         );
         meter.CreateObservableGauge(
             "concord_call_memory_bytes",
-            () => calls.Taken,
+            () => calls.Used,
             "By",
             "Memory of open calls, as it is counted for the limit."
         );
         meter.CreateObservableGauge(
             "concord_call_memory_max_bytes",
-            () => calls.Most,
+            () => calls.Limit,
             "By",
             "The memory limit for open calls. Above it, new calls are refused."
         );

@@ -63,7 +63,7 @@ internal static class TelemetrySlice
         ProcessInstruments.Add(
             telemetry.Meter,
             services.GetRequiredService<ConnectionLimit>(),
-            services.GetRequiredService<CallMemory>()
+            services.GetRequiredService<MemoryBudget>()
         );
 
         // The counts of probes are reported before the first probe.

@@ -37,13 +37,13 @@ internal sealed class ConsoleServer(
     public string ClusterId { get; } = store.Status.ClusterId.ToString("x16", CultureInfo.InvariantCulture)[..6];
 
     /// <summary>There are at least two places, so that one long page does not delay all others.</summary>
-    public FairPlaces Rendering { get; } = new(1 + MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
+    public FairPlaces Rendering { get; } = new(1 + ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes));
 
     /// <summary>
     /// Counts the streams of open pages, not bytes. Each takes some 20 KB and a watch. A visitor can have at most as
     /// many as stay free for the others.
     /// </summary>
-    public CallMemory LivePlaces { get; } = new(2_000);
+    public MemoryBudget LivePlaces { get; } = new(2_000);
 
     public FairPlaces ProviderPlaces { get; } = new(ProviderSettings.ConnectionsMax);
 

@@ -21,7 +21,7 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
     /// <summary>The same for a map, and for each of its entries.</summary>
     private const int MapBytes = 120;
 
-    private readonly CallReservation? _share = http.Features.Get<CallReservation>();
+    private readonly RequestMemory? _share = http.Features.Get<RequestMemory>();
 
     /// <summary>A form may have been carried out already, so its page must not say that nothing was saved.</summary>
     private readonly StatusCode _refusal = HttpMethods.IsGet(http.Request.Method)

@@ -10,7 +10,7 @@ namespace Concord.AccessControl;
 public sealed class AuthRoom
 {
     /// <summary>Tests set a low limit.</summary>
-    public long Most { get; set; } = MemoryShare.AuthBytes(ProcessLimits.MemoryBytes);
+    public long Most { get; set; } = ResourceLimits.AuthBytes(ProcessLimits.MemoryBytes);
 
     public string Reason =>
         $"users and roles take more than {Most} bytes, which is the limit for the memory of this server; "

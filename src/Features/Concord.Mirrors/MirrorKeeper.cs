@@ -45,7 +45,7 @@ public sealed class MirrorKeeper(
 
     private readonly MirrorLog _log = new(logger);
     private readonly Dictionary<string, Kept> _kept = new(StringComparer.Ordinal);
-    private readonly MirrorPlaces _places = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
+    private readonly MirrorPlaces _places = new(ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes));
     private TaskCompletionSource _changed = New();
 
     /// <param name="Revision">The revision of the request for the mirror. When somebody adds the mirror again, the work

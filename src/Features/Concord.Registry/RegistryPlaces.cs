@@ -16,7 +16,7 @@ public sealed class RegistryPlaces
     /// <summary>A list from so many instances takes no place. It needs about a millisecond with all tags.</summary>
     public const int InstancesWithoutPlace = 32;
 
-    public static int Count { get; } = MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes);
+    public static int Count { get; } = ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes);
 
     /// <summary>Callers of a large service must not wait for lists of the whole registry.</summary>
     public FairPlaces OfOneService { get; } = new(Count);

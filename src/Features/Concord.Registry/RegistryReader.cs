@@ -159,7 +159,7 @@ public sealed class RegistryReader(RegistryStore store)
     private static long BytesOf(IReadOnlyList<ServiceView> services) =>
         services.Sum(static one => ServiceBytes + (TagBytes * one.Tags.Count));
 
-    private bool TryHold(long bytes) => bytes <= CallMemory.BytesPerCall || store.Call?.TryHoldList(bytes) != false;
+    private bool TryHold(long bytes) => bytes <= MemoryBudget.BytesPerCall || store.Call?.TryHoldList(bytes) != false;
 }
 
 /// <param name="Next">Where the page ends. Empty if nothing follows.</param>

@@ -30,7 +30,7 @@ public sealed class RegistryStore : CallerStore
     public long SizeBytesMax { get; init; } = long.MaxValue;
 
     /// <summary>The call that uses the store, to account for kept memory; null if calls are not counted.</summary>
-    public CallReservation? Call { get; private init; }
+    public RequestMemory? Call { get; private init; }
 
     /// <summary>The user whose permissions are checked; empty: none.</summary>
     public string User => Caller?.User ?? "";
@@ -60,7 +60,7 @@ public sealed class RegistryStore : CallerStore
         Store.KeepAliveAsync(lease, cancellation);
 
     /// <summary>The store as one caller may use it.</summary>
-    public RegistryStore For(Caller? caller, CallReservation? call = null, bool isForPage = false) =>
+    public RegistryStore For(Caller? caller, RequestMemory? call = null, bool isForPage = false) =>
         new(Store, caller, isServer: false, _others, Places)
         {
             Call = call,

@@ -135,7 +135,7 @@ public sealed record ServerOptions
 
     /// <summary>
     /// Size of the key space above which writes that grow it are refused. If the flag is not given, the reader of the
-    /// flags limits it to what the memory allows. See <see cref="MemoryShare.QuotaBytes"/>.
+    /// flags limits it to what the memory allows. See <see cref="ResourceLimits.QuotaBytes"/>.
     /// </summary>
     public long QuotaBackendBytes { get; init; } = 8L << 30;
 
@@ -239,7 +239,7 @@ public sealed record ServerOptions
 
     /// <summary>
     /// The maximum number of client connections. 0 means as many as descriptors and memory allow, see
-    /// <see cref="MemoryShare.Connections"/>.
+    /// <see cref="ResourceLimits.Connections"/>.
     /// </summary>
     public int MaxConnections { get; init; }
 

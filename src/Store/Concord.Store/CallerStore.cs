@@ -16,6 +16,9 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     /// </summary>
     public ICallTurn? Turn { get; set; }
 
+    /// <summary>The request that uses the store. Null for the server's own work.</summary>
+    public RequestContext? Context { get; protected init; }
+
     /// <summary>The user. Null while access control is off.</summary>
     protected Caller? Caller => caller;
 
@@ -72,6 +75,11 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
         if (Turn is { } turn)
         {
             await turn.TakeAsync(isToServe, cancellation).ConfigureAwait(false);
+        }
+
+        if (Context is { } request)
+        {
+            await request.AdmitAsync().ConfigureAwait(false);
         }
 
         return View();

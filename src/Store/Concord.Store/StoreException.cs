@@ -57,4 +57,7 @@ public sealed class StoreException(StoreFailure failure, string message) : Excep
     /// <summary>The command may have been applied, or it may be applied later.</summary>
     public bool IsOutcomeUnknown =>
         Failure is StoreFailure.LeaderFailed or StoreFailure.ConnectionLost or StoreFailure.TimedOut;
+
+    /// <summary>The server's refusal of work that it has no permit or no memory for.</summary>
+    public static StoreException Overloaded(string message) => new(StoreFailure.TooManyRequests, message);
 }

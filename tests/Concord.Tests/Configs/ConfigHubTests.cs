@@ -114,7 +114,7 @@ public sealed class ConfigHubTests
     {
         await using var centre = await StartAsync($"a={new string('x', 50_000)}\n");
         await centre.ReleaseAsync("orders/prod/db", "b=1\n");
-        var memory = new CallMemory(500_000);
+        var memory = new MemoryBudget(500_000);
         var store = centre.Store.For(null, new(memory, "here"));
         var connection = new Recorder();
         centre.Hub.Add(connection);
@@ -125,7 +125,7 @@ public sealed class ConfigHubTests
 
         Assert.Equal((StoreFailure.TooManyRequests, 1), (refusal.Failure, centre.Hub.ViewCount));
         await centre.Hub.RemoveAsync(connection);
-        Assert.Equal(0, memory.Taken);
+        Assert.Equal(0, memory.Used);
 
         void Subscribe(int number, params string[] names) =>
             centre.Hub.Subscribe(connection, store, number, ConfigCentre.Key("orders", "prod", "", names), "", null);
@@ -164,7 +164,7 @@ public sealed class ConfigHubTests
 
         async Task<int> CountAsync(long room)
         {
-            using var call = new CallReservation(new(room), "here");
+            using var call = new RequestMemory(new(room), "here");
             return (await fleet.ListAsync(centre.Store.For(null, call), "orders", "prod", default)).Instances.Count;
         }
     }

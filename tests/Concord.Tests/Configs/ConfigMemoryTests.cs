@@ -71,9 +71,9 @@ public sealed class ConfigMemoryTests
             saved.EnsureSuccessStatusCode();
         }
 
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
-        memory.Give("others", 300_000 - memory.Most);
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        await Wait.UntilAsync(() => memory.Used == 0, "earlier calls have ended");
+        memory.Give("others", 300_000 - memory.Limit);
 
         var refused = await Assert.ThrowsAsync<RpcException>(() => ListAsync(limit: 0));
         Assert.Contains(CallGate.Message, refused.Status.Detail, StringComparison.Ordinal);
@@ -98,7 +98,7 @@ public sealed class ConfigMemoryTests
     [InlineData(512L << 20, 32L << 20)]
     [InlineData(8L << 30, 64L << 20)]
     public void The_hashes_for_Redis_clients_follow_the_memory(long memoryBytes, long hashBytes) =>
-        Assert.Equal(hashBytes, MemoryShare.HashBytes(memoryBytes));
+        Assert.Equal(hashBytes, ResourceLimits.HashBytes(memoryBytes));
 
     [Fact]
     public async Task A_page_counts_its_rows_of_changes_before_it_makes_them()
@@ -201,12 +201,12 @@ public sealed class ConfigMemoryTests
     {
         await using var server = await AuthServer.StartAsync();
         using var http = new HttpClient { BaseAddress = new(server.Url) };
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
         Assert.Equal(HttpStatusCode.Conflict, (await SendAsync()).Status);
 
         // The remaining memory is enough for the form and for the text of the page, but not for the fields.
-        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
-        memory.Give("others", 8_000_000 - memory.Most);
+        await Wait.UntilAsync(() => memory.Used == 0, "earlier calls have ended");
+        memory.Give("others", 8_000_000 - memory.Limit);
 
         Assert.Contains(CallGate.Message, (await SendAsync()).Text, StringComparison.Ordinal);
 
@@ -262,9 +262,9 @@ public sealed class ConfigMemoryTests
         Assert.Equal(HttpStatusCode.OK, whole.StatusCode);
 
         // The remaining memory is enough for the bytes of the page's message, and for each part of the JSON.
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
-        memory.Give("others", 1_200_000 - memory.Most);
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        await Wait.UntilAsync(() => memory.Used == 0, "earlier calls have ended");
+        memory.Give("others", 1_200_000 - memory.Limit);
 
         using var refused = await http.GetAsync(path, Cancellation);
         Assert.Equal(refusal, refused.StatusCode);

@@ -201,7 +201,7 @@ public sealed class ConfigWorkTests
             await centre.PutAsync($"shop/prod/n{i}", "a=1");
         }
 
-        using var call = new CallReservation(new(50_000), "here");
+        using var call = new RequestMemory(new(50_000), "here");
         var views = new ConfigViews(centre.Store.For(null, call));
 
         Assert.Equal(
@@ -220,7 +220,7 @@ public sealed class ConfigWorkTests
             await centre.PutAsync($"a{i / 10}/e{i % 10}", "a=1");
         }
 
-        using var call = new CallReservation(new(50_000), "here");
+        using var call = new RequestMemory(new(50_000), "here");
         var views = new ConfigViews(centre.Store.For(null, call));
 
         Assert.Equal(2, (await views.ApplicationsAsync(new(2, ""), Cancellation)).Applications.Count);
@@ -231,13 +231,13 @@ public sealed class ConfigWorkTests
     public async Task A_refused_list_gives_its_room_back_before_its_call_ends()
     {
         await using var centre = new ConfigCentre();
-        var memory = new CallMemory(1 << 20);
-        using var call = new CallReservation(memory, "here");
+        var memory = new MemoryBudget(1 << 20);
+        using var call = new RequestMemory(memory, "here");
 
         var list = centre.Store.For(null, call).Counted(Enumerable.Range(0, 2000), static _ => 1000);
 
         Assert.Throws<StoreException>(() => list.ToList());
-        Assert.Equal(CallMemory.BytesPerCall, memory.Taken);
+        Assert.Equal(MemoryBudget.BytesPerCall, memory.Used);
     }
 
     [Fact]
@@ -275,7 +275,7 @@ public sealed class ConfigWorkTests
             await centre.ReleaseAsync($"shop/{environment}", "a=1");
         }
 
-        using var call = new CallReservation(new(50_000), "here");
+        using var call = new RequestMemory(new(50_000), "here");
         var views = new ConfigViews(centre.Store.For(null, call));
         var (listed, after) = (new List<string>(), "");
         do

@@ -107,7 +107,7 @@ public sealed class FleetInstancesTests
             static () => 0
         );
         var fleet = new FleetInstances(centre.Hub, centre.Store, nobody, new FakeTimeProvider());
-        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
         {
             await fleet.Listing.EnterAsync("others", Cancellation);
         }

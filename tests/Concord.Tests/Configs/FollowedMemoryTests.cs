@@ -17,8 +17,8 @@ namespace Concord.Tests.Configs;
 public sealed class FollowedMemoryTests : IAsyncDisposable
 {
     private readonly ConfigCentre _centre = new();
-    private readonly CallMemory _memory = new(1_000_000);
-    private readonly List<CallReservation> _calls = [];
+    private readonly MemoryBudget _memory = new(1_000_000);
+    private readonly List<RequestMemory> _calls = [];
 
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
 
@@ -33,7 +33,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
             await SubscribeAsync(connection, i, $"e{i}");
         }
 
-        Assert.InRange(_memory.Taken, 60 * 4096, _memory.Most);
+        Assert.InRange(_memory.Used, 60 * 4096, _memory.Limit);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
             await SubscribeAsync(connection, i, "no name");
         }
 
-        Assert.InRange(_memory.Taken, CallMemory.BytesPerCall + (60 * 256), _memory.Most);
+        Assert.InRange(_memory.Used, MemoryBudget.BytesPerCall + (60 * 256), _memory.Limit);
     }
 
     [Fact]
@@ -134,15 +134,15 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
 
         await ReleaseAsync(path, new string('x', 20_000));
 
-        Assert.InRange(_memory.Taken, 1, _memory.Most);
+        Assert.InRange(_memory.Used, 1, _memory.Limit);
         Assert.True(greedy.LacksMemory && greedy.Completion.IsCompleted);
         Assert.False(modest.Completion.IsCompleted);
         Assert.Equal(20_000, Assert.Single(modest.Subscriptions).Entry.Published.View.Settings[0].Value.Length);
         await _centre.Hub.RemoveAsync(greedy);
         await _centre.Hub.RemoveAsync(modest);
         _calls.ForEach(static call => call.Dispose());
-        Assert.Equal((0L, 0), (_memory.Taken, _centre.Hub.ViewCount));
-        Assert.True(_memory.TryChangeSpare(_memory.Most / 4));
+        Assert.Equal((0L, 0), (_memory.Used, _centre.Hub.ViewCount));
+        Assert.True(_memory.Cache.TryTake("other", _memory.Limit / 4));
     }
 
     [Theory]
@@ -173,7 +173,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         await hub.RemoveAsync(again);
         await hub.RemoveAsync(modest);
         _calls.ForEach(static call => call.Dispose());
-        Assert.Equal((0L, 0), (_memory.Taken, hub.ViewCount));
+        Assert.Equal((0L, 0), (_memory.Used, hub.ViewCount));
     }
 
     [Fact]
@@ -181,7 +181,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
     {
         await _centre.ReleaseAsync("orders/default", "a=1\n");
         await SubscribeAsync(Connect("here"), 0, "prod");
-        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
         {
             await _centre.Hub.Resolving.EnterAsync("others", TestContext.Current.CancellationToken);
         }
@@ -200,7 +200,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
     {
         await _centre.ReleaseAsync("orders/default", "a=1\n");
         await SubscribeAsync(Connect("here"), 0, "prod");
-        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
         {
             await _centre.Hub.Joining.EnterAsync("others", TestContext.Current.CancellationToken);
         }
@@ -220,7 +220,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         var (hub, cancellation) = (_centre.Hub, TestContext.Current.CancellationToken);
         var first = Connect("here");
         await SubscribeAsync(first, 0, "prod");
-        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
         {
             await hub.Joining.EnterAsync("others", cancellation);
             await hub.Resolving.EnterAsync("others", cancellation);
@@ -248,7 +248,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         }
 
         var (hub, cancellation) = (_centre.Hub, TestContext.Current.CancellationToken);
-        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
         {
             await hub.Resolving.EnterAsync("others", cancellation);
         }

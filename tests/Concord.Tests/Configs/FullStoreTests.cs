@@ -47,7 +47,7 @@ public sealed class FullStoreTests
     public async Task A_list_of_applications_is_refused_before_all_names_are_read(string pattern)
     {
         await using var centre = await WithDraftsAsync(pattern);
-        using var call = new CallReservation(new(50_000), "here");
+        using var call = new RequestMemory(new(50_000), "here");
         var views = new ConfigViews(centre.Store.For(null, call));
         var steps = 0;
         LongWork.Begin(() => steps++);
@@ -87,13 +87,13 @@ public sealed class FullStoreTests
             "shop/prod",
             string.Concat(Enumerable.Range(0, Many).Select(static i => $"k{i}=1\n"))
         );
-        using var small = new CallReservation(new(100_000), "here");
-        using var large = new CallReservation(new(10_000_000), "here");
+        using var small = new RequestMemory(new(100_000), "here");
+        using var large = new RequestMemory(new(10_000_000), "here");
 
         await Assert.ThrowsAsync<StoreException>(() => For(small).GetAsync(1, Cancellation));
         Assert.Equal(Many, (await For(large).GetAsync(1, Cancellation)).Changes.Count);
 
-        ConfigReleases For(CallReservation call) =>
+        ConfigReleases For(RequestMemory call) =>
             new(centre.Store.For(null, call), centre.Time, NullLogger<ConfigReleases>.Instance);
     }
 

@@ -83,14 +83,14 @@ public sealed class LargeConfigAnswerTests
         }
 
         await client.SendAsync();
-        await Wait.UntilAsync(() => memory.Taken > 2 * Calls * HeldStreams.StreamBytes, "the errors are counted");
+        await Wait.UntilAsync(() => memory.Used > 2 * Calls * HeldStreams.StreamBytes, "the errors are counted");
     }
 
     [Fact]
     public async Task A_conflict_of_REST_counts_with_all_its_values()
     {
         await using var server = await CollidingAsync(1, 500_000);
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
         using var client = await ConnectAsync(new(server.Url), streamWindow: 0);
 
         var call = client.Begin([
@@ -108,7 +108,7 @@ public sealed class LargeConfigAnswerTests
         client.Write(FrameType.Data, FrameOptions.EndStream, call.Stream, body);
         await client.ReadUntilAsync(() => call.Headers.Count > 0);
 
-        Assert.InRange(memory.Taken, 3 * 500_000 * sizeof(char), long.MaxValue);
+        Assert.InRange(memory.Used, 3 * 500_000 * sizeof(char), long.MaxValue);
     }
 
     [Fact]
@@ -142,8 +142,8 @@ public sealed class LargeConfigAnswerTests
         Assert.Equal(2_000, (await configs.ExplainAsync(request, cancellationToken: Cancellation)).Entries.Count);
 
         // The answer has less than 1 MB, but its objects have 8 MB.
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        memory.Give("others", (4 << 20) - memory.Most);
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        memory.Give("others", (4 << 20) - memory.Limit);
 
         var error = await Assert.ThrowsAsync<RpcException>(async () =>
             await configs.ExplainAsync(request, cancellationToken: Cancellation)

@@ -19,7 +19,7 @@ public sealed class LongEventTests
     {
         await using var centre = new ConfigCentre();
         using var hub = new ConfigHub(centre.Store, TimeProvider.System);
-        using var call = new CallReservation(new(ValueBytes), "a");
+        using var call = new RequestMemory(new(ValueBytes), "a");
         var pipe = new Pipe(new(pauseWriterThreshold: 0));
         var connection = await FollowAsync(centre, hub, pipe, call, isGrpc);
 
@@ -38,19 +38,19 @@ public sealed class LongEventTests
     {
         await using var centre = new ConfigCentre();
         using var hub = new ConfigHub(centre.Store, TimeProvider.System);
-        var memory = new CallMemory(10 * ValueBytes);
-        using var call = new CallReservation(memory, "a");
+        var memory = new MemoryBudget(10 * ValueBytes);
+        using var call = new RequestMemory(memory, "a");
         var pipe = new Pipe();
         var connection = await FollowAsync(centre, hub, pipe, call, isGrpc);
 
         var writing = connection.WriteAllAsync(TimeProvider.System);
 
-        Assert.True(memory.Taken > ValueBytes);
+        Assert.True(memory.Used > ValueBytes);
         Assert.True(pipe.Reader.TryRead(out var read));
         Assert.True(read.Buffer.Length < ValueBytes / 2);
         await pipe.Reader.CompleteAsync();
         await writing;
-        Assert.True(memory.Taken < ValueBytes);
+        Assert.True(memory.Used < ValueBytes);
     }
 
     [Theory]
@@ -61,11 +61,11 @@ public sealed class LongEventTests
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("shop/prod", "a=" + new string('x', ValueBytes));
         using var hub = new ConfigHub(centre.Store, TimeProvider.System);
-        var memory = new CallMemory(5 * ValueBytes);
-        var followers = new List<(CallReservation Call, Pipe Pipe, SseConnection Connection, Task Writing)>();
+        var memory = new MemoryBudget(5 * ValueBytes);
+        var followers = new List<(RequestMemory Call, Pipe Pipe, SseConnection Connection, Task Writing)>();
         for (var i = 0; i < 20; i++)
         {
-            var (call, pipe) = (new CallReservation(memory, $"a{i % addresses}"), new Pipe());
+            var (call, pipe) = (new RequestMemory(memory, $"a{i % addresses}"), new Pipe());
             var connection = new SseConnection(pipe.Writer, call, CancellationToken.None);
             hub.Add(connection);
             hub.Subscribe(connection, centre.Store, 0, centre.View("shop", "prod").Key, "", null);
@@ -75,39 +75,39 @@ public sealed class LongEventTests
         Assert.DoesNotContain(followers, static one => one.Connection.LacksMemory);
         foreach (var (call, pipe, _, writing) in followers)
         {
-            Assert.InRange(memory.Taken, ValueBytes, 2 * ValueBytes);
-            Assert.InRange(memory.Of(call.Address), ValueBytes, 2 * ValueBytes);
+            Assert.InRange(memory.Used, ValueBytes, 2 * ValueBytes);
+            Assert.InRange(memory.UsedBy(call.Address), ValueBytes, 2 * ValueBytes);
             await pipe.Reader.CompleteAsync();
             await writing;
             call.Dispose();
         }
 
-        Assert.Equal((0, 0), (memory.Taken, memory.Of("a0")));
+        Assert.Equal((0, 0), (memory.Used, memory.UsedBy("a0")));
     }
 
     [Fact]
     public void A_client_that_keeps_the_events_of_others_uses_up_only_its_own_share()
     {
-        var memory = new CallMemory(10 * ValueBytes);
-        var slow = new List<CallReservation>();
+        var memory = new MemoryBudget(10 * ValueBytes);
+        var slow = new List<RequestMemory>();
         for (var i = 0; i < 20; i++)
         {
             var message = new byte[ValueBytes];
-            using var fast = new CallReservation(memory, "fast");
+            using var fast = new RequestMemory(memory, "fast");
             slow.Add(new(memory, "slow"));
             Assert.True(SharedMessage.TryHold(message, fast));
             Assert.Equal(i < 5, SharedMessage.TryHold(message, slow[^1]));
         }
 
         slow.ForEach(static call => call.Dispose());
-        Assert.Equal(0, memory.Taken);
+        Assert.Equal(0, memory.Used);
     }
 
     private static async Task<WatchConnection> FollowAsync(
         ConfigCentre centre,
         ConfigHub hub,
         Pipe pipe,
-        CallReservation call,
+        RequestMemory call,
         bool isGrpc
     )
     {

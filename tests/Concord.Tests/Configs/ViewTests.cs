@@ -135,7 +135,7 @@ public sealed class ViewTests
     public async Task Searches_without_a_user_take_turns_by_their_addresses()
     {
         await using var centre = new ConfigCentre();
-        using var call = new CallReservation(new(1 << 20), "10.0.0.1");
+        using var call = new RequestMemory(new(1 << 20), "10.0.0.1");
         await centre.Store.Searching.EnterAsync("ann", default);
 
         var search = new ConfigViews(centre.Store.For(null, call)).SearchAsync("red", 0, default);
@@ -153,7 +153,7 @@ public sealed class ViewTests
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "colour=red\n");
-        using var call = new CallReservation(new(1 << 20), "10.0.0.1");
+        using var call = new RequestMemory(new(1 << 20), "10.0.0.1");
         Task? next = null;
         LongWork.Begin(() =>
         {

@@ -19,7 +19,7 @@ public sealed class WatchEndTests
     {
         await using var server = await AuthServer.StartAsync();
         var hub = server.Server.Services.GetRequiredService<ConfigHub>();
-        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
         {
             await hub.Resolving.EnterAsync("others", Cancellation);
         }

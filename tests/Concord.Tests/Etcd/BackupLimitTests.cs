@@ -54,7 +54,7 @@ public sealed class BackupLimitTests
                 using var further = cluster.SaveSnapshot(new(), cancellationToken: cancellation);
                 Assert.True(await further.ResponseStream.MoveNext(cancellation));
 
-                Assert.True(services.GetRequiredService<CallMemory>().Taken > 4_000_000);
+                Assert.True(services.GetRequiredService<MemoryBudget>().Used > 4_000_000);
             });
     }
 

@@ -1,7 +1,9 @@
+using Concord.Admission;
 using Concord.Api.Etcd;
 using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
+using Concord.Store;
 using Concord.Tests.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -87,7 +89,9 @@ public sealed class ListingWriteTests
     public async Task An_answer_that_was_not_measured_counts_before_it_is_copied(bool writes, string end, string error)
     {
         using var store = new BareStore(TimeProvider.System);
-        var kv = new KvService(new(store, new(new())), new(new(1 << 20), NullLogger<CallGate>.Instance));
+        var admission = new AdmissionControl(TimeProvider.System, StoreException.Overloaded);
+        admission.Budget(MemoryPool.Requests with { Limit = 1 << 20 });
+        var kv = new KvService(new(store, new(new())), new(admission, NullLogger<CallGate>.Instance));
         var put = new PutRequest { Key = EtcdServer.Bytes("a"), Value = ByteString.CopyFrom(new byte[600_000]) };
         var read = new RequestOp
         {

@@ -42,7 +42,7 @@ public sealed class WatchGrantsTests : IDisposable
     public void A_cancelled_watch_counts_until_its_cancellation_is_written(long watchId)
     {
         using var stream = _hub.OpenStream();
-        using var call = new CallReservation(new(7_000_000), "here");
+        using var call = new RequestMemory(new(7_000_000), "here");
         var grants = new WatchGrants(stream, call);
         var range = new KeyRange(new byte[1_000_000], default);
         long? Create() => grants.Create(new(range), new(null, range, false, false), watchId);

@@ -27,10 +27,10 @@ public sealed class WatchMemoryTests
         await using var server = await AuthServer.StartAsync();
         var store = server.Server.Services.GetRequiredService<EtcdStore>();
         var backlogs = server.Server.Services.GetRequiredService<WatchBacklogs>();
-        var memory = new CallMemory(100 * KeyBytes);
+        var memory = new MemoryBudget(100 * KeyBytes);
         var body = new Pipe(new(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
         var requests = new Requests();
-        using var call = new CallReservation(memory, "here");
+        using var call = new RequestMemory(memory, "here");
         using var stream = store.Raw.Watches.OpenStream();
         using var ending = new CancellationTokenSource();
         var session = new WatchSession(store, stream, backlogs, body.Writer, call, static () => default);
@@ -53,9 +53,9 @@ public sealed class WatchMemoryTests
         var rest = await body.Reader.ReadAsync(_cancellation);
 
         // Each of the two watches counts with the longest key.
-        Assert.True(memory.Taken > 2 * KeyBytes);
+        Assert.True(memory.Used > 2 * KeyBytes);
         body.Reader.AdvanceTo(rest.Buffer.End);
-        await Wait.UntilAsync(() => memory.Taken < 2 * KeyBytes, "the cancelled watch no longer counts");
+        await Wait.UntilAsync(() => memory.Used < 2 * KeyBytes, "the cancelled watch no longer counts");
         await ending.CancelAsync();
         await running.ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
@@ -100,11 +100,11 @@ public sealed class WatchMemoryTests
     [InlineData(16L << 30)]
     public void One_address_has_room_for_only_half_of_all_watches(long memoryBytes)
     {
-        var memory = new CallMemory(MemoryShare.CallBytes(memoryBytes));
-        var half = MemoryShare.Watches(memoryBytes) / 2 * MemoryShare.WatchBytes;
+        var memory = new MemoryBudget(ResourceLimits.CallBytes(memoryBytes));
+        var half = ResourceLimits.Watches(memoryBytes) / 2 * ResourceLimits.WatchBytes;
 
         Assert.True(memory.TryTake("here", half));
-        Assert.False(memory.TryTake("here", MemoryShare.WatchBytes));
+        Assert.False(memory.TryTake("here", ResourceLimits.WatchBytes));
     }
 
     private static bool Waits<TNotice>(WatchStream stream)

@@ -164,16 +164,16 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void No_address_takes_all_the_memory_for_calls()
     {
-        var memory = new CallMemory(100);
+        var memory = new MemoryBudget(100);
         Assert.Equal(50, Enumerable.Range(0, 1000).Count(_ => memory.TryTake("greedy", 1)));
         Assert.Equal(25, Enumerable.Range(0, 1000).Count(_ => memory.TryTake("also greedy", 1)));
         Assert.False(memory.TryTake("modest", 26));
         Assert.True(memory.TryTake("modest", 12));
-        Assert.Equal(87, memory.Taken);
+        Assert.Equal(87, memory.Used);
 
         memory.Give("greedy", 50);
         Assert.True(memory.TryTake("modest", 20));
-        Assert.Equal(57, memory.Taken);
+        Assert.Equal(57, memory.Used);
     }
 
     [Fact]
@@ -230,14 +230,14 @@ public sealed class ConnectionLimitTests
         long memoryBytes,
         long? descriptors,
         int most
-    ) => Assert.Equal(most, MemoryShare.Connections(memoryBytes, descriptors));
+    ) => Assert.Equal(most, ResourceLimits.Connections(memoryBytes, descriptors));
 
     [Theory]
     [InlineData(187L << 20, 51_013_221)]
     [InlineData(64L << 30, 8L << 30)]
     [InlineData(32L << 20, 16L << 20)]
     public void The_quota_follows_the_memory(long memoryBytes, long quotaBytes) =>
-        Assert.Equal(quotaBytes, MemoryShare.QuotaBytes(memoryBytes));
+        Assert.Equal(quotaBytes, ResourceLimits.QuotaBytes(memoryBytes));
 
     private static int Read(Socket socket)
     {

@@ -13,9 +13,9 @@ public sealed class CountedAnswerTests : IDisposable
 {
     private const int Room = 1 << 20;
 
-    private readonly CallMemory _memory = new(Room);
+    private readonly MemoryBudget _memory = new(Room);
     private readonly Pipe _pipe = new(new(pauseWriterThreshold: 0));
-    private readonly CallReservation _call;
+    private readonly RequestMemory _call;
     private readonly CountedAnswer _answer;
     private bool _isRefused;
 
@@ -33,7 +33,7 @@ public sealed class CountedAnswerTests : IDisposable
     [InlineData(false)]
     public async Task The_web_server_gets_no_copy_of_an_answer_without_room(bool isOnePiece)
     {
-        Assert.True(_memory.TryTake("b", Room - _memory.Taken));
+        Assert.True(_memory.TryTake("b", Room - _memory.Used));
 
         Write(new byte[250_000], isOnePiece);
 
@@ -48,10 +48,10 @@ public sealed class CountedAnswerTests : IDisposable
     public async Task An_answer_counts_from_its_copy_until_it_is_taken(bool isOnePiece)
     {
         Write(new byte[250_000], isOnePiece);
-        Assert.InRange(_memory.Taken, 250_000, 300_000);
+        Assert.InRange(_memory.Used, 250_000, 300_000);
 
         await _answer.FlushAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(CallMemory.BytesPerCall, _memory.Taken);
+        Assert.Equal(MemoryBudget.BytesPerCall, _memory.Used);
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class CountedAnswerTests : IDisposable
     [InlineData(false)]
     public async Task An_answer_is_whole_if_there_is_room_again_at_its_flush(bool isOnePiece)
     {
-        var others = Room - _memory.Taken;
+        var others = Room - _memory.Used;
         Assert.True(_memory.TryTake("b", others));
         var bytes = Enumerable.Range(0, 250_000).Select(static i => (byte)(i % 251)).ToArray();
 
@@ -84,7 +84,7 @@ public sealed class CountedAnswerTests : IDisposable
         );
 
         Assert.True(_isRefused);
-        Assert.Equal(CallMemory.BytesPerCall + listBytes, _memory.Taken);
+        Assert.Equal(MemoryBudget.BytesPerCall + listBytes, _memory.Used);
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class CountedAnswerTests : IDisposable
 
         await _answer.FlushAsync(TestContext.Current.CancellationToken);
 
-        Assert.Equal(CallMemory.BytesPerCall, _memory.Taken);
+        Assert.Equal(MemoryBudget.BytesPerCall, _memory.Used);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class CountedAnswerTests : IDisposable
 
         Write(new byte[50_000], isOnePiece: false);
 
-        Assert.Equal(CallMemory.BytesPerCall + 400_000, _memory.Taken);
+        Assert.Equal(MemoryBudget.BytesPerCall + 400_000, _memory.Used);
     }
 
     [Theory]

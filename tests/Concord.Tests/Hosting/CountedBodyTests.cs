@@ -11,7 +11,7 @@ public sealed class CountedBodyTests
     {
         var pipe = new Pipe();
         await pipe.Writer.CompleteAsync(new ConnectionResetException("reset"));
-        using var call = new CallReservation(new(100_000), "here");
+        using var call = new RequestMemory(new(100_000), "here");
         var isAborted = false;
         await using var body = new CountedBody(pipe.Reader.AsStream(), call, 1, () => isAborted = true);
 

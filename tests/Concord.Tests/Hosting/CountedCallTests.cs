@@ -38,7 +38,7 @@ public sealed class CountedCallTests
     public async Task An_answer_that_the_client_does_not_take_counts(bool isAccessChecked, string method)
     {
         await using var server = await StartAsync(isAccessChecked);
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
         (string, string)[] headers = isAccessChecked ? [("token", await server.TokenAsync("root", "root"))] : [];
         var range = new RangeRequest { Key = Key };
         var request =
@@ -48,10 +48,10 @@ public sealed class CountedCallTests
         using (var client = await RawHttp2Client.ConnectAsync(server.Server.ClientUrls[0], window: 0))
         {
             await client.CallAsync($"/etcdserverpb.KV/{method}", request, request.Length, headers);
-            await Wait.UntilAsync(() => memory.Taken >= LeanCall.PartBytes, "what waits of the answer is counted");
+            await Wait.UntilAsync(() => memory.Used >= LeanCall.PartBytes, "what waits of the answer is counted");
         }
 
-        await Wait.UntilAsync(() => memory.Taken == 0, "the client has gone, and nothing is counted");
+        await Wait.UntilAsync(() => memory.Used == 0, "the client has gone, and nothing is counted");
 
         Fill(memory, ValueBytes / 2);
         using var late = await RawHttp2Client.ConnectAsync(server.Server.ClientUrls[0], window: 0);
@@ -67,7 +67,7 @@ public sealed class CountedCallTests
     public async Task A_call_that_waits_counts_with_the_copies_of_its_name(string path)
     {
         await using var server = await StartAsync(isAccessChecked: false);
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
         var name = ByteString.CopyFrom(new byte[10_000]);
         await server
             .Kv(server.Anonymous)
@@ -78,7 +78,7 @@ public sealed class CountedCallTests
         var request = new LeaderRequest { Name = name }.ToByteArray();
         await client.CallAsync(path, request, request.Length);
 
-        await Wait.UntilAsync(() => memory.Taken >= 8 * name.Length, "the copies are counted");
+        await Wait.UntilAsync(() => memory.Used >= 8 * name.Length, "the copies are counted");
     }
 
     [Fact]
@@ -120,8 +120,8 @@ public sealed class CountedCallTests
 
         async Task RefusedAsync(Func<Task> call)
         {
-            var memory = server.Server.Services.GetRequiredService<CallMemory>();
-            await Wait.UntilAsync(() => memory.Most - memory.Taken > 25_000, "the call before has ended");
+            var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+            await Wait.UntilAsync(() => memory.Limit - memory.Used > 25_000, "the call before has ended");
             Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(call)).StatusCode);
         }
     }
@@ -147,14 +147,14 @@ public sealed class CountedCallTests
     public async Task A_part_of_a_message_counts_also_where_nobody_is_asked()
     {
         await using var server = await StartAsync(isAccessChecked: false);
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
         using var client = await RawHttp2Client.ConnectAsync(server.Server.ClientUrls[0], window: 0);
         for (var i = 0; i < KvFastPath.AtOnceMax + 76; i++)
         {
             await client.CallAsync("/etcdserverpb.KV/Put", new byte[10], ValueBytes);
         }
 
-        await Wait.UntilAsync(() => memory.Taken >= 50 * CallMemory.BytesPerCall, "many that wait are counted");
+        await Wait.UntilAsync(() => memory.Used >= 50 * MemoryBudget.BytesPerCall, "many that wait are counted");
     }
 
     /// <summary>
@@ -197,8 +197,8 @@ public sealed class CountedCallTests
         };
         Assert.True((await kv.TxnAsync(request, cancellationToken: _cancellation)).Succeeded);
 
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        await Wait.UntilAsync(() => memory.Taken == 0, "the answer was taken, and nothing is counted");
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        await Wait.UntilAsync(() => memory.Used == 0, "the answer was taken, and nothing is counted");
         Fill(memory, ValueBytes / 2);
 
         var error = await Assert.ThrowsAsync<RpcException>(() =>
@@ -218,7 +218,7 @@ public sealed class CountedCallTests
         );
 
         Assert.True(await call.ResponseStream.MoveNext(_cancellation));
-        Assert.True(server.Server.Services.GetRequiredService<CallMemory>().Taken > 3 * ValueBytes / 2);
+        Assert.True(server.Server.Services.GetRequiredService<MemoryBudget>().Used > 3 * ValueBytes / 2);
     }
 
     [Fact]
@@ -471,11 +471,11 @@ public sealed class CountedCallTests
     public async Task Long_headers_count()
     {
         await using var server = await StartAsync(isAccessChecked: true);
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
         using var client = await RawHttp2Client.ConnectAsync(server.Server.ClientUrls[0], window: 0);
         await client.CallAsync("/etcdserverpb.Watch/Watch", default, 10, ("long", new('x', 14_000)));
 
-        await Wait.UntilAsync(() => memory.Taken >= CallMemory.BytesPerCall + 28_000, "the headers are counted");
+        await Wait.UntilAsync(() => memory.Used >= MemoryBudget.BytesPerCall + 28_000, "the headers are counted");
     }
 
     /// <summary>
@@ -583,7 +583,7 @@ public sealed class CountedCallTests
     public async Task Watches_count_for_the_address_of_their_client()
     {
         await using var server = await StartAsync(isAccessChecked: false);
-        await FillAsync(server, 4 * CallMemory.BytesPerCall);
+        await FillAsync(server, 4 * MemoryBudget.BytesPerCall);
         using var call = new Watch.WatchClient(server.Anonymous).Watch(cancellationToken: _cancellation);
         var created = -1L;
         do
@@ -593,7 +593,7 @@ public sealed class CountedCallTests
             Assert.True(await call.ResponseStream.MoveNext(_cancellation));
         } while (!call.ResponseStream.Current.Canceled);
 
-        Assert.InRange(created * MemoryShare.WatchBytes, 1, 2 * CallMemory.BytesPerCall);
+        Assert.InRange(created * ResourceLimits.WatchBytes, 1, 2 * MemoryBudget.BytesPerCall);
     }
 
     private static async Task<AuthServer> StartAsync(bool isAccessChecked, params Uri[] metricsUrls)
@@ -605,8 +605,8 @@ public sealed class CountedCallTests
             .PutAsync(new() { Key = Key, Value = ByteString.CopyFrom(new byte[ValueBytes]) });
 
         // A call counts for a moment after its answer. A test must not take that for the count of its own call.
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        await Wait.UntilAsync(() => memory.Used == 0, "earlier calls have ended");
         return server;
     }
 
@@ -623,19 +623,19 @@ public sealed class CountedCallTests
 
     private static async Task FillAsync(AuthServer server, long left)
     {
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        await Wait.UntilAsync(() => memory.Used == 0, "earlier calls have ended");
         Fill(memory, left);
     }
 
     /// <summary>
     /// Uses up all memory except for this amount. No address gets more than half of the remaining memory.
     /// </summary>
-    private static void Fill(CallMemory memory, long left)
+    private static void Fill(MemoryBudget memory, long left)
     {
-        for (var i = 0; memory.Most - memory.Taken > left; i++)
+        for (var i = 0; memory.Limit - memory.Used > left; i++)
         {
-            Assert.True(memory.TryTake($"{i}", (memory.Most - memory.Taken) / 2));
+            Assert.True(memory.TryTake($"{i}", (memory.Limit - memory.Used) / 2));
         }
     }
 }

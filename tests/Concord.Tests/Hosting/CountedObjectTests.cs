@@ -90,8 +90,8 @@ public sealed class CountedObjectTests
     public async Task The_requests_behind_a_parsed_one_go_on_counting()
     {
         const int Bytes = 500_000;
-        var memory = new CallMemory(10 * Bytes);
-        using var share = new CallReservation(memory, "here");
+        var memory = new MemoryBudget(10 * Bytes);
+        using var share = new RequestMemory(memory, "here");
         var pipe = new System.IO.Pipelines.Pipe(new(pauseWriterThreshold: 0));
         await pipe.Writer.WriteAsync(new byte[Bytes], _cancellation);
         var http = new Microsoft.AspNetCore.Http.DefaultHttpContext();
@@ -103,7 +103,7 @@ public sealed class CountedObjectTests
 
         CallGate.CountRequest(http, 0);
 
-        Assert.True(memory.Taken > Bytes);
+        Assert.True(memory.Used > Bytes);
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class CountedObjectTests
     {
         var turns = new FairPlaces(1);
         await turns.EnterAsync("other", _cancellation);
-        var share = new CallReservation(new CallMemory(1 << 20), "here");
+        var share = new RequestMemory(new MemoryBudget(1 << 20), "here");
         var http = new Microsoft.AspNetCore.Http.DefaultHttpContext();
         http.Request.Body = new MemoryStream([1, 0, 0, 0, 1, 0]);
         share.Count(http, isGrpc: true, turns);
@@ -131,10 +131,10 @@ public sealed class CountedObjectTests
     private static async Task<AuthServer> StartAsync(long left = 80_000)
     {
         var server = await AuthServer.StartAsync();
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        for (var i = 0; memory.Most - memory.Taken > left; i++)
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        for (var i = 0; memory.Limit - memory.Used > left; i++)
         {
-            var free = memory.Most - memory.Taken;
+            var free = memory.Limit - memory.Used;
             Assert.True(memory.TryTake($"{i}", Math.Min(free / 2, free - left)));
         }
 

@@ -24,7 +24,7 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
 
     private static readonly byte[] WatchBlock = Block([0x04, .. Text("/etcdserverpb.Watch/Watch")]);
 
-    private CallMemory Memory => server.Services.GetRequiredService<CallMemory>();
+    private MemoryBudget Memory => server.Services.GetRequiredService<MemoryBudget>();
 
     private int Watches => server.Services.GetRequiredService<EtcdStore>().Raw.Watches.Count;
 
@@ -197,10 +197,10 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
     [InlineData(false)]
     public async Task A_waiting_stream_gives_its_memory_back_when_its_client_leaves(bool resets)
     {
-        await Wait.UntilAsync(() => Memory.Taken == 0, "the calls of other tests have ended");
+        await Wait.UntilAsync(() => Memory.Used == 0, "the calls of other tests have ended");
         using var client = await ConnectAsync(streamWindow: 1_000);
         var stream = await BlockedAsync(client, $"leaves/{resets}", 100_000);
-        Assert.InRange(Memory.Taken, 100_000, long.MaxValue);
+        Assert.InRange(Memory.Used, 100_000, long.MaxValue);
 
         if (resets)
         {
@@ -212,14 +212,14 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
             client.Dispose();
         }
 
-        await Wait.UntilAsync(() => Memory.Taken == 0, "the call has ended");
+        await Wait.UntilAsync(() => Memory.Used == 0, "the call has ended");
     }
 
     /// <summary>Kestrel reports no abort to a call whose answer it has ended, even if its trailers wait.</summary>
     [Fact]
     public async Task A_waiting_stream_ends_with_its_connection_after_its_deadline()
     {
-        await Wait.UntilAsync(() => Memory.Taken == 0, "the calls of other tests have ended");
+        await Wait.UntilAsync(() => Memory.Used == 0, "the calls of other tests have ended");
         var ownWatches = Watches;
         using var client = await ConnectAsync(Large);
         var stream = client.Begin([.. WatchBlock, .. Header("grpc-timeout", "3S")]);
@@ -234,7 +234,7 @@ public sealed class DirectBodyTests(EtcdServer server) : IClassFixture<EtcdServe
         await Wait.UntilAsync(() => Watches == ownWatches, "the deadline has ended the watch");
         client.Dispose();
 
-        await Wait.UntilAsync(() => Memory.Taken == 0, "the call has ended");
+        await Wait.UntilAsync(() => Memory.Used == 0, "the call has ended");
     }
 
     /// <summary>With the default, a thousand clients that did not read could end a server with 256 MB.</summary>

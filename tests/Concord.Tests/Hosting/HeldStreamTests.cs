@@ -26,8 +26,8 @@ public sealed class HeldStreamTests
     {
         await using var server = await AuthServer.StartAsync();
         var memory = server.Server.Services.GetRequiredService<CallGate>().OfStreams;
-        memory.Give("others", (2 << 20) - memory.Most);
-        var others = memory.Taken;
+        memory.Give("others", (2 << 20) - memory.Limit);
+        var others = memory.Used;
         using var client = await ConnectAsync(new(server.Url));
 
         await Assert.ThrowsAnyAsync<IOException>(async () =>
@@ -40,7 +40,7 @@ public sealed class HeldStreamTests
             await client.PingAsync();
         });
 
-        await Wait.UntilAsync(() => memory.Taken == others, "the streams of the connection no longer count");
+        await Wait.UntilAsync(() => memory.Used == others, "the streams of the connection no longer count");
         using var next = await ConnectAsync(new(server.Url));
         Assert.Equal("0", (await next.CallAsync(Block("Range"), Get())).Status.Code);
     }
@@ -62,11 +62,11 @@ public sealed class HeldStreamTests
         var calls = Enumerable.Range(0, Streams).Select(_ => client.Write(Block("Range"), Get(revision: 2))).ToList();
         client.Allow(null, 2 * Streams * valueBytes);
         await client.ReadUntilAsync(() => calls.TrueForAll(call => call.Data.Count == window));
-        await Wait.UntilAsync(() => memory.Taken >= Streams * valueBytes, "the answers are counted");
+        await Wait.UntilAsync(() => memory.Used >= Streams * valueBytes, "the answers are counted");
 
         calls.ForEach(call => client.Allow(call, 2 * valueBytes));
         await client.ReadUntilAsync(() => calls.TrueForAll(static call => call.IsOver));
-        Assert.Equal(0, memory.Taken);
+        Assert.Equal(0, memory.Used);
     }
 
     [Fact]
@@ -77,9 +77,9 @@ public sealed class HeldStreamTests
         using var client = await ConnectAsync(new(server.Url));
         ForEach(_ => client.Begin(Block("Unknown")));
         await client.PingAsync();
-        Assert.NotEqual(0, memory.Taken);
+        Assert.NotEqual(0, memory.Used);
 
-        await Wait.UntilAsync(() => memory.Taken == 0, "the streams no longer count");
+        await Wait.UntilAsync(() => memory.Used == 0, "the streams no longer count");
 
         await client.PingAsync();
     }
@@ -99,10 +99,10 @@ public sealed class HeldStreamTests
             }
 
             await client.PingAsync();
-            Assert.InRange(memory.Taken, 40 * Frame.LengthMax, 1 << 20);
+            Assert.InRange(memory.Used, 40 * Frame.LengthMax, 1 << 20);
         }
 
-        await Wait.UntilAsync(() => memory.Taken == 0, "the connection no longer counts");
+        await Wait.UntilAsync(() => memory.Used == 0, "the connection no longer counts");
     }
 
     /// <summary>Kestrel returns the window only after some hundred kilobytes, so the window says too little.</summary>
@@ -119,7 +119,7 @@ public sealed class HeldStreamTests
             Assert.True(await call.ResponseStream.MoveNext(cancellation));
         }
 
-        Assert.Equal(0, server.Server.Services.GetRequiredService<CallGate>().OfStreams.Taken);
+        Assert.Equal(0, server.Server.Services.GetRequiredService<CallGate>().OfStreams.Used);
     }
 
     [Fact]

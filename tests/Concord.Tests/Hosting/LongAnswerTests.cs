@@ -18,8 +18,8 @@ public sealed class LongAnswerTests
     [InlineData(AnswerBytes)]
     public async Task The_web_server_gets_a_long_answer_in_parts_while_all_of_it_counts(int bytesPerWrite)
     {
-        var memory = new CallMemory(64 << 20);
-        using var share = new CallReservation(memory, "here");
+        var memory = new MemoryBudget(64 << 20);
+        using var share = new RequestMemory(memory, "here");
         var output = new Output(memory);
         var answer = Begin(output, share);
         var bytes = Bytes();
@@ -40,8 +40,8 @@ public sealed class LongAnswerTests
     [Fact]
     public async Task A_long_answer_that_ends_without_a_flush_is_whole()
     {
-        var memory = new CallMemory(64 << 20);
-        using var share = new CallReservation(memory, "here");
+        var memory = new MemoryBudget(64 << 20);
+        using var share = new RequestMemory(memory, "here");
         var output = new Output(memory);
         var answer = Begin(output, share);
 
@@ -54,8 +54,8 @@ public sealed class LongAnswerTests
     [Fact]
     public async Task A_call_that_was_ended_cannot_go_on_with_its_answer()
     {
-        var memory = new CallMemory(1 << 20);
-        using var share = new CallReservation(memory, "here");
+        var memory = new MemoryBudget(1 << 20);
+        using var share = new RequestMemory(memory, "here");
         var (http, refusals) = (new DefaultHttpContext(), 0);
         http.Features.Set<IHttpResponseBodyFeature>(new Output(memory));
         var answer = CountedAnswer.Begin(http, share, () => refusals++);
@@ -71,8 +71,8 @@ public sealed class LongAnswerTests
     [Fact]
     public async Task A_short_answer_in_a_large_buffer_is_sent()
     {
-        var memory = new CallMemory(64 << 20);
-        using var share = new CallReservation(memory, "here");
+        var memory = new MemoryBudget(64 << 20);
+        using var share = new RequestMemory(memory, "here");
         var output = new Output(memory);
         var answer = Begin(output, share);
 
@@ -98,14 +98,14 @@ public sealed class LongAnswerTests
 
     private static byte[] Bytes() => [.. Enumerable.Range(0, AnswerBytes).Select(static at => (byte)(at % 251))];
 
-    private static CountedAnswer Begin(Output output, CallReservation share)
+    private static CountedAnswer Begin(Output output, RequestMemory share)
     {
         var http = new DefaultHttpContext();
         http.Features.Set<IHttpResponseBodyFeature>(output);
         return CountedAnswer.Begin(http, share, static () => Assert.Fail("The answer was refused."));
     }
 
-    private sealed class Output(CallMemory memory) : PipeWriter, IHttpResponseBodyFeature
+    private sealed class Output(MemoryBudget memory) : PipeWriter, IHttpResponseBodyFeature
     {
         private int _flushed;
 
@@ -126,7 +126,7 @@ public sealed class LongAnswerTests
 
         public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
         {
-            Flushes.Add((Written.WrittenCount - _flushed, memory.Taken));
+            Flushes.Add((Written.WrittenCount - _flushed, memory.Used));
             _flushed = Written.WrittenCount;
             return default;
         }

@@ -28,7 +28,7 @@ public sealed class OldValueTests
     {
         const int OldBytes = 200_000;
         await using var server = await StartAsync();
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
         var kv = new KV.KVClient(server.Anonymous);
         var key = Bytes(new('a', 8000));
         await kv.PutAsync(
@@ -45,7 +45,7 @@ public sealed class OldValueTests
         await kv.PutAsync(new() { Key = key }, cancellationToken: _cancellation);
         await ReplaceAsync(server, 0);
 
-        await Wait.UntilAsync(() => memory.Taken > OldBytes, "the dropped value counts");
+        await Wait.UntilAsync(() => memory.Used > OldBytes, "the dropped value counts");
     }
 
     [Theory]
@@ -54,18 +54,18 @@ public sealed class OldValueTests
     public async Task A_range_counts_the_values_that_the_store_has_dropped(string method, int valuesInFirstPart)
     {
         await using var server = await StartAsync();
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
         var request = new RangeRequest { Key = Bytes("k"), RangeEnd = Bytes("l") }.ToByteArray();
         using var client = await RawHttp2Client.ConnectAsync(server.Server.ClientUrls[0], window: 0);
         var stream = await client.CallAsync($"/etcdserverpb.KV/{method}", request, request.Length);
 
         // The count grows while the first part is written, so an earlier count would be too low to compare with.
-        await Wait.UntilAsync(() => memory.Taken >= valuesInFirstPart * ValueBytes, "the answer waits");
-        var waiting = memory.Taken;
+        await Wait.UntilAsync(() => memory.Used >= valuesInFirstPart * ValueBytes, "the answer waits");
+        var waiting = memory.Used;
 
         await ReplaceAsync(server, Keys / 2);
         await Wait.UntilAsync(
-            () => memory.Taken - waiting is > 3 * ValueBytes and < 5 * ValueBytes,
+            () => memory.Used - waiting is > 3 * ValueBytes and < 5 * ValueBytes,
             "the dropped values count"
         );
 
@@ -73,7 +73,7 @@ public sealed class OldValueTests
             new() { Key = Bytes("k"), RangeEnd = Bytes("l") },
             cancellationToken: _cancellation
         );
-        memory.Give("others", -memory.Most);
+        memory.Give("others", -memory.Limit);
         await server
             .Server.Services.GetRequiredService<EtcdStore>()
             .ProposeAsync(new CompactCommand(deleted.Header.Revision), _cancellation);
@@ -365,8 +365,8 @@ public sealed class OldValueTests
     {
         var server = await AuthServer.StartAsync();
         await ReplaceAsync(server, Keys);
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        await Wait.UntilAsync(() => memory.Used == 0, "earlier calls have ended");
         return server;
     }
 

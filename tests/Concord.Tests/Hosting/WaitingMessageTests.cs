@@ -18,7 +18,7 @@ public sealed class WaitingMessageTests : IDisposable
     private readonly DefaultHttpContext _http = new();
     private readonly Pipe _body = new();
     private readonly FairPlaces _turns = new(1);
-    private readonly CallReservation _share = new(new(1 << 20), "client");
+    private readonly RequestMemory _share = new(new(1 << 20), "client");
 
     public void Dispose() => _share.Dispose();
 

@@ -14,13 +14,13 @@ public sealed class MemberListTests
     public void A_list_of_members_with_many_urls_is_refused_without_room()
     {
         var metadata = new MemberMetadata("other") { Urls = [.. Enumerable.Repeat("a", 100)] }.Encode();
-        var memory = new CallMemory(1 << 20);
-        using var call = new CallReservation(memory, "client");
+        var memory = new MemoryBudget(1 << 20);
+        using var call = new RequestMemory(memory, "client");
 
         var refused = Assert.Throws<RpcException>(() => GossipService.Show(Members(2000, metadata), call).ToList());
 
         Assert.Equal(StatusCode.ResourceExhausted, refused.StatusCode);
-        Assert.Equal(CallMemory.BytesPerCall, memory.Taken);
+        Assert.Equal(MemoryBudget.BytesPerCall, memory.Used);
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class MemberListTests
             Checks = true,
             Started = 1_790_000_000_000,
         }.Encode();
-        using var call = new CallReservation(new(0), "client");
+        using var call = new RequestMemory(new(0), "client");
 
         Assert.Equal(10_000, GossipService.Show(Members(10_000, metadata), call).Count());
     }

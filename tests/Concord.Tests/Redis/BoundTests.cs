@@ -194,11 +194,11 @@ public sealed class BoundTests
         Assert.False(answer.IsCompleted);
         Assert.True(toClient.Reader.TryRead(out var made));
         Assert.InRange(made.Buffer.Length, 1, 200_000);
-        Assert.InRange(redisPort.Memory.Taken, 360_000, 400_000);
+        Assert.InRange(redisPort.Memory.Used, 360_000, 400_000);
         await toClient.Reader.CompleteAsync();
         await answer;
         session.EndAnswer();
-        Assert.Equal(0, redisPort.Memory.Taken);
+        Assert.Equal(0, redisPort.Memory.Used);
     }
 
     [Theory]
@@ -216,9 +216,9 @@ public sealed class BoundTests
         using var client = await server.ConnectAsync();
         Assert.StartsWith("*", await client.AskAsync(command), StringComparison.Ordinal);
         await client.AskAsync("PING");
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        Assert.Equal(CallMemory.BytesPerCall, memory.Taken);
-        memory.Give("others", (3 * CallMemory.BytesPerCall) - memory.Most);
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        Assert.Equal(MemoryBudget.BytesPerCall, memory.Used);
+        memory.Give("others", (3 * MemoryBudget.BytesPerCall) - memory.Limit);
 
         Assert.StartsWith($"-{RedisSession.NoMemory}", await client.AskAsync(command), StringComparison.Ordinal);
     }
@@ -226,34 +226,34 @@ public sealed class BoundTests
     [Fact]
     public async Task Messages_count_until_they_are_written_and_a_client_without_room_for_them_is_disconnected()
     {
-        var (pipe, memory) = (new Pipe(new(pauseWriterThreshold: 0)), new CallMemory(150_000));
+        var (pipe, memory) = (new Pipe(new(pauseWriterThreshold: 0)), new MemoryBudget(150_000));
         var outbox = new Outbox(pipe.Reader, pipe.Writer, TimeProvider.System, new(memory, "here"));
         Notice[] notices = [.. Enumerable.Repeat(new Notice.Message([1], [2]), 1000)];
 
         outbox.Post(notices);
-        Assert.NotEqual(0, memory.Taken);
+        Assert.NotEqual(0, memory.Used);
         await outbox.WriteNoticesAsync(new(pipe.Writer, isVersion3: true), isSubscribed: true);
-        Assert.Equal(0, memory.Taken);
+        Assert.Equal(0, memory.Used);
 
         outbox.Post(notices);
         Assert.False(outbox.IsOver);
         outbox.Post(notices);
-        Assert.Equal((true, 0L), (outbox.IsOver, memory.Taken));
+        Assert.Equal((true, 0L), (outbox.IsOver, memory.Used));
     }
 
     [Fact]
     public async Task Answers_count_until_they_are_read_and_a_client_without_room_for_them_is_refused()
     {
-        var (pipe, memory) = (new Pipe(), new CallMemory(1_000_000));
+        var (pipe, memory) = (new Pipe(), new MemoryBudget(1_000_000));
         var outbox = new Outbox(pipe.Reader, pipe.Writer, new FakeTimeProvider(), new(memory, "here"));
         var reply = new Concord.Resp.ReplyWriter(pipe.Writer, isVersion3: true);
 
         reply.Encoded(new byte[500_000]);
         var flush = outbox.FlushAsync();
-        Assert.InRange(memory.Taken, 500_000, 600_000);
+        Assert.InRange(memory.Used, 500_000, 600_000);
         pipe.Reader.AdvanceTo((await pipe.Reader.ReadAsync()).Buffer.End);
         await flush;
-        Assert.Equal(0, memory.Taken);
+        Assert.Equal(0, memory.Used);
 
         reply.Encoded(new byte[1_000_000]);
         await Assert.ThrowsAsync<InsufficientMemoryException>(() => outbox.FlushAsync().AsTask());
@@ -263,8 +263,8 @@ public sealed class BoundTests
     public async Task A_command_with_many_arguments_is_counted_before_it_runs()
     {
         await using var server = await RedisPortServer.StartAsync();
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        memory.Give("others", 400_000 - memory.Most);
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        memory.Give("others", 400_000 - memory.Limit);
         using var client = await server.ConnectAsync();
 
         await client.SendAsync($"HMGET orders{string.Concat(Enumerable.Repeat(" a", 20_000))}\r\n");
@@ -276,8 +276,8 @@ public sealed class BoundTests
     public async Task A_transaction_that_arrives_at_once_is_counted_before_it_runs()
     {
         await using var server = await RedisPortServer.StartAsync();
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        memory.Give("others", 100_000 - memory.Most);
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        memory.Give("others", 100_000 - memory.Limit);
         using var client = await server.ConnectAsync();
 
         await client.SendAsync($"MULTI\n{string.Concat(Enumerable.Repeat("PING\n", 780))}EXEC\n");
@@ -345,10 +345,10 @@ public sealed class BoundTests
     public async Task Connections_hold_no_more_memory_than_all_calls_may_take(string begin, int more)
     {
         await using var server = await RedisPortServer.StartAsync();
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        for (var i = 0; memory.Most - memory.Taken > 500_000; i++)
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        for (var i = 0; memory.Limit - memory.Used > 500_000; i++)
         {
-            Assert.True(memory.TryTake($"{i}", (memory.Most - memory.Taken) / 2));
+            Assert.True(memory.TryTake($"{i}", (memory.Limit - memory.Used) / 2));
         }
 
         using var client = await server.ConnectAsync();

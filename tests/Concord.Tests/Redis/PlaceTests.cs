@@ -26,7 +26,7 @@ public sealed class PlaceTests
         using var other = await server.ConnectAsync();
         await other.AskAsync("HLEN known");
         var places = server.Server.Services.GetRequiredService<ConfigHub>().Resolving;
-        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
         {
             await places.EnterAsync("others", TestContext.Current.CancellationToken);
         }
@@ -55,7 +55,7 @@ public sealed class PlaceTests
         using var client = await server.ConnectAsync();
         await client.AskAsync("HLEN a");
         var places = server.Server.Services.GetRequiredService<ConfigHub>().Resolving;
-        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
         {
             await places.EnterAsync("others", TestContext.Current.CancellationToken);
         }
@@ -91,7 +91,7 @@ public sealed class PlaceTests
         using var client = await server.ConnectAsync();
         await client.AskAsync("HLEN orders");
         var places = server.Server.Services.GetRequiredService<ConfigHub>().Resolving;
-        for (var i = 0; i < MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
         {
             await places.EnterAsync("others", TestContext.Current.CancellationToken);
         }

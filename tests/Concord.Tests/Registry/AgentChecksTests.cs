@@ -114,13 +114,13 @@ public sealed class AgentChecksTests : IAsyncDisposable
         await StartAsync();
         await RegisterAsync("a", "host-a");
         await UntilAsync(() => _board.Count == 1);
-        var memory = new CallMemory(1 << 20);
-        using var share = new CallReservation(memory, "agent");
+        var memory = new MemoryBudget(1 << 20);
+        using var share = new RequestMemory(memory, "agent");
 
         using var stream = new CheckStream(new("host-a", _board, _centre.Store, _centre.Time, share: share), () => { });
         await stream.NextAsync();
 
-        Assert.InRange(memory.Taken, CallMemory.BytesPerCall + 1, 2 * CallMemory.BytesPerCall);
+        Assert.InRange(memory.Used, MemoryBudget.BytesPerCall + 1, 2 * MemoryBudget.BytesPerCall);
     }
 
     /// <summary>A wait that stays registered for a change of rights also keeps the signal of its host.</summary>
@@ -507,7 +507,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         }
 
         _board.Set(Enumerable.Range(0, Count).Select(n => _centre.Find("web", $"i{n}")!));
-        using var call = new CallReservation(new(4 << 20), "here");
+        using var call = new RequestMemory(new(4 << 20), "here");
         using var stream = new CheckStream(new("host-a", _board, _centre.Store, _centre.Time, share: call), () => { });
         List<WatchChecksResponse> parts = [await stream.NextAsync()];
         while (parts[^1].More)
@@ -594,7 +594,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         using var stream = Watch("host-a");
         await Wait.UntilAsync(() => places.HasWaitingBesides("other"), "the stream waits for a place");
 
-        using var call = new CallReservation(new(100_000), "here");
+        using var call = new RequestMemory(new(100_000), "here");
         var crowded = new AgentChecks("host-a", _board, _centre.Store, _centre.Time, share: call);
         var refusal = await Assert.ThrowsAsync<StoreException>(() =>
             crowded.RunAsync(stream, default).WaitAsync(Wait.Bound)

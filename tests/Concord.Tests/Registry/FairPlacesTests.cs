@@ -106,8 +106,8 @@ public sealed class FairPlacesTests
     {
         var places = Math.Min(64, 2 * Environment.ProcessorCount);
 
-        Assert.Equal((places, places), (MemoryShare.ConfigCalls(1L << 40), MemoryShare.LargeTexts(1L << 40)));
-        Assert.Equal(1, MemoryShare.ConfigCalls(256 << 20));
+        Assert.Equal((places, places), (ResourceLimits.ConfigCalls(1L << 40), ResourceLimits.LargeTexts(1L << 40)));
+        Assert.Equal(1, ResourceLimits.ConfigCalls(256 << 20));
     }
 
     private sealed class QueueOfWork : SynchronizationContext

@@ -87,13 +87,13 @@ public sealed class RegistryDifferenceTests : IAsyncDisposable
             await _centre.Writer.MaintainAsync("web", $"i{i}", true, new('r', 512), "", default);
         }
 
-        var memory = new CallMemory(400_000);
+        var memory = new MemoryBudget(400_000);
         var first = PublishedInstances.First(Resolve());
         await _centre.FillAsync("web", 1);
 
         first.Follow(Resolve(), new(memory, "here"));
 
-        Assert.False(memory.TryChangeSpare(50_000));
+        Assert.False(memory.Cache.TryTake("other", 50_000));
     }
 
     private async Task<(PublishedInstances Published, List<long> Revisions)> ChangeAsync(int instances, int changed)

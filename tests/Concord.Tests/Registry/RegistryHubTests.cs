@@ -171,7 +171,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     {
         await _centre.RegisterAsync("orders", "a");
         await _centre.StartHubAsync();
-        var memory = new CallMemory(5_000);
+        var memory = new MemoryBudget(5_000);
         var store = _centre.Store.For(null, new(memory, "here"));
         using (await StartAsync("orders"))
         using (await StartAsync("orders"))
@@ -182,7 +182,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
             );
         }
 
-        Assert.Equal(0, memory.Taken);
+        Assert.Equal(0, memory.Used);
 
         Task<InstancesSubscription> StartAsync(string service) =>
             InstancesSubscription.StartAsync(_centre.Hub, store, RegistryCentre.Query(service), 0, Patience);
@@ -203,7 +203,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     [Fact]
     public async Task A_view_that_grows_beyond_the_memory_of_calls_ends()
     {
-        var memory = new CallMemory(50_000);
+        var memory = new MemoryBudget(50_000);
         var store = _centre.Store.For(null, new(memory, "here"));
         using var following = await InstancesSubscription.StartAsync(
             _centre.Hub,
@@ -226,7 +226,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
             "the view has left the memory, although its follower is still there"
         );
         await Assert.ThrowsAsync<StoreException>(() => following.NextAsync().AsTask());
-        Assert.Equal((0L, 0), (memory.Taken, _centre.Hub.ViewCount));
+        Assert.Equal((0L, 0), (memory.Used, _centre.Hub.ViewCount));
     }
 
     [Fact]
@@ -238,7 +238,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         }
 
         var query = RegistryCentre.Query("orders", zone: "nowhere");
-        using var call = new CallReservation(new(40_000), "here");
+        using var call = new RequestMemory(new(40_000), "here");
         var reader = new RegistryReader(_centre.Store.For(null, call));
 
         Assert.Throws<StoreException>(() => _centre.Hub.Join(query, new(), call));
@@ -264,8 +264,8 @@ public sealed class RegistryHubTests : IAsyncDisposable
     public async Task Views_that_take_too_long_end_only_for_their_address()
     {
         using var hub = new RegistryHub(_centre.Store, new SlowWork());
-        var memory = new CallMemory(1 << 20);
-        using CallReservation greedy = new(memory, "here"),
+        var memory = new MemoryBudget(1 << 20);
+        using RequestMemory greedy = new(memory, "here"),
             modest = new(memory, "there");
         var many = Enumerable
             .Range(0, 300)
@@ -687,22 +687,22 @@ public sealed class RegistryHubTests : IAsyncDisposable
     [InlineData(false)]
     public void One_address_leaves_half_of_the_views_for_others(bool isWhole)
     {
-        var memory = new CallMemory(1 << 30);
-        using CallReservation greedy = new(memory, "here"),
+        var memory = new MemoryBudget(1 << 30);
+        using RequestMemory greedy = new(memory, "here"),
             modest = new(memory, "there");
         var signal = new FollowerSignal();
         var half = isWhole ? RegistryLimits.WatchedViews : RegistryLimits.WatchedViews / 2;
         var entries = Enumerable.Range(0, half).Select(number => Join(number, greedy)).ToList();
-        var taken = memory.Taken;
+        var taken = memory.Used;
 
         Assert.Equal(RegistryErrorCode.TooMany, Assert.Throws<RegistryException>(() => Join(half, greedy)).Error.Code);
-        Assert.Equal(taken, memory.Taken);
+        Assert.Equal(taken, memory.Used);
         _centre.Hub.Leave(entries[0], signal);
         Join(half, greedy);
         _centre.Hub.Join(RegistryCentre.Query("orders"), signal, modest);
         _centre.Hub.Join(RegistryCentre.Query("orders", tag: "blue"), signal, modest);
 
-        InstancesEntry Join(int number, CallReservation call) =>
+        InstancesEntry Join(int number, RequestMemory call) =>
             _centre.Hub.Join(RegistryCentre.Query($"s{number}", tag: isWhole ? "" : "red"), signal, call);
     }
 

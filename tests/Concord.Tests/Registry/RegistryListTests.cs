@@ -182,7 +182,7 @@ public sealed class RegistryListTests : IAsyncDisposable
             await _centre.RegisterAsync("orders", $"i{i}", zone: $"z{i}");
         }
 
-        using var call = new CallReservation(new(40_000), "here");
+        using var call = new RequestMemory(new(40_000), "here");
         var reader = new RegistryReader(_centre.Store.For(null, call));
 
         await reader.ServicesAsync("", "", Page.All, default);
@@ -195,7 +195,7 @@ public sealed class RegistryListTests : IAsyncDisposable
     public async Task The_view_that_a_long_poll_answers_with_counts()
     {
         await _centre.FillAsync("orders", 300);
-        using var call = new CallReservation(new(40_000), "here");
+        using var call = new RequestMemory(new(40_000), "here");
         var view = _centre.Resolve(RegistryCentre.Query("orders"));
 
         Assert.Throws<StoreException>(() => new RegistryReader(_centre.Store.For(null, call)).Keep(view));
@@ -238,21 +238,21 @@ public sealed class RegistryListTests : IAsyncDisposable
     [Fact]
     public async Task A_long_message_is_copied_only_as_far_as_its_follower_has_read()
     {
-        var (pipe, message, memory) = (new Pipe(), new byte[1_000_000], new CallMemory(10 << 20));
+        var (pipe, message, memory) = (new Pipe(), new byte[1_000_000], new MemoryBudget(10 << 20));
         new Random(1).NextBytes(message);
-        using var call = new CallReservation(memory, "here");
+        using var call = new RequestMemory(memory, "here");
 
         var writing = RegistryAnswers.WriteAsync(pipe.Writer, message, call, default).AsTask();
 
         var first = await pipe.Reader.ReadAsync();
         Assert.InRange(first.Buffer.Length, 1, LeanCall.PartBytes);
-        Assert.True(memory.Taken > message.Length);
+        Assert.True(memory.Used > message.Length);
         pipe.Reader.AdvanceTo(first.Buffer.Start);
         var read = new byte[message.Length];
         await pipe.Reader.AsStream().ReadExactlyAsync(read).AsTask().WaitAsync(Wait.Bound);
         await writing.WaitAsync(Wait.Bound);
         Assert.Equal(message, read);
-        Assert.Equal(CallMemory.BytesPerCall, memory.Taken);
+        Assert.Equal(MemoryBudget.BytesPerCall, memory.Used);
     }
 
     [Fact]
@@ -260,7 +260,7 @@ public sealed class RegistryListTests : IAsyncDisposable
     {
         await _centre.FillAsync("orders", 2_000);
         var list = RegistryMessages.Instances(_centre.Resolve(RegistryCentre.Query("orders")));
-        using var call = new CallReservation(new(40_000), "here");
+        using var call = new RequestMemory(new(40_000), "here");
         var pipe = new Pipe();
 
         Assert.Throws<StoreException>(() => RegistryAnswers.Counted(list, call));

@@ -199,12 +199,12 @@ public sealed class RegistryRoomTests : IAsyncDisposable
     [Fact]
     public async Task Earlier_versions_of_a_view_count_with_their_long_records()
     {
-        var memory = new CallMemory(400_000);
+        var memory = new MemoryBudget(400_000);
         var first = PublishedInstances.First(await WriteAsync('a'));
 
         first.Follow(await WriteAsync('b'), new(memory, "here"));
 
-        Assert.False(memory.TryChangeSpare(50_000));
+        Assert.False(memory.Cache.TryTake("other", 50_000));
 
         async Task<ResolvedInstances> WriteAsync(char letter)
         {

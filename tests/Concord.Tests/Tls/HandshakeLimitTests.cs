@@ -41,7 +41,7 @@ public sealed class HandshakeLimitTests
         await using var server = await TlsServer.StartAsync(new() { AutoTls = true });
         var memory = server.Server.Services.GetRequiredService<Handshakes>().Memory;
         await using var finished = await server.ShakeHandsAsync();
-        await ReplicaGroup.UntilAsync(() => memory.Taken == 0);
+        await ReplicaGroup.UntilAsync(() => memory.Used == 0);
 
         // One record with the beginning of a first message of 128,000 bytes.
         byte[] begun = [0x16, 3, 1, 0, 64, 1, 1, 0xf4, 0, 3, 3, .. new byte[58]];
@@ -49,10 +49,10 @@ public sealed class HandshakeLimitTests
         {
             await socket.ConnectAsync(IPAddress.Loopback, server.Url.Port, TlsServer.Patience);
             await socket.SendAsync(begun, TlsServer.Patience);
-            await ReplicaGroup.UntilAsync(() => memory.Taken == Handshakes.BytesEach);
+            await ReplicaGroup.UntilAsync(() => memory.Used == Handshakes.BytesEach);
         }
 
-        await ReplicaGroup.UntilAsync(() => memory.Taken == 0);
+        await ReplicaGroup.UntilAsync(() => memory.Used == 0);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class HandshakeLimitTests
         await silent.ConnectAsync(IPAddress.Loopback, server.Url.Port, TlsServer.Patience);
         byte[] begun = [0x16, 3, 1, 0, 64, 1, 1, 0xf4, 0, 3, 3, .. new byte[58]];
         await silent.SendAsync(begun, TlsServer.Patience);
-        await ReplicaGroup.UntilAsync(() => handshakes.Memory.Taken == Handshakes.BytesEach);
+        await ReplicaGroup.UntilAsync(() => handshakes.Memory.Used == Handshakes.BytesEach);
         using var client = server.Client(authority, authority.Issue("usual"));
 
         await TakenPlaces.AssertWaitsAsync(handshakes.Places, Handshakes.PlaceCount, () =>
@@ -78,18 +78,18 @@ public sealed class HandshakeLimitTests
     {
         using var authority = new TestAuthority();
         await using var server = await TlsServer.StartAsync(Demanding(authority));
-        var calls = server.Server.Services.GetRequiredService<CallMemory>();
+        var calls = server.Server.Services.GetRequiredService<MemoryBudget>();
         using var usual = server.Client(authority, authority.Issue("usual"));
         await usual.GetStringAsync("/version", TlsServer.Patience);
-        await ReplicaGroup.UntilAsync(() => calls.Taken == 0);
+        await ReplicaGroup.UntilAsync(() => calls.Used == 0);
 
         using (var large = server.Client(authority, IssueLarge(authority)))
         {
             await large.GetStringAsync("/version", TlsServer.Patience);
-            Assert.InRange(calls.Taken, 512 << 10, 2 << 20);
+            Assert.InRange(calls.Used, 512 << 10, 2 << 20);
         }
 
-        await ReplicaGroup.UntilAsync(() => calls.Taken == 0);
+        await ReplicaGroup.UntilAsync(() => calls.Used == 0);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class HandshakeLimitTests
         using var authority = new TestAuthority();
         await using var server = await TlsServer.StartAsync(Demanding(authority));
         var room = server.Server.Services.GetRequiredService<Handshakes>().OfLong;
-        Assert.True(room.TryTake("127.0.0.1", room.Most / 2));
+        Assert.True(room.TryTake("127.0.0.1", room.Limit / 2));
 
         using var large = server.Client(authority, IssueLarge(authority));
         var waiting = large.GetStringAsync("/version", TlsServer.Patience);
@@ -106,9 +106,9 @@ public sealed class HandshakeLimitTests
         await usual.GetStringAsync("/version", TlsServer.Patience);
         Assert.False(waiting.IsCompleted);
 
-        room.Give("127.0.0.1", room.Most / 2);
+        room.Give("127.0.0.1", room.Limit / 2);
         await waiting;
-        Assert.Equal(0, room.Taken);
+        Assert.Equal(0, room.Used);
     }
 
     [Fact]
@@ -191,8 +191,8 @@ public sealed class HandshakeLimitTests
     {
         var time = new FakeTimeProvider();
         var handshakes = new Handshakes(
-            new CallMemory(2 * Handshakes.BytesEach),
-            new CallMemory(0),
+            new MemoryBudget(2 * Handshakes.BytesEach),
+            new MemoryBudget(0),
             time,
             NullLogger<Handshakes>.Instance
         );
@@ -207,7 +207,7 @@ public sealed class HandshakeLimitTests
         await Task.WhenAll(connections[0], other);
         time.Advance(Handshakes.Pause);
         await connections[1];
-        Assert.Equal(0, handshakes.Memory.Taken);
+        Assert.Equal(0, handshakes.Memory.Used);
 
         async Task ShakeAsync(string address)
         {

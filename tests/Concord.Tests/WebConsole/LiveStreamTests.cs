@@ -39,7 +39,7 @@ public sealed class LiveStreamTests
             Assert.NotNull(ofOther);
         }
 
-        await Wait.UntilAsync(() => console.LivePlaces.Taken == 999, "the closed page has given its place back");
+        await Wait.UntilAsync(() => console.LivePlaces.Used == 999, "the closed page has given its place back");
     }
 
     [Fact]

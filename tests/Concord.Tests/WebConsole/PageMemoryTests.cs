@@ -91,8 +91,8 @@ public sealed class PageMemoryTests
             await store.ProposeAsync(new WriteCommand(new TransactionOperation([], [.. puts], [])), Cancellation);
         }
 
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        memory.Give("others", 12_000_000 - memory.Most);
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        memory.Give("others", 12_000_000 - memory.Limit);
 
         var page = await http.GetStringAsync("/console/apps/shop/e9999/documents", Cancellation);
 
@@ -124,8 +124,8 @@ public sealed class PageMemoryTests
             using var saved = await http.PutAsJsonAsync($"/v1/services/shop/instances/shop-{i:D4}", instance, token);
             saved.EnsureSuccessStatusCode();
         });
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        memory.Give("others", 36_000_000 - memory.Most);
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        memory.Give("others", 36_000_000 - memory.Limit);
 
         foreach (var place in (string[])["?page=45", "?q=4499", "/instance?id=shop-4499"])
         {
@@ -174,8 +174,8 @@ public sealed class PageMemoryTests
         }
 
         // The address keeps its share, and gets about half of this room.
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        memory.Give("others", (2 * memory.Taken) + 1_500_000 - memory.Most);
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        memory.Give("others", (2 * memory.Used) + 1_500_000 - memory.Limit);
 
         foreach (
             var (place, text) in ((string, string)[])
@@ -289,9 +289,9 @@ public sealed class PageMemoryTests
         using var whole = await http.GetAsync(path, Cancellation);
         Assert.Equal(HttpStatusCode.OK, whole.StatusCode);
 
-        var memory = server.Server.Services.GetRequiredService<CallMemory>();
-        await Wait.UntilAsync(() => memory.Taken == 0, "earlier calls have ended");
-        memory.Give("others", roomBytes - memory.Most);
+        var memory = server.Server.Services.GetRequiredService<MemoryBudget>();
+        await Wait.UntilAsync(() => memory.Used == 0, "earlier calls have ended");
+        memory.Give("others", roomBytes - memory.Limit);
 
         using var refused = await http.GetAsync(path, Cancellation);
         Assert.Equal(refusal, refused.StatusCode);

@@ -38,7 +38,7 @@ public sealed class GatewayChannel : IDisposable
     /// A large value is in memory several times while it is converted to text. Client addresses take turns, because
     /// one of them may have many calls that it does not read.
     /// </summary>
-    public FairPlaces LargeTexts { get; } = new(MemoryShare.LargeTexts(ProcessLimits.MemoryBytes));
+    public FairPlaces LargeTexts { get; } = new(ResourceLimits.LargeTexts(ProcessLimits.MemoryBytes));
 
     public CallInvoker Invoker => field ??= _channel.CreateCallInvoker();
 

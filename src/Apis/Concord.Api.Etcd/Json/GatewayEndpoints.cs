@@ -66,6 +66,6 @@ public static class GatewayEndpoints
         }
 
         using var socket = await http.WebSockets.AcceptWebSocketAsync();
-        await method.Value.AnswerAsync(http, new WebSocketExchange(socket, http.Features.Get<CallReservation>()));
+        await method.Value.AnswerAsync(http, new WebSocketExchange(socket, http.Features.Get<RequestMemory>()));
     }
 }

@@ -15,7 +15,7 @@ namespace Concord.Api.Native.Configs;
 public sealed class ConfigAccess(ConfigStore store, TimeProvider time, ILogger<ConfigReleases> logger)
 {
     public ConfigStore Store(HttpContext http) =>
-        store.For(http.Caller(), http.Features.Get<CallReservation>(), ForwardedClient.IsForPage(http));
+        store.For(http.Caller(), http.Features.Get<RequestMemory>(), ForwardedClient.IsForPage(http));
 
     public ConfigViews Views(HttpContext http) => new(InTurn(http));
 

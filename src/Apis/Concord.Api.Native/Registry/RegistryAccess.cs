@@ -15,7 +15,7 @@ namespace Concord.Api.Native.Registry;
 public sealed class RegistryAccess(RegistryStore store, RegistryRoom room, TimeProvider time)
 {
     public RegistryStore Store(HttpContext http) =>
-        store.For(http.Caller(), http.Features.Get<CallReservation>(), ForwardedClient.IsForPage(http));
+        store.For(http.Caller(), http.Features.Get<RequestMemory>(), ForwardedClient.IsForPage(http));
 
     /// <exception cref="Concord.Registry.Model.RegistryException">The agent name is invalid.</exception>
     public RegistryWriter Writer(HttpContext http) => new(Store(http), time) { Node = NodeOf(http), Room = room };

@@ -27,11 +27,11 @@ public static class RegistrySlice
             provider.GetService<OtherGossip>()
         )
         {
-            SizeBytesMax = MemoryShare.BeyondQuota(options.QuotaBackendBytes, ProcessLimits.MemoryBytes),
+            SizeBytesMax = ResourceLimits.BeyondQuota(options.QuotaBackendBytes, ProcessLimits.MemoryBytes),
         });
         services.AddSingleton(new ExpiryRules(options.RegistryExpiryShare));
         services.AddSingleton(static provider => new RegistryRoom(
-            MemoryShare.RecordBytes(ProcessLimits.MemoryBytes),
+            ResourceLimits.RecordBytes(ProcessLimits.MemoryBytes),
             provider.GetRequiredService<TimeProvider>()
         ));
         services.AddSingleton<PutCheck>(static provider =>

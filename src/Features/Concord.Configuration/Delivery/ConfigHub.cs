@@ -95,13 +95,13 @@ public sealed class ConfigHub : IDisposable
     /// Limits how many new views are resolved at once, because each can need tens of megabytes meanwhile. Addresses
     /// take turns. Redis clients use these places too.
     /// </summary>
-    public FairPlaces Resolving { get; } = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
+    public FairPlaces Resolving { get; } = new(ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes));
 
     /// <summary>
     /// The places for subscriptions to views that are followed already. Their check reads a whole environment, so many
     /// at once would keep all threads busy. They do not wait for new views, which may take seconds.
     /// </summary>
-    public FairPlaces Joining { get; } = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
+    public FairPlaces Joining { get; } = new(ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes));
 
     /// <summary>Calls pass it before they add a connection or end a subscription.</summary>
     public RefreshGate Gate { get; }

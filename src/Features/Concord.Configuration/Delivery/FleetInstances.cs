@@ -51,7 +51,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     /// The places for lists of the instances of this member. Each list examines all subscriptions, so many at once
     /// would keep all threads busy. They have places of their own, because they may have to wait for the hub.
     /// </summary>
-    public FairPlaces Listing { get; } = new(MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes));
+    public FairPlaces Listing { get; } = new(ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes));
 
     /// <summary>What this member answers to the others.</summary>
     public ReadOnlyMemory<byte> Tell()
@@ -190,7 +190,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     /// instances than another one has room for.
     /// </summary>
     /// <exception cref="StoreException">There is no room for them.</exception>
-    private static List<ConnectedInstance> First(IEnumerable<ConnectedInstance> all, Page page, CallReservation? call)
+    private static List<ConnectedInstance> First(IEnumerable<ConnectedInstance> all, Page page, RequestMemory? call)
     {
         var kept = new PriorityQueue<ConnectedInstance, string>(LastFirst);
         var bytes = 0L;

@@ -1,6 +1,7 @@
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Http.Calls;
+using Concord.Store;
 
 namespace Concord.Configuration.Delivery;
 
@@ -49,7 +50,7 @@ public sealed class PublishedView
 
     /// <summary>The view after a change. Its settings may be the same as before.</summary>
     /// <param name="memory">Limits the recent versions. Null where memory is not counted.</param>
-    public PublishedView Next(ResolvedView view, long storeRevision, SharedReservation? memory)
+    public PublishedView Next(ResolvedView view, long storeRevision, ViewMemory? memory)
     {
         var recent =
             view.Version == Version

@@ -15,7 +15,7 @@ public sealed class RefreshTime(TimeProvider time)
     private readonly Dictionary<string, TimeSpan> _spent = [];
 
     /// <summary>Null if the time of the address is used up.</summary>
-    public ResolvedView? Resolve(SharedReservation? memory, ConfigState state, ViewKey key)
+    public ResolvedView? Resolve(ViewMemory? memory, ConfigState state, ViewKey key)
     {
         ResolvedView? view = null;
         return TryRun(memory, () => view = ResolvedView.Of(state, key)) ? view : null;
@@ -25,7 +25,7 @@ public sealed class RefreshTime(TimeProvider time)
     /// As <see cref="Resolve"/>, but also null if a release has made the view too large. Such a view is given up. If it
     /// stayed, each release and each new subscriber would resolve it again.
     /// </summary>
-    public ResolvedView? ResolveAgain(SharedReservation? memory, ConfigState state, ViewKey key)
+    public ResolvedView? ResolveAgain(ViewMemory? memory, ConfigState state, ViewKey key)
     {
         try
         {
@@ -39,7 +39,7 @@ public sealed class RefreshTime(TimeProvider time)
 
     /// <summary>False if the time of the address is used up. The work is then not complete.</summary>
     /// <param name="memory">Tells the address that the view counts for.</param>
-    public bool TryRun(SharedReservation? memory, Action work)
+    public bool TryRun(ViewMemory? memory, Action work)
     {
         var address = memory?.Address ?? "";
         var (spent, began) = (_spent.GetValueOrDefault(address), time.GetTimestamp());

@@ -60,13 +60,7 @@ public sealed class ViewFamily
     /// <param name="time">Limits the work, because all followers wait for the lock of the hub meanwhile.</param>
     /// <param name="ready">The view in this state, if it was resolved already.</param>
     /// <exception cref="StoreException">There is no memory or time for another view.</exception>
-    public ViewEntry Join(
-        Labels labels,
-        ConfigState state,
-        CallReservation? call,
-        RefreshTime time,
-        ResolvedView? ready
-    )
+    public ViewEntry Join(Labels labels, ConfigState state, RequestMemory? call, RefreshTime time, ResolvedView? ready)
     {
         var reduced = labels.Only(_askedLabels);
         if (_entries.TryGetValue(reduced, out var known))
@@ -248,7 +242,7 @@ public sealed class ViewFamily
         return true;
     }
 
-    private ViewEntry Add(PublishedView published, SharedReservation? memory)
+    private ViewEntry Add(PublishedView published, ViewMemory? memory)
     {
         var entry = new ViewEntry(this, published.View.Key, published, memory);
         _entries.Add(entry.Key.Labels, entry);
@@ -266,7 +260,7 @@ public sealed class ViewFamily
 
 /// <summary>A view that somebody follows.</summary>
 /// <param name="memory">Counts its memory. Null where memory is not counted.</param>
-public sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView published, SharedReservation? memory)
+public sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView published, ViewMemory? memory)
 {
     private volatile PublishedView _published = published;
 
@@ -274,7 +268,7 @@ public sealed class ViewEntry(ViewFamily family, ViewKey key, PublishedView publ
 
     public ViewKey Key => key;
 
-    public SharedReservation? Memory => memory;
+    public ViewMemory? Memory => memory;
 
     /// <summary>It is read without a lock, and replaced under the lock of the hub.</summary>
     public PublishedView Published => _published;

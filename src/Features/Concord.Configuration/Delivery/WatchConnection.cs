@@ -146,7 +146,7 @@ public abstract class WatchConnection
 
     /// <summary>Counts a message before anything of it is written.</summary>
     /// <exception cref="StoreException">There is no room for it. The connection is then closed.</exception>
-    protected static void Hold(ReadOnlyMemory<byte> message, CallReservation? call)
+    protected static void Hold(ReadOnlyMemory<byte> message, RequestMemory? call)
     {
         if (!SharedMessage.TryHold(message, call))
         {

@@ -30,7 +30,7 @@ public sealed class ConfigCallLimiter : Interceptor
     private readonly TimeProvider _time;
     private readonly HeapGuard? _heap;
 
-    public int Places { get; } = MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes);
+    public int Places { get; } = ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes);
 
     public FairPlaces Reading { get; }
 

@@ -23,7 +23,7 @@ public sealed class ConfigStore : CallerStore
     /// <summary>
     /// The call that uses the store. Memory that is kept for it counts there. Null where calls are not counted.
     /// </summary>
-    public CallReservation? Call { get; private init; }
+    public RequestMemory? Call { get; private init; }
 
     /// <summary>
     /// Lets only one release of this member be written at a time. Several at once would only make each other plan
@@ -68,7 +68,7 @@ public sealed class ConfigStore : CallerStore
     }
 
     /// <summary>The store as one caller may use it.</summary>
-    public ConfigStore For(Caller? caller, CallReservation? call = null, bool isForPage = false) =>
+    public ConfigStore For(Caller? caller, RequestMemory? call = null, bool isForPage = false) =>
         new(Store, caller, isServer: false, _caches) { Call = call, IsForPage = isForPage };
 
     /// <summary>What the caller may do in a state.</summary>

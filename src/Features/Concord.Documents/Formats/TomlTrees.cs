@@ -14,7 +14,7 @@ public static class TomlTrees
     /// <summary>The tree of such a text has at most some 10 MB, so it takes no place.</summary>
     internal const int FewCharacters = 32 * 1024;
 
-    public static int Count { get; } = MemoryShare.ConfigCalls(ProcessLimits.MemoryBytes);
+    public static int Count { get; } = ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes);
 
     internal static SemaphoreSlim Places { get; } = new(Count);
 

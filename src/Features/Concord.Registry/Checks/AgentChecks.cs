@@ -28,7 +28,7 @@ public sealed class AgentChecks(
     RegistryStore store,
     TimeProvider time,
     AgentPresence? agents = null,
-    CallReservation? share = null
+    RequestMemory? share = null
 )
 {
     /// <summary>Instances in one message: some hundred kilobytes.</summary>
@@ -139,7 +139,7 @@ public sealed class AgentChecks(
                     share?.TryHoldList((ToldBytes * Math.Max(instances.Count, _told.Capacity / 2)) + newsBytes) == false
                 )
                 {
-                    throw SharedReservation.NoRoom();
+                    throw ViewMemory.NoRoom();
                 }
             }
         }

@@ -357,7 +357,7 @@ public sealed class PublishedInstances
 
     /// <summary>The next version; this one if the view looks the same.</summary>
     /// <param name="memory">Limits the recent versions. Null where memory is not counted.</param>
-    public PublishedInstances Follow(ResolvedInstances view, SharedReservation? memory)
+    public PublishedInstances Follow(ResolvedInstances view, ViewMemory? memory)
     {
         if (InstancesDelta.Of(View, view).IsEmpty)
         {
@@ -500,7 +500,7 @@ public sealed class PublishedInstances
 /// A view with followers. The hub's lock protects it. Only the newest version may be read without the lock.
 /// </summary>
 /// <param name="memory">Counts the memory of the view. Null where memory is not counted.</param>
-public sealed class InstancesEntry(InstanceQuery query, PublishedInstances first, SharedReservation? memory)
+public sealed class InstancesEntry(InstanceQuery query, PublishedInstances first, ViewMemory? memory)
 {
     /// <summary>The estimated size of a usual instance: its texts, and its encoding for the followers.</summary>
     private const long InstanceBytes = 1024;
@@ -513,7 +513,7 @@ public sealed class InstancesEntry(InstanceQuery query, PublishedInstances first
 
     public InstanceQuery Query => query;
 
-    public SharedReservation? Memory => memory;
+    public ViewMemory? Memory => memory;
 
     /// <inheritdoc cref="ThrowIfFailed"/>
     public PublishedInstances Published => _published ?? throw ErrorFor(_failure!);
@@ -576,7 +576,7 @@ public sealed class InstancesEntry(InstanceQuery query, PublishedInstances first
         var before = Published;
         if (memory?.TryFollow(BytesOf(view)) == false)
         {
-            throw SharedReservation.NoRoom();
+            throw ViewMemory.NoRoom();
         }
 
         var after = before.Follow(view, memory);

@@ -40,8 +40,8 @@ public sealed class RegistryHub : IDisposable
     private readonly Dictionary<InstanceQuery, InstancesEntry> _entries = [];
 
     // These count views instead of bytes. Addresses share them like the memory of calls.
-    private readonly CallMemory _wholeViews = new(2 * RegistryLimits.WatchedViews);
-    private readonly CallMemory _partialViews = new(RegistryLimits.WatchedViews);
+    private readonly MemoryBudget _wholeViews = new(2 * RegistryLimits.WatchedViews);
+    private readonly MemoryBudget _partialViews = new(RegistryLimits.WatchedViews);
 
     /// <summary>The followers of a view share one message. More threads would only wait until it is made.</summary>
     private readonly CompletionPump<FollowerSignal> _pump = new(
@@ -113,7 +113,7 @@ public sealed class RegistryHub : IDisposable
     /// The revision of the follower's own view. If the shared view is older, it is refreshed.
     /// </param>
     /// <exception cref="StoreException">There is no memory for another view.</exception>
-    public InstancesEntry Join(InstanceQuery query, FollowerSignal signal, CallReservation? call, long known = 0)
+    public InstancesEntry Join(InstanceQuery query, FollowerSignal signal, RequestMemory? call, long known = 0)
     {
         // Views are resolved outside of the lock, because clients may ask for any number of them and everybody else
         // waits for the lock.
@@ -281,7 +281,7 @@ public sealed class RegistryHub : IDisposable
     private InstancesEntry? TryEnter(
         InstanceQuery query,
         FollowerSignal signal,
-        CallReservation? call,
+        RequestMemory? call,
         ResolvedInstances? ready
     )
     {
@@ -322,7 +322,7 @@ public sealed class RegistryHub : IDisposable
     /// There is one view for each whole service, but any number of partial views. Clients that follow many partial
     /// views must not keep others from following whole services.
     /// </summary>
-    private CallMemory PlacesFor(InstanceQuery query) => query.IsWholeService ? _wholeViews : _partialViews;
+    private MemoryBudget PlacesFor(InstanceQuery query) => query.IsWholeService ? _wholeViews : _partialViews;
 
     private void TakePlace(InstancesEntry entry)
     {
@@ -332,7 +332,7 @@ public sealed class RegistryHub : IDisposable
             entry.End();
             throw new RegistryException(
                 RegistryErrorCode.TooMany,
-                $"{places.Taken} of at most {places.Most} different views of this kind are followed here. "
+                $"{places.Used} of at most {places.Limit} different views of this kind are followed here. "
                     + "A client address may follow only as many as stay free.",
                 "filter",
                 entry.Query.IsWholeService

@@ -10,21 +10,15 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Concord.Http.Calls;
 
 /// <summary>Refuses new calls when the open ones take too much memory.</summary>
-public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
+public sealed class CallGate(AdmissionControl admission, ILogger<CallGate> logger)
 {
-    public const string Message = "The open calls use too much memory, so this server accepts no more calls.";
-
-    /// <summary>Room for more than a hundred health checks at once, or for about 25 answers with metrics.</summary>
-    private const long OperatorBytes = 8 << 20;
-
-    /// <summary>Room for some hundred refusals that wait for their clients.</summary>
-    private const long RefusalBytes = 16 << 20;
+    public const string Message = MemoryBudget.ExhaustedMessage;
 
     /// <summary>
     /// HTTP/1 reads no further request while a call is open. Its connection may then have 64 KiB of requests and
     /// a part of an answer. The limit of connections provides for only 64 KiB, so the call counts for as much again.
     /// </summary>
-    private const long Http1Bytes = (64 << 10) - CallMemory.BytesPerCall;
+    private const long Http1Bytes = (64 << 10) - MemoryBudget.BytesPerCall;
 
     /// <summary>The memory of a parameter of the query or of a cookie, once it is parsed.</summary>
     private const long ParameterBytes = 128;
@@ -33,29 +27,11 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     private static readonly PathString[] OperatorPaths = ["/health", "/livez", "/readyz", "/metrics"];
 
     private readonly ConnectionsLog _log = new(logger);
+    private readonly MemoryBudget _requests = admission.Budget(MemoryPool.Requests);
 
-    /// <summary>
-    /// Refusals are short, but a client may have any number of calls refused and read none of the answers.
-    /// </summary>
-    private readonly CallMemory _ofRefusals = new(RefusalBytes);
+    public MemoryBudget OfStreams { get; } = admission.Budget(MemoryPool.Streams);
 
-    /// <summary>
-    /// Health and metrics have limits of their own, because they are needed when other calls take too much. They still
-    /// need a limit, because anybody may ask for them and not read the answer.
-    /// </summary>
-    private readonly OperatorRooms _onClientPort = new();
-
-    /// <summary>Clients must not use up the room of the addresses for monitoring.</summary>
-    private readonly OperatorRooms _onOperatorPort = new();
-
-    /// <summary>
-    /// The streams of HTTP/2 have a limit of their own, which is enough for twice as many as there may be calls. So a
-    /// client has its calls refused long before it loses its connection.
-    /// </summary>
-    public CallMemory OfStreams { get; } = new(memory.Most);
-
-    /// <summary>Long batches only save time. They have their own limit, so no call is refused for them.</summary>
-    public CallMemory OfBatches { get; } = new(memory.Most / 4);
+    public MemoryBudget OfBatches { get; } = admission.Budget(MemoryPool.Batches);
 
     /// <summary>Thousands of long or compressed requests in the thread pool would delay all other calls.</summary>
     public FairPlaces OfParsing { get; } = new(Environment.ProcessorCount);
@@ -120,15 +96,15 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
             }
 
             var path = http.Request.Path;
-            var room = OperatorPaths.Any(one => path.StartsWithSegments(one)) ? OperatorRoomOf(http) : memory;
+            var room = OperatorPaths.Any(one => path.StartsWithSegments(one)) ? OperatorRoomOf(http) : _requests;
             var share = ShareOf(http, room);
             if (!share.TryBegin(Http1Bytes))
             {
-                _log.CallRefused(share.Address, room.Taken, room.Most);
+                _log.CallRefused(share.Address, room.Used, room.Limit);
                 return RefuseAsync(http, () => RefuseAsync(http, isGrpc: false));
             }
 
-            if (room != memory && room.Taken > room.Most / 4)
+            if (room != _requests && room.Used > room.Limit / 4)
             {
                 // A short answer waits only behind many unread ones. So clients that send no further probes on their
                 // connections leave the rest of the room free.
@@ -145,23 +121,25 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
             CountAsync(
                 http,
                 next,
-                http.GetEndpoint()?.Metadata.GetMetadata<OperatorPort>() is null ? memory : OperatorRoomOf(http)
+                http.GetEndpoint()?.Metadata.GetMetadata<OperatorPort>() is null ? _requests : OperatorRoomOf(http)
             );
 
-    private CallMemory OperatorRoomOf(HttpContext http)
+    private MemoryBudget OperatorRoomOf(HttpContext http)
     {
-        var rooms = http.Features.Get<OperatorPort>() is null ? _onClientPort : _onOperatorPort;
-        return http.Request.Path.StartsWithSegments("/metrics") ? rooms.OfMetrics : rooms.OfHealth;
+        var (metrics, health) = http.Features.Get<OperatorPort>() is null
+            ? (MemoryPool.Metrics, MemoryPool.Health)
+            : (MemoryPool.OperatorMetrics, MemoryPool.OperatorHealth);
+        return admission.Budget(http.Request.Path.StartsWithSegments("/metrics") ? metrics : health);
     }
 
-    private async Task CountAsync(HttpContext http, RequestDelegate next, CallMemory room)
+    private async Task CountAsync(HttpContext http, RequestDelegate next, MemoryBudget room)
     {
         var isGrpc = GrpcRefusal.IsGrpc(http.Request);
         var share = ShareOf(http, room);
         var address = share.Address;
         if (!share.TryBegin(HeaderBytes(http.Request.Headers) + ParsedBytes(http.Request)))
         {
-            _log.CallRefused(address, room.Taken, room.Most);
+            _log.CallRefused(address, room.Used, room.Limit);
             await RefuseAsync(http, () => RefuseAsync(http, isGrpc)).ConfigureAwait(false);
             return;
         }
@@ -171,7 +149,7 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
         http.Response.RegisterForDispose(share);
         await using var body = share.Count(http, isGrpc, OfParsing);
         http.Features.Set(share);
-        var answer = CountedAnswer.Begin(http, share, () => _log.AnswerRefused(address, room.Taken, room.Most));
+        var answer = CountedAnswer.Begin(http, share, () => _log.AnswerRefused(address, room.Used, room.Limit));
         await next(http).ConfigureAwait(false);
         await answer.EndAsync().ConfigureAwait(false);
     }
@@ -182,10 +160,10 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// </summary>
     public IAsyncDisposable CountAnswer(HttpContext http)
     {
-        var known = http.Features.Get<CallReservation>();
-        var share = known ?? ShareOf(http, memory);
+        var known = http.Features.Get<RequestMemory>();
+        var share = known ?? ShareOf(http, _requests);
         return new AnswerAlone(
-            CountedAnswer.Begin(http, share, () => _log.AnswerRefused(share.Address, memory.Taken, memory.Most)),
+            CountedAnswer.Begin(http, share, () => _log.AnswerRefused(share.Address, _requests.Used, _requests.Limit)),
             known is null ? share : null
         );
     }
@@ -223,7 +201,7 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
                 counted = grown;
                 if (!share.TryHoldList(bytes + (3 * grown)) || !share.TryHoldList(bytes + grown))
                 {
-                    _log.AnswerRefused(share.Address, memory.Taken, memory.Most);
+                    _log.AnswerRefused(share.Address, _requests.Used, _requests.Limit);
                     http.Abort();
                 }
             })
@@ -234,17 +212,17 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// Returns a function that counts what waits for the client of one connection. It returns false if there is no
     /// room.
     /// </summary>
-    public Func<long, bool> CountWaiting(string address) => Counter(memory, address, _log.AnswerRefused);
+    public Func<long, bool> CountWaiting(string address) => Counter(_requests, address, _log.AnswerRefused);
 
     /// <summary>The same for the streams of one connection.</summary>
     public Func<long, bool> CountStreams(string address) => Counter(OfStreams, address, _log.StreamsRefused);
 
     /// <summary>The same for the long batches of one connection. A refusal is no fault, so it is not logged.</summary>
-    public Func<long, bool> CountBatches(string address) => new SharedReservation(OfBatches, address).TryResize;
+    public Func<long, bool> CountBatches(string address) => Counter(OfBatches, address, null);
 
-    private static Func<long, bool> Counter(CallMemory room, string address, Action<string, long, long> refused)
+    private static Func<long, bool> Counter(MemoryBudget room, string address, Action<string, long, long>? refused)
     {
-        var kept = new SharedReservation(room, address);
+        var kept = room.Open(address);
         return bytes =>
         {
             if (kept.TryResize(bytes))
@@ -252,16 +230,16 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
                 return true;
             }
 
-            refused(address, room.Taken, room.Most);
+            refused?.Invoke(address, room.Used, room.Limit);
             return false;
         };
     }
 
-    private CallReservation EnsureShare(HttpContext http)
+    private RequestMemory EnsureShare(HttpContext http)
     {
-        if (http.Features.Get<CallReservation>() is not { } share)
+        if (http.Features.Get<RequestMemory>() is not { } share)
         {
-            share = ShareOf(http, memory);
+            share = ShareOf(http, _requests);
             http.Features.Set(share);
             http.Response.RegisterForDispose(share);
         }
@@ -275,7 +253,7 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// </summary>
     public Task RefuseAsync(HttpContext http, Func<Task> answer)
     {
-        var share = new CallReservation(_ofRefusals, ForwardedClient.AddressOf(http));
+        var share = new RequestMemory(admission.Budget(MemoryPool.Refusals), ForwardedClient.AddressOf(http));
         if (!share.TryBegin(IsHttp1(http) ? Http1Bytes : 0))
         {
             http.Abort();
@@ -289,7 +267,7 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// <inheritdoc cref="RequestCounter"/>
     public static void CountRequest(HttpContext http, int bytes)
     {
-        if (http.Features.Get<CallReservation>()?.TryHoldParsed(bytes) == false)
+        if (http.Features.Get<RequestMemory>()?.TryHoldParsed(bytes) == false)
         {
             throw EtcdErrors.TooManyRequests();
         }
@@ -299,7 +277,7 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     /// <exception cref="global::Grpc.Core.RpcException">There is no room for it.</exception>
     public static void CountKept(HttpContext http, long bytes)
     {
-        if (bytes > LeanCall.SmallBytes && http.Features.Get<CallReservation>()?.TryHoldList(bytes) == false)
+        if (bytes > LeanCall.SmallBytes && http.Features.Get<RequestMemory>()?.TryHoldList(bytes) == false)
         {
             throw EtcdErrors.TooManyRequests();
         }
@@ -307,7 +285,7 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
 
     private static bool IsHttp1(HttpContext http) => !HttpProtocol.IsHttp2(http.Request.Protocol);
 
-    private static CallReservation ShareOf(HttpContext http, CallMemory room) =>
+    private static RequestMemory ShareOf(HttpContext http, MemoryBudget room) =>
         new(room, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http));
 
     /// <summary>The memory of the query and the cookies after the call has read them.</summary>
@@ -357,14 +335,6 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
             : Problems.Of(StatusCodes.Status429TooManyRequests, Code, Message, "", Remedy).ExecuteAsync(http);
     }
 
-    /// <summary>Unread metrics can fill a room, and a supervisor ends the process if its probes fail.</summary>
-    private sealed class OperatorRooms
-    {
-        public CallMemory OfMetrics { get; } = new(OperatorBytes);
-
-        public CallMemory OfHealth { get; } = new(OperatorBytes);
-    }
-
     /// <summary>No check runs after the disposal, because Kestrel then uses the context for another call.</summary>
     private sealed class GrowingList : IDisposable
     {
@@ -409,7 +379,7 @@ public sealed class CallGate(CallMemory memory, ILogger<CallGate> logger)
     }
 
     /// <param name="share">Null if somebody else disposes of it.</param>
-    private sealed class AnswerAlone(CountedAnswer answer, CallReservation? share) : IAsyncDisposable
+    private sealed class AnswerAlone(CountedAnswer answer, RequestMemory? share) : IAsyncDisposable
     {
         public async ValueTask DisposeAsync()
         {

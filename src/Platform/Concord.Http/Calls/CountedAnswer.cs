@@ -13,12 +13,9 @@ namespace Concord.Http.Calls;
 /// </summary>
 /// <param name="refused">Called when there is no room. The call is then ended, because a part of its answer may have
 /// been sent.</param>
-public sealed class CountedAnswer(
-    HttpContext http,
-    IHttpResponseBodyFeature inner,
-    CallReservation share,
-    Action refused
-) : PipeWriter, IHttpResponseBodyFeature
+public sealed class CountedAnswer(HttpContext http, IHttpResponseBodyFeature inner, RequestMemory share, Action refused)
+    : PipeWriter,
+        IHttpResponseBodyFeature
 {
     private readonly PipeWriter _output = inner.Writer;
     private Stream? _stream;
@@ -32,7 +29,7 @@ public sealed class CountedAnswer(
     private long _held;
 
     /// <summary>Counts everything that is written to a call from now on.</summary>
-    public static CountedAnswer Begin(HttpContext http, CallReservation share, Action refused)
+    public static CountedAnswer Begin(HttpContext http, RequestMemory share, Action refused)
     {
         var counted = new CountedAnswer(
             http,

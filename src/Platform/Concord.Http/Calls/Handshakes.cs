@@ -4,6 +4,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using Concord.Admission;
+using Concord.Store;
 using Concord.Transport.Streams;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -16,7 +17,7 @@ namespace Concord.Http.Calls;
 /// </summary>
 /// <param name="memory">Counts the handshakes in progress. One address cannot keep the others out.</param>
 /// <param name="calls">Counts the certificates of a connection if they are unusually large.</param>
-public sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvider time, ILogger<Handshakes> logger)
+public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProvider time, ILogger<Handshakes> logger)
 {
     /// <summary>The memory of a handshake whose client announces the longest message, as measured.</summary>
     public const int BytesEach = 256 << 10;
@@ -45,13 +46,13 @@ public sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvider
     private readonly ConnectionsLog _log = new(logger);
     private readonly PoolTurns _turns = new();
 
-    public CallMemory Memory => memory;
+    public MemoryBudget Memory => memory;
 
     /// <summary>
     /// Counts the handshakes beyond <see cref="SentMax"/>. They keep their first room while they wait, so they would
     /// wait for each other in one limit.
     /// </summary>
-    public CallMemory OfLong { get; } = new(memory.Most);
+    public MemoryBudget OfLong { get; } = new(memory.Limit);
 
     /// <summary>
     /// The places in which the TLS library works on handshakes with client certificates. It checks each signature of a
@@ -100,7 +101,7 @@ public sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvider
             return true;
         }
 
-        _log.CertificatesRefused(handshake.Address, bytes, calls.Taken, calls.Most);
+        _log.CertificatesRefused(handshake.Address, bytes, calls.Used, calls.Limit);
         return false;
     }
 
@@ -145,7 +146,12 @@ public sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvider
         return handshake.Records is { HasSecondHandshake: true } ? Task.CompletedTask : next(connection);
     }
 
-    private async ValueTask TakeAsync(CallMemory room, long bytes, Handshake handshake, CancellationToken cancellation)
+    private async ValueTask TakeAsync(
+        MemoryBudget room,
+        long bytes,
+        Handshake handshake,
+        CancellationToken cancellation
+    )
     {
         while (!room.TryTake(handshake.Address, bytes))
         {
@@ -202,7 +208,7 @@ public sealed class Handshakes(CallMemory memory, CallMemory calls, TimeProvider
         public bool IsOver { get; set; }
 
         /// <summary>Null for usual certificates.</summary>
-        public SharedReservation? Certificates { get; set; }
+        public ViewMemory? Certificates { get; set; }
 
         /// <summary>Null if the client cannot begin a second handshake.</summary>
         public Tls12Records? Records { get; set; } = new();

@@ -13,11 +13,11 @@ public sealed class ReadAhead : IAsyncDisposable
 {
     private readonly Pipe _pipe = new(new(pauseWriterThreshold: 0, useSynchronizationContext: false));
     private readonly CancellationTokenSource _stop = new();
-    private readonly CallReservation _share;
+    private readonly RequestMemory _share;
     private readonly Task _taking;
     private volatile bool _hasNoRoom;
 
-    public ReadAhead(HttpContext http, CallReservation share)
+    public ReadAhead(HttpContext http, RequestMemory share)
     {
         // A stream may pause and have any length. The framework cannot allow that after the first read.
         http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;

@@ -13,14 +13,14 @@ public static class SharedMessage
     /// False if there is no room. All of it counts, because a slow client keeps the message when the view has a newer
     /// one.
     /// </summary>
-    public static bool TryHold(ReadOnlyMemory<byte> message, CallReservation? call) =>
+    public static bool TryHold(ReadOnlyMemory<byte> message, RequestMemory? call) =>
         message.Length <= LeanCall.SmallBytes || call?.TryHoldShared(message) != false;
 
     /// <summary>Call it after <see cref="TryHold"/>. A long message is written as fast as it is read.</summary>
     public static ValueTask<FlushResult> WriteAsync(
         PipeWriter output,
         ReadOnlyMemory<byte> message,
-        CallReservation? call,
+        RequestMemory? call,
         CancellationToken cancellation
     ) =>
         message.Length <= LeanCall.SmallBytes
@@ -30,7 +30,7 @@ public static class SharedMessage
     private static async ValueTask<FlushResult> WritePartsAsync(
         PipeWriter output,
         ReadOnlyMemory<byte> message,
-        CallReservation? call,
+        RequestMemory? call,
         CancellationToken cancellation
     )
     {

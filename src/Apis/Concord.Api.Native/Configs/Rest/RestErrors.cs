@@ -27,7 +27,7 @@ public static class RestErrors
             var characters = e.Error.Collisions.Take(ConfigLimits.ProblemsListed).Sum(static one => one.Characters);
             return
                 characters > 0
-                && context.HttpContext.Features.Get<CallReservation>()?.TryHoldList(sizeof(char) * characters) == false
+                && context.HttpContext.Features.Get<RequestMemory>()?.TryHoldList(sizeof(char) * characters) == false
                 ? Of(new StoreException(StoreFailure.TooManyRequests, CallGate.Message))
                 : Of(e.Error);
         }

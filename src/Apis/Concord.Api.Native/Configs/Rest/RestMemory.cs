@@ -28,7 +28,7 @@ public sealed class RestMemory(ConfigCallLimiter turns, IOptions<JsonOptions> js
             answer is not IValueHttpResult { Value: { } body }
             || answer.GetType().GenericTypeArguments is not [var declared]
             || JsonBytes(body, declared) is not (> LeanCall.SmallBytes and var bytes)
-            || http.Features.Get<CallReservation>()?.TryGrowList(Copies * bytes) != false
+            || http.Features.Get<RequestMemory>()?.TryGrowList(Copies * bytes) != false
         )
         {
             return result;

@@ -365,7 +365,7 @@ public sealed class ConfigsService(
         var bytes = paths.Where(static path => path.IsOverlay).Sum(static path => (long)path.AnswerBytes);
         if (
             bytes > LeanCall.SmallBytes
-            && context.GetHttpContext().Features.Get<CallReservation>()?.TryGrowList(bytes) == false
+            && context.GetHttpContext().Features.Get<RequestMemory>()?.TryGrowList(bytes) == false
         )
         {
             throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);

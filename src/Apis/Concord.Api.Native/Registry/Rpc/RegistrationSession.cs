@@ -26,7 +26,7 @@ public sealed class RegistrationSession(
     TimeProvider time,
     RegistryLog log,
     IServerStreamWriter<RegisterResponse> output,
-    CallReservation? share = null
+    RequestMemory? share = null
 ) : IDisposable
 {
     /// <summary>
@@ -369,7 +369,7 @@ public sealed class RegistrationSession(
     {
         var characters = _held.Keys.Sum(static one => one.Service.Length + one.Id.Length);
         var bytes = (HeldBytes * Math.Max(_held.Count, _held.Capacity / 2)) + (sizeof(char) * characters);
-        return share?.TryHoldList(bytes > CallMemory.BytesPerCall / 2 ? bytes : 0) != false;
+        return share?.TryHoldList(bytes > MemoryBudget.BytesPerCall / 2 ? bytes : 0) != false;
     }
 
     private async Task<long> SetStateAsync(RegisterRequest.Types.Report report, CancellationToken cancellation)

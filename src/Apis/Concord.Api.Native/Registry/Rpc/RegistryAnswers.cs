@@ -13,7 +13,7 @@ namespace Concord.Api.Native.Registry.Rpc;
 public static class RegistryAnswers
 {
     /// <exception cref="StoreException">There is no room for the encoded answer.</exception>
-    public static T Counted<T>(T answer, CallReservation? call)
+    public static T Counted<T>(T answer, RequestMemory? call)
         where T : IMessage =>
         call?.TryHoldAnswer(LeanCall.PrefixBytes + answer.CalculateSize()) == false ? throw NoRoom() : answer;
 
@@ -22,7 +22,7 @@ public static class RegistryAnswers
     public static ValueTask<FlushResult> WriteAsync(
         PipeWriter output,
         ReadOnlyMemory<byte> message,
-        CallReservation? call,
+        RequestMemory? call,
         CancellationToken cancellation
     ) =>
         SharedMessage.TryHold(message, call)

@@ -39,7 +39,7 @@ public sealed class RegistryService(
             time,
             new(logger),
             responseStream,
-            context.GetHttpContext().Features.Get<CallReservation>()
+            context.GetHttpContext().Features.Get<RequestMemory>()
         );
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(
             context.CancellationToken,
@@ -291,7 +291,7 @@ public sealed class RegistryService(
         try
         {
             var http = context.GetHttpContext();
-            var share = http.Features.Get<CallReservation>();
+            var share = http.Features.Get<RequestMemory>();
             await new AgentChecks(RegistryAccess.Node(http), board, access.Store(http), time, agents, share).RunAsync(
                 responseStream,
                 ending.Token
@@ -337,8 +337,8 @@ public sealed class RegistryService(
 
     private RegistryWriter Writer(ServerCallContext context) => access.Writer(context.GetHttpContext());
 
-    private static CallReservation? Call(ServerCallContext context) =>
-        context.GetHttpContext().Features.Get<CallReservation>();
+    private static RequestMemory? Call(ServerCallContext context) =>
+        context.GetHttpContext().Features.Get<RequestMemory>();
 
     private static string Service(string text) => RegistryNames.Service(text, "service");
 

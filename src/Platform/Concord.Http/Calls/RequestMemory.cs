@@ -4,6 +4,7 @@ using Concord.Admission;
 using Concord.Http.Errors;
 using Concord.Http.Grpc;
 using Concord.Http.Http2;
+using Concord.Store;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
@@ -12,11 +13,11 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Concord.Http.Calls;
 
 /// <summary>
-/// The part of the <see cref="CallMemory"/> that one call takes. It covers the call itself, an incomplete message from
+/// The part of the <see cref="MemoryBudget"/> that one call takes. It covers the call itself, an incomplete message from
 /// its client, the unread part of its answer, and its watches. Connections of Redis clients count as calls.
 /// </summary>
 /// <param name="isWithin">The client is a part of this process, such as the JSON gateway.</param>
-public sealed class CallReservation(CallMemory memory, string address, bool isWithin = false) : IDisposable
+public sealed class RequestMemory(MemoryBudget memory, string address, bool isWithin = false) : IDisposable
 {
     /// <summary>JSON is in memory as bytes, as elements and as the text or message that is made of it.</summary>
     public const int CopiesOfJson = 3;
@@ -35,7 +36,6 @@ public sealed class CallReservation(CallMemory memory, string address, bool isWi
     private long _request;
     private long _answer;
     private long _reserved;
-    private long _list;
     private long _watches;
     private long _unread;
     private long _taken;
@@ -56,6 +56,9 @@ public sealed class CallReservation(CallMemory memory, string address, bool isWi
     /// <summary>The address of the client.</summary>
     public string Address => address;
 
+    /// <summary>The lists from which the response is made. Features get only this account.</summary>
+    public MemoryAccount Retained { get; } = memory.Open(address);
+
     /// <param name="headerBytes">The size of the headers that the client has sent.</param>
     public bool TryBegin(long headerBytes)
     {
@@ -64,7 +67,7 @@ public sealed class CallReservation(CallMemory memory, string address, bool isWi
     }
 
     /// <summary>Creates the counter for memory that may be used longer than the call.</summary>
-    public SharedReservation Keep() => new(memory, address);
+    public ViewMemory Keep() => new(memory, address);
 
     /// <summary>A read may still be running at this time. That read reserves no more memory.</summary>
     public void Dispose()
@@ -80,6 +83,7 @@ public sealed class CallReservation(CallMemory memory, string address, bool isWi
             (_taken, _isOver) = (0, true);
         }
 
+        Retained.Dispose();
         _pipe?.LeavePlace();
     }
 
@@ -205,7 +209,7 @@ public sealed class CallReservation(CallMemory memory, string address, bool isWi
     }
 
     /// <summary>Sets the size of the list from which an answer is written. False if there is no room for it.</summary>
-    public bool TryHoldList(long bytes) => TrySet(ref _list, bytes);
+    public bool TryHoldList(long bytes) => (Volatile.Read(ref _taken) > 0 || TryHold(0)) && Retained.TryResize(bytes);
 
     /// <summary>
     /// The same for a list that the caller drops if there is no room. The list then stops counting at once.
@@ -225,7 +229,7 @@ public sealed class CallReservation(CallMemory memory, string address, bool isWi
     /// <summary>Sets how many watches the call has. False if there is no room for so many.</summary>
     /// <param name="rangeBytes">The maximum size of the keys that name the range of a watch.</param>
     public bool TryHoldWatches(int count, int rangeBytes) =>
-        TrySet(ref _watches, count * Math.Max(MemoryShare.WatchBytes, rangeBytes));
+        TrySet(ref _watches, count * Math.Max(ResourceLimits.WatchBytes, rangeBytes));
 
     /// <summary>The call has read so many bytes of its body, so they no longer count with its stream.</summary>
     public void Read(long bytes)
@@ -265,10 +269,10 @@ public sealed class CallReservation(CallMemory memory, string address, bool isWi
                 return true;
             }
 
-            var parts = _headers + _unread + _request + _answer + _list + _watches;
-            var bytes = CallMemory.BytesPerCall + parts - part + wanted;
+            var parts = _headers + _unread + _request + _answer + _watches;
+            var bytes = MemoryBudget.BytesPerCall + parts - part + wanted;
 
-            if (bytes > _taken && !memory.TryTakeRest(address, bytes - _taken, begunBytes))
+            if (bytes > _taken && !memory.TryTake(address, bytes - _taken, begunBytes))
             {
                 return false;
             }
@@ -286,7 +290,7 @@ public sealed class CallReservation(CallMemory memory, string address, bool isWi
 
     /// <summary>Counts messages that are read one by one. The bytes in the pipe are the bytes in memory.</summary>
     /// <param name="isSingle">The method takes one message.</param>
-    private sealed class CountedPipe(PipeReader inner, CallReservation share, bool isSingle, FairPlaces? turns)
+    private sealed class CountedPipe(PipeReader inner, RequestMemory share, bool isSingle, FairPlaces? turns)
         : PipeReader,
             IRequestBodyPipeFeature
     {

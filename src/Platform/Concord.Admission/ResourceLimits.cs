@@ -1,7 +1,7 @@
 namespace Concord.Admission;
 
 /// <summary>How the memory of the process is divided if no flag sets it.</summary>
-public static class MemoryShare
+public static class ResourceLimits
 {
     /// <summary>
     /// A larger key space must be set with the flag, because it takes long to load, to copy and to send to a new
@@ -94,13 +94,13 @@ public static class MemoryShare
     /// How many large values are written as JSON at the same time. Each may take some 15 MB, and together they may take
     /// an eighth of the memory.
     /// </summary>
-    public static int LargeTexts(long memoryBytes) => Places(memoryBytes / 8 / (15 << 20));
+    public static int LargeTexts(long memoryBytes) => Concurrency(memoryBytes, 15 << 20);
 
     /// <summary>
     /// How many calls read configurations at the same time, and how many edit them. Each may take some 60 MB, and each
     /// of the two groups may take an eighth of the memory.
     /// </summary>
-    public static int ConfigCalls(long memoryBytes) => Places(memoryBytes / 8 / (60 << 20));
+    public static int ConfigCalls(long memoryBytes) => Concurrency(memoryBytes, 60 << 20);
 
     /// <summary>
     /// How many long lists of keys are made at the same time. The key space grows with the memory, so each list may
@@ -126,9 +126,9 @@ public static class MemoryShare
     public static int Watches(long memoryBytes) => (int)Math.Min(CallBytes(memoryBytes) / WatchBytes, 20_000_000);
 
     /// <summary>
-    /// Two places for each processor keep it busy. Each further call in a place would only delay the short calls of
-    /// others, because they wait behind it in the thread pool.
+    /// The permits for large work, which may take an eighth of the memory. Two for each processor keep it busy, and
+    /// more would only delay short requests.
     /// </summary>
-    private static int Places(long forMemory) =>
-        (int)Math.Clamp(forMemory, 1, Math.Min(64, 2 * Environment.ProcessorCount));
+    public static int Concurrency(long memoryBytes, long bytesEach) =>
+        (int)Math.Clamp(memoryBytes / 8 / bytesEach, 1, Math.Min(64, 2 * Environment.ProcessorCount));
 }

@@ -1,0 +1,55 @@
+namespace Concord.Admission;
+
+/// <summary>Round robin between clients, and first in, first out for each client. Not thread-safe.</summary>
+internal sealed class FairQueue
+{
+    private readonly Dictionary<string, LinkedListNode<LinkedList<Waiter>>> _clients = new(StringComparer.Ordinal);
+
+    /// <summary>The waiters of each client that has any. The first client is served next.</summary>
+    private readonly LinkedList<LinkedList<Waiter>> _rotation = [];
+
+    public int Count { get; private set; }
+
+    public bool HasBesides(string client) => _clients.Count > (_clients.ContainsKey(client) ? 1 : 0);
+
+    public Waiter? OldestOf(string client) => _clients.GetValueOrDefault(client)?.Value.First!.Value;
+
+    public void Enqueue(Waiter waiter)
+    {
+        if (!_clients.TryGetValue(waiter.Client, out var own))
+        {
+            _clients.Add(waiter.Client, own = _rotation.AddLast(new LinkedList<Waiter>()));
+        }
+
+        waiter.Node = own.Value.AddLast(waiter);
+        Count++;
+    }
+
+    public Waiter Dequeue()
+    {
+        var own = _rotation.First!;
+        _rotation.Remove(own);
+        _rotation.AddLast(own);
+        var waiter = own.Value.First!.Value;
+        Remove(waiter);
+        return waiter;
+    }
+
+    /// <summary>False if the waiter has left the queue already.</summary>
+    public bool Remove(Waiter waiter)
+    {
+        if (waiter.Node?.List is not { } waiters)
+        {
+            return false;
+        }
+
+        waiters.Remove(waiter.Node);
+        Count--;
+        if (waiters.Count == 0 && _clients.Remove(waiter.Client, out var own))
+        {
+            _rotation.Remove(own);
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,44 @@
+namespace Concord.Admission;
+
+/// <summary>
+/// The table of memory budgets. Their limits add up to more than the memory, because they are seldom full together.
+/// <see cref="HeapGuard"/> bounds the whole.
+/// </summary>
+/// <param name="Name">The label in metrics.</param>
+/// <param name="Limit">In bytes.</param>
+public sealed record MemoryPool(string Name, long Limit)
+{
+    /// <summary>Open requests with their messages, lists, watches and followed views.</summary>
+    public static MemoryPool Requests { get; } = new("requests", ResourceLimits.CallBytes(ProcessLimits.MemoryBytes));
+
+    /// <summary>
+    /// HTTP/2 streams, also those without a request. A stream counts half as much as a request, so a client's requests
+    /// are refused long before it loses its connection.
+    /// </summary>
+    public static MemoryPool Streams { get; } = new("streams", Requests.Limit);
+
+    /// <summary>Large write batches only save time, so no request is refused for them.</summary>
+    public static MemoryPool Batches { get; } = new("batches", Requests.Limit / 4);
+
+    /// <summary>A client may have any number of requests refused and read none of the responses.</summary>
+    public static MemoryPool Refusals { get; } = new("refusals", 16 << 20);
+
+    /// <summary>About a hundred probes. A supervisor ends the process if they fail under load.</summary>
+    public static MemoryPool Health { get; } = new("health", 8 << 20);
+
+    /// <summary>About 25 unread pages of metrics.</summary>
+    public static MemoryPool Metrics { get; } = new("metrics", 8 << 20);
+
+    /// <summary>Clients must not use up the budgets of the port for monitoring.</summary>
+    public static MemoryPool OperatorHealth { get; } = Health with { Name = "operator_health" };
+
+    /// <inheritdoc cref="OperatorHealth"/>
+    public static MemoryPool OperatorMetrics { get; } = Metrics with { Name = "operator_metrics" };
+
+    /// <summary>TLS handshakes in progress, outside of the heap.</summary>
+    public static MemoryPool Handshakes { get; } =
+        new("handshakes", ResourceLimits.HandshakeBytes(ProcessLimits.MemoryBytes));
+
+    /// <summary>Long handshakes hold their first bytes while they wait, so a single budget could deadlock.</summary>
+    public static MemoryPool LongHandshakes { get; } = Handshakes with { Name = "long_handshakes" };
+}
