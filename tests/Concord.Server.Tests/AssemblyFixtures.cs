@@ -1,0 +1,3 @@
+using Concord.Tests.Mirrors;
+
+[assembly: AssemblyFixture(typeof(SharedZooKeeper))]
