@@ -78,7 +78,7 @@ public sealed class LostRightsTests : IAsyncLifetime
         for (var i = 0; i < Count; i++)
         {
             // Long names make the notices larger than the buffers on the way to the client.
-            var id = $"{i}-{new string('x', RegistryLimits.IdCharacters - 10)}";
+            var id = $"{i}-{new string('x', Concord.Registry.Model.RegistryLimits.IdCharacters - 10)}";
             await stream.RequestStream.WriteAsync(
                 new()
                 {
