@@ -91,7 +91,7 @@ internal sealed class GatewayLimits
         {
             var limits = all.GetRequiredService<GatewayLimits>();
             var memory = ResidentMemory.OfProcess(limits._time);
-            return new HeapGuard(memory, used => limits.MakeRoom(used, memory.Limit));
+            return new HeapGuard(memory, used => limits.MakeRoom(used, memory.Most));
         });
     }
 
