@@ -76,7 +76,9 @@ internal sealed class AgentProcess : IAsyncDisposable
             services.AddSingleton(provider => new AgentLog(
                 provider.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Agent")
             ));
-            services.AddSingleton(provider => new LongAnswers(
+            var admission = new AdmissionControl(TimeProvider.System, CallRoom.Busy);
+services.AddSingleton(admission);
+services.AddSingleton(provider => new LongAnswers(admission, 
                 options.CallBytesMax,
                 provider.GetRequiredService<TimeProvider>()
             ));
@@ -94,7 +96,7 @@ internal sealed class AgentProcess : IAsyncDisposable
                 options.StreamBytesMax,
                 provider.GetRequiredService<TimeProvider>()
             ));
-            var calls = new CallRoom(options.CallBytesMax)
+            var calls = new CallRoom(admission, options.CallBytesMax)
             {
                 ReportStalled = new AgentLog(logging.CreateLogger("Concord.Agent")).EndedStalled,
             };
@@ -104,7 +106,7 @@ internal sealed class AgentProcess : IAsyncDisposable
                 var log = provider.GetRequiredService<AgentLog>();
                 return HeapGuard.OfProcess((alive, most) => log.HeapNearlyFull(calls.ResetBusiest(), alive, most));
             });
-            services.AddSingleton(static provider => new FollowedConnections(
+            services.AddSingleton(provider => new FollowedConnections(admission, 
                 provider.GetRequiredService<StreamRoom>(),
                 provider.GetRequiredService<AgentLog>().TooManyStreams
             ));

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Http;
 using Concord.Http.Errors;
 using Concord.Mvcc;
@@ -9,21 +10,14 @@ using Grpc.Core;
 namespace Concord.Api.Etcd;
 
 /// <summary>The store for the services of etcd's API, with etcd's headers and errors.</summary>
-public sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? checkPut = null)
+public sealed class EtcdStore(AdmissionControl admission, IStore store, EtcdLimits limits, PutCheck? checkPut = null)
 {
-    /// <summary>
-    /// A change of a role with thousands of users takes milliseconds to apply, and all later writes wait for it.
-    /// </summary>
-    public const int AuthChangesMax = 16;
 
     /// <summary>The indexes into <see cref="_reads"/>.</summary>
     private const int Ranges = 0,
         Transactions = 1;
 
     private readonly StripedCounters _reads = new(2);
-    private readonly CommandPlaces _kept = new(store, KeptValues.AtOnceMax);
-    private readonly CommandPlaces _authChanges = new(store, AuthChangesMax);
-    private readonly CommandPlaces _leaseChecks = new(store, LeaseChecks.AtOnceMax);
     private volatile ResponseHeader? _sharedHeader;
 
     /// <summary>The store itself. Its errors are not converted to those of etcd.</summary>
@@ -34,9 +28,9 @@ public sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? checkPu
 
     public EtcdLimits Limits { get; } = limits;
 
-    public LongReads LongReads { get; } = new();
+    public LongReads LongReads { get; } = new(admission);
 
-    public ListingWrites ListingWrites { get; } = new();
+    public ListingWrites ListingWrites { get; } = new(admission);
 
     /// <summary>The ranges that were read from views, including those of read-only transactions.</summary>
     public long RangesRead => _reads[Ranges];
@@ -150,12 +144,6 @@ public sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? checkPu
         }
     }
 
-    /// <summary>Precedes a long check of permissions (<see cref="LeaseChecks"/>). Users take turns.</summary>
-    public async Task WaitToCheckAsync(Caller? caller, CancellationToken cancellation)
-    {
-        await LongReads.OfFewKeys.EnterToWorkAsync(caller?.User ?? "", cancellation).ConfigureAwait(false);
-        LongReads.OfFewKeys.Leave();
-    }
 
     public static bool RequiresLeader(ServerCallContext context) => RequiresLeader(context.GetHttpContext());
 
@@ -206,13 +194,9 @@ public sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? checkPu
     /// <see cref="StoreException"/> and call <see cref="Succeeded"/>.
     /// </summary>
     public ValueTask<CommandResult> BeginProposal(Command command, bool isBrief, CancellationToken cancellation)
-    {
-        var view = store.View;
-        var hasLongCheck = LeaseChecks.IsLong(view, command);
-        return hasLongCheck || view.CheckAccess(command) != StoreError.None
-            ? CheckAndSubmitAsync(command, hasLongCheck, isBrief, cancellation)
-            : Submit(command, hasLongCheck, isBrief, cancellation);
-    }
+    => store.View.CheckAccess(command) != StoreError.None
+            ? CheckAndSubmitAsync(command, isBrief, cancellation)
+            : Submit(command, isBrief, cancellation);
 
     /// <exception cref="RpcException">The key space has refused the command.</exception>
     public static CommandResult Succeeded(CommandResult result) =>
@@ -231,29 +215,18 @@ public sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? checkPu
 
     private async ValueTask<CommandResult> CheckAndSubmitAsync(
         Command command,
-        bool hasLongCheck,
         bool isBrief,
         CancellationToken cancellation
     )
     {
-        if (hasLongCheck)
-        {
-            await WaitToCheckAsync(command.Caller, cancellation).ConfigureAwait(false);
-        }
+        var view = await ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
+Require(view.CheckAccess(command));
 
-        // If the check is short, it has already failed in BeginProposal.
-        if (!hasLongCheck || store.View.CheckAccess(command) != StoreError.None)
-        {
-            var view = await ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
-            Require(view.CheckAccess(command));
-        }
-
-        return await Submit(command, hasLongCheck, isBrief, cancellation).ConfigureAwait(false);
+        return await Submit(command, isBrief, cancellation).ConfigureAwait(false);
     }
 
     private ValueTask<CommandResult> Submit(
         Command command,
-        bool hasLongCheck,
         bool isBrief,
         CancellationToken cancellation
     )
@@ -263,10 +236,18 @@ public sealed class EtcdStore(IStore store, EtcdLimits limits, PutCheck? checkPu
             CheckPuts(write.Operation);
         }
 
-        return KeptValues.AreIn(command) ? _kept.ProposeAsync(command, cancellation)
-            : command is AuthCommand ? _authChanges.ProposeAsync(command, cancellation)
-            : hasLongCheck ? _leaseChecks.ProposeAsync(command, cancellation)
+        return KeptValues.AreIn(command) ? ProposeQueuedAsync(WorkClass.KeptValueWrite, command, cancellation)
+            : command is AuthCommand ? ProposeQueuedAsync(WorkClass.AuthChange, command, cancellation)
             : store.ProposeAsync(command, isBrief, cancellation);
+    }
+
+    private async ValueTask<CommandResult> ProposeQueuedAsync(WorkClass work, Command command, CancellationToken cancellation)
+    {
+        var user = command.Caller?.User ?? "";
+        using var permit = await admission.Scheduler(work).AcquireAsync(user, cancellation).ConfigureAwait(false);
+
+        // A cancelled command is still applied, so it keeps its permit.
+        return await store.ProposeAsync(command, CancellationToken.None).ConfigureAwait(false);
     }
 
     private void CheckPuts(Operation operation)

@@ -9,19 +9,10 @@ namespace Concord.Api.Etcd;
 /// Runs the long streams of etcd's API. A stream ends when its client disconnects or the server stops. If the client
 /// requires a leader, it also ends when the leader is lost.
 /// </summary>
-public sealed class EtcdStreams(LeaderMonitor leader, IHostApplicationLifetime lifetime)
+public sealed class EtcdStreams(AdmissionControl admission, LeaderMonitor leader, IHostApplicationLifetime lifetime)
 {
-    internal FairPlaces LongSteps { get; } = new(Environment.ProcessorCount);
-
-    /// <summary>
-    /// Precedes a long step of a stream. Only a few such steps wait in the thread pool, and addresses take turns. The
-    /// step itself has no place, so a client that does not read cannot keep one.
-    /// </summary>
-    public async Task TakeTurnAsync(string address, CancellationToken cancellation)
-    {
-        await LongSteps.EnterToWorkAsync(address, cancellation).ConfigureAwait(false);
-        LongSteps.Leave();
-    }
+    /// <summary>Precedes a long step of a stream. The step holds no permit, because it waits for its client.</summary>
+    public Task YieldAsync(string address, CancellationToken cancellation) => admission.Scheduler(WorkClass.ShortWork).YieldAsync(address, cancellation).AsTask();
 
     /// <param name="serve">Serves the stream until the source is cancelled. It may cancel the source itself.</param>
     /// <exception cref="RpcException">The reason for the end, in the words of etcd.</exception>

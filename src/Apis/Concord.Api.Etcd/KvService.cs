@@ -42,7 +42,7 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
 
         // A limit counts as that many keys. But a call without an address must not wait for a place because of it.
         RangeAnswer? FindShort(KeySpaceView view) =>
-            LongReads.KeysOf(view, operation) > LongReads.KeysWithoutPlace
+            LongReads.KeysOf(view, operation) > LongReads.KeysWithoutPermit
             && (http is not null || !EtcdBypass.IsShort(view, operation.Range))
                 ? null
                 : new(Find(view, caller, operation, http), request.KeysOnly, store.Header(view.Revision));
@@ -94,7 +94,7 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
         {
             await ViewAsync(IsSerializable(request), NamesRevision(transaction), cancellation).ConfigureAwait(false);
             result =
-                LongReads.KeysOf(store.View, transaction) > LongReads.KeysWithoutPlace
+                LongReads.KeysOf(store.View, transaction) > LongReads.KeysWithoutPermit
                     ? await ReadLongAsync(caller, transaction, http, cancellation).ConfigureAwait(false)
                     : Read(store.View, caller, transaction, http);
         }
@@ -160,8 +160,8 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
             return false;
         }
 
-        return LongReads.KeysOf(store.View, transaction) <= LongReads.KeysWithoutPlace
-            && (OnlyReads(request) || (UnseenWrites.Passes(transaction) == 0 && store.ListingWrites.HasPassingPlace));
+        return LongReads.KeysOf(store.View, transaction) <= LongReads.KeysWithoutPermit
+            && (OnlyReads(request) || (UnseenWrites.Passes(transaction) == 0 && store.ListingWrites.HasFreeLockPermit));
     }
 
     public override async Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
@@ -383,10 +383,7 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
         CancellationToken cancellation
     )
     {
-        if (LeaseChecks.IsLong(store.View, write))
-        {
-            await store.WaitToCheckAsync(write.Caller, cancellation).ConfigureAwait(false);
-        }
+        
 
         await store
             .RequireAsync(view => view.CheckAccess(write.Caller, transaction), cancellation)
@@ -400,7 +397,7 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
                 : store.ListingWrites.WriteAsync(Passes(), http, ProposeListingAsync, cancellation);
         return await proposal.ConfigureAwait(false);
 
-        int Passes() => Math.Max(UnseenWrites.Passes(transaction), keys > LongReads.KeysWithoutPlace ? 1 : 0);
+        int Passes() => Math.Max(UnseenWrites.Passes(transaction), keys > LongReads.KeysWithoutPermit ? 1 : 0);
 
         // A write keeps its place also if its caller leaves, because the replica applies it anyway.
         ValueTask<CommandResult> ProposeAsLongAsync() =>

@@ -220,10 +220,7 @@ public sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease.L
     /// </summary>
     private async ValueTask RequireAsync(Caller? caller, LeaseId lease, Access access, CancellationToken cancellation)
     {
-        if (access != Access.None && LeaseChecks.IsLong(store.View, caller, lease))
-        {
-            await store.WaitToCheckAsync(caller, cancellation).ConfigureAwait(false);
-        }
+        
 
         await store
             .RequireAsync(view => view.CheckLeaseAccess(caller, lease, access), cancellation)

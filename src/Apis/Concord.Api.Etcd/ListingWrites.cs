@@ -7,27 +7,14 @@ namespace Concord.Api.Etcd;
 /// Proposes the transactions that list a range, a few at a time. A command that is still in progress may fill that
 /// range with keys. Hundreds of transactions behind it would each keep a list of them, which no measurement has seen.
 /// </summary>
-public sealed class ListingWrites
+public sealed class ListingWrites(AdmissionControl admission)
 {
-    public const int AtOnceMax = 32;
+    private readonly FairScheduler _locks = admission.Scheduler(WorkClass.LockWrite);
 
-    /// <summary>The same for transactions that may examine a key more often than once in each branch.</summary>
-    public const int OverlappingAtOnceMax = 2;
+    /// <summary>True if a transaction that only passes a range would get its permit at once.</summary>
+    public bool HasFreeLockPermit => _locks.HasFreePermit;
 
-    /// <summary>
-    /// The same for transactions that only pass a range, as locks do. They keep no list, but all later writes wait for
-    /// their passes. The limit is higher, so that many locks share a flush.
-    /// </summary>
-    public const int PassingAtOnceMax = 128;
-
-    private readonly FairPlaces _passing = new(PassingAtOnceMax);
-    private readonly FairPlaces _plain = new(AtOnceMax);
-    private readonly FairPlaces _overlapping = new(OverlappingAtOnceMax);
-
-    /// <summary>True if a transaction that only passes a range would get its place at once.</summary>
-    public bool HasPassingPlace => _passing.HasFreePlace;
-
-    /// <summary>Keeps a place until the write is applied. The write must measure in its place.</summary>
+    /// <summary>Holds a permit until the write is applied. The write must measure after the wait.</summary>
     /// <param name="passes">How often the transaction may examine the same key. 0 if it is as short as a lock.</param>
     public async ValueTask<T> WriteAsync<T>(
         int passes,
@@ -36,23 +23,17 @@ public sealed class ListingWrites
         CancellationToken cancellation
     )
     {
-        var places = passes switch
+        var scheduler = passes switch
         {
-            0 => _passing,
-            <= 2 => _plain,
-            _ => _overlapping,
+            0 => _locks,
+            <= 2 => admission.Scheduler(WorkClass.ListingWrite),
+            _ => admission.Scheduler(WorkClass.OverlappingWrite),
         };
 
         // The frequent calls have no token of their own, so their wait ends with their request.
         var waiting = cancellation.CanBeCanceled || http is null ? cancellation : http.RequestAborted;
-        await places.EnterAsync(http is null ? "" : ForwardedClient.AddressOf(http), waiting).ConfigureAwait(false);
-        try
-        {
-            return await write().ConfigureAwait(false);
-        }
-        finally
-        {
-            places.Leave();
-        }
+        var address = http is null ? "" : ForwardedClient.AddressOf(http);
+using var permit = await scheduler.AcquireAsync(address, waiting).ConfigureAwait(false);
+return await write().ConfigureAwait(false);
     }
 }

@@ -7,27 +7,23 @@ using Concord.Store;
 namespace Concord.Api.Etcd;
 
 /// <summary>
-/// Limits how many long lists of keys are made at the same time. A list counts for its call only when it is complete,
-/// and a sorted range lists all its keys even for a limit of one. The other calls wait, and addresses take turns.
-/// Work that only examines many keys takes a place too, or it would keep the threads and the replica from others.
+/// Estimates how many keys an operation examines, and runs it in the work class for that size. A list is charged only
+/// when it is complete, and a sorted range lists all its keys even for a limit of one.
 /// </summary>
-public sealed class LongReads
+public sealed class LongReads(AdmissionControl admission)
 {
     /// <summary>A list of so many keys needs little memory, so it does not wait for longer ones.</summary>
     public const int FewKeys = 10_000;
 
-    /// <summary>A read of so many keys takes no place. It needs about a millisecond with a sort.</summary>
-    public const int KeysWithoutPlace = 256;
+    /// <summary>A read of so many keys takes no permit. It needs about a millisecond with a sort.</summary>
+    public const int KeysWithoutPermit = 256;
 
     /// <summary>A key space of this size is hashed in a few milliseconds.</summary>
     private const long FewBytes = 1 << 20;
 
-    public static int Count { get; } = ResourceLimits.LongReads(ProcessLimits.MemoryBytes);
+    public FairScheduler Long => admission.Scheduler(WorkClass.LongRange);
 
-    public FairPlaces Places { get; } = new(Count);
-
-    /// <summary>Thousands of short lists in the thread pool would delay all other calls for many seconds.</summary>
-    public FairPlaces OfFewKeys { get; } = new(Environment.ProcessorCount);
+    public FairScheduler Short => admission.Scheduler(WorkClass.ShortRange);
 
     /// <param name="few">A limit of at most <see cref="FewKeys"/>.</param>
     public static bool IsLong(KeySpaceView view, RangeOperation range, int few = FewKeys) => KeysOf(view, range) > few;
@@ -47,10 +43,10 @@ public sealed class LongReads
         Compared(view, transaction.Comparisons)
         + Math.Max(Examined(view, transaction.Success), Examined(view, transaction.Failure));
 
-    /// <summary>True if work that reads the whole key space with its history needs a place.</summary>
+    /// <summary>True if work that reads the whole key space with its history needs a permit.</summary>
     public static bool IsLong(KeySpaceView view) => view.SizeBytes > FewBytes;
 
-    /// <summary>Runs work in the place that its number of keys needs.</summary>
+    /// <summary>Runs work in the class that its number of keys needs.</summary>
     /// <param name="keys">Counts the keys in the present state.</param>
     public async ValueTask<T> RunAsync<T>(
         Func<long> keys,
@@ -60,31 +56,26 @@ public sealed class LongReads
     )
     {
         var count = keys();
-        if (count is > KeysWithoutPlace and <= FewKeys)
+        if (count is > KeysWithoutPermit and <= FewKeys)
         {
-            await EnterAsync(OfFewKeys, http, cancellation).ConfigureAwait(false);
-            try
-            {
+            using var permit = await AcquireAsync(Short, http, cancellation).ConfigureAwait(false);
+
                 // The ranges may have become long during the wait.
                 count = keys();
                 if (count <= FewKeys)
                 {
                     return work();
                 }
-            }
-            finally
-            {
-                OfFewKeys.Leave();
-            }
+            
         }
 
         return await RunAsync(count > FewKeys, http, work, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Runs work in a place.</summary>
+    /// <summary>Runs work with a permit.</summary>
     public async ValueTask<T> RunAsync<T>(HttpContext? http, Func<T> work, CancellationToken cancellation)
     {
-        await EnterAsync(Places, http, cancellation).ConfigureAwait(false);
+        using var permit = await AcquireAsync(Long, http, cancellation).ConfigureAwait(false);
         try
         {
             return work();
@@ -94,35 +85,26 @@ public sealed class LongReads
             // Spilled history has become unreadable during the work.
             throw EtcdErrors.From(error);
         }
-        finally
-        {
-            Places.Leave();
-        }
+        
     }
 
-    /// <summary>Runs work in a place if it is long, and at once otherwise.</summary>
+    /// <summary>Runs work with a permit if it is long, and at once otherwise.</summary>
     public ValueTask<T> RunAsync<T>(bool isLong, HttpContext? http, Func<T> work, CancellationToken cancellation) =>
         isLong ? RunAsync(http, work, cancellation) : new(work());
 
-    /// <summary>Keeps a place until a write is applied, because the list is made only then.</summary>
+    /// <summary>Keeps a permit until a write is applied, because the list is made only then.</summary>
     public async ValueTask<T> WriteAsync<T>(HttpContext? http, Func<ValueTask<T>> write, CancellationToken cancellation)
     {
-        await EnterAsync(Places, http, cancellation).ConfigureAwait(false);
-        try
-        {
-            return await write().ConfigureAwait(false);
-        }
-        finally
-        {
-            Places.Leave();
-        }
+        using var permit = await AcquireAsync(Long, http, cancellation).ConfigureAwait(false);
+        return await write().ConfigureAwait(false);
+        
     }
 
     /// <summary>The frequent calls have no token of their own, so their wait ends with their request.</summary>
-    private static Task EnterAsync(FairPlaces places, HttpContext? http, CancellationToken cancellation) =>
+    private static ValueTask<Permit> AcquireAsync(FairScheduler scheduler, HttpContext? http, CancellationToken cancellation) =>
         http is null
-            ? places.EnterToWorkAsync("", cancellation)
-            : places.EnterToWorkAsync(
+            ? scheduler.AcquireAsync("", cancellation)
+            : scheduler.AcquireAsync(
                 ForwardedClient.AddressOf(http),
                 cancellation.CanBeCanceled ? cancellation : http.RequestAborted
             );

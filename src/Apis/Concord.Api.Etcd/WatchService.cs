@@ -29,7 +29,7 @@ public sealed class WatchService(
             var http = context.GetHttpContext();
             using var stream = store.Raw.Watches.OpenStream();
             var share = http.Features.Get<RequestMemory>();
-            stream.TakeTurn = cancellation => streams.TakeTurnAsync(share?.Address ?? "", cancellation);
+            stream.TakeTurn = cancellation => streams.YieldAsync(share?.Address ?? "", cancellation);
             var session = new WatchSession(store, stream, backlogs, DirectBody.For(http), share, () =>
                 callers.IdentifyAsync(http)
             );

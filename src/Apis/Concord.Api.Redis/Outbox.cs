@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Resp;
-using Concord.Store;
 
 namespace Concord.Api.Redis;
 
@@ -15,8 +14,7 @@ public sealed class Outbox(
     PipeReader input,
     PipeWriter output,
     TimeProvider time,
-    ViewMemory? memory = null,
-    LongTurns? turns = null
+    FairScheduler scheduler, MemoryAccount? memory = null
 )
 {
     /// <summary>
@@ -138,18 +136,7 @@ public sealed class Outbox(
     }
 
     /// <summary>Call this when there was nothing to do for a while.</summary>
-    public async ValueTask BeginTurnAsync()
-    {
-        if (turns is { IsBusy: true })
-        {
-            await turns.WaitAsync(memory?.Address ?? "").ConfigureAwait(false);
-        }
-
-        _turnBegan = time.GetTimestamp();
-    }
-
-    /// <summary>Call this before a wait that ends the turn.</summary>
-    public void EndTurn() => turns?.Note(time.GetElapsedTime(_turnBegan));
+    public void BeginTurn() => _turnBegan = time.GetTimestamp();
 
     /// <summary>
     /// Call this after each command. Waits for the client if much was written, and lets others use the thread now and
@@ -162,12 +149,12 @@ public sealed class Outbox(
 
     private async ValueTask GiveWayAsync()
     {
-        EndTurn();
+        
 
         // A flush does not wait for a fast client, so it does not end the turn.
         await FlushIfFullAsync().ConfigureAwait(false);
-        await Task.Yield();
-        await BeginTurnAsync().ConfigureAwait(false);
+        await scheduler.YieldAsync(memory?.Client ?? "", CancellationToken.None).ConfigureAwait(false);
+BeginTurn();
     }
 
     /// <exception cref="TimeoutException">The client does not read.</exception>
@@ -197,19 +184,14 @@ public sealed class Outbox(
     /// </summary>
     private async Task<FlushResult> WaitForClientAsync(Task<FlushResult> flush, long bytes)
     {
-        var unread = memory?.Another();
+        using var unread = memory?.Budget.Open(memory.Client);
         if (unread?.TryResize(bytes + UnflushedMax) == false)
         {
             throw new InsufficientMemoryException();
         }
 
-        try
-        {
+        
             return await flush.WaitAsync(TakingMax, time).ConfigureAwait(false);
-        }
-        finally
-        {
-            unread?.End();
-        }
+        
     }
 }

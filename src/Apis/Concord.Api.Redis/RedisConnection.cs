@@ -67,8 +67,7 @@ public sealed class RedisConnection : IDisposable
             _input,
             connection.Transport.Output,
             redisPort.Time,
-            new(redisPort.Memory, address),
-            redisPort.Turns
+            redisPort.Input, redisPort.Memory.Open(address)
         );
         var caller = new RedisCaller(
             redisPort.Callers,
@@ -143,7 +142,7 @@ public sealed class RedisConnection : IDisposable
             var result = await _input
                 .ReadAsync(_isKnown ? CancellationToken.None : timeLimit.Token)
                 .ConfigureAwait(false);
-            await _outbox.BeginTurnAsync().ConfigureAwait(false);
+            _outbox.BeginTurn();
             var isBroken = !await TryAnswerAsync(commands, result.Buffer, timeLimit.Token).ConfigureAwait(false);
             _input.AdvanceTo(result.Buffer.End);
             if (_outbox.HasNotices)

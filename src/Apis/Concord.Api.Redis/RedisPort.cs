@@ -15,7 +15,7 @@ public sealed class RedisPort(
     HashNames names,
     RedisListeners listeners,
     CallerAuthenticator callers,
-    MemoryBudget memory,
+    AdmissionControl admission,
     TimeProvider time,
     ILogger<RedisPort> logger
 )
@@ -41,11 +41,11 @@ public sealed class RedisPort(
     public CallerAuthenticator Callers => callers;
 
     /// <summary>The memory limit for open calls of all kinds.</summary>
-    public MemoryBudget Memory => memory;
+    public MemoryBudget Memory => admission.Budget(MemoryPool.Requests);
 
-    public HashesInUse InUse { get; } = new(memory);
+    public HashesInUse InUse { get; } = new(admission.Budget(MemoryPool.Requests));
 
-    public LongTurns Turns { get; } = new(time);
+    public FairScheduler Input => admission.Scheduler(WorkClass.ConnectionInput);
 
     public TimeProvider Time => time;
 

@@ -495,7 +495,6 @@ public sealed class RedisSession(
     /// <summary>The place is given back when the work returns, so none is held while an answer waits.</summary>
     private async ValueTask<T> InPlaceAsync<T>(Func<T> work)
     {
-        outbox.EndTurn();
         _needsPlace = false;
         var entering = redisPort.Hub.Resolving.EnterToWorkAsync(caller.Address, closed);
         await (_pinned is null ? entering : WaitPinnedAsync(new(entering)).AsTask()).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.AccessControl;
 using Concord.Settings;
 using Concord.Store;
@@ -18,7 +19,7 @@ public static class AuthSlice
             provider.GetRequiredService<TimeProvider>()
         ));
         services.AddSingleton(provider =>
-            Issuer(options, provider.GetRequiredService<IStore>(), provider.GetRequiredService<TimeProvider>())
+            Issuer(provider.GetRequiredService<AdmissionControl>(), options, provider.GetRequiredService<IStore>(), provider.GetRequiredService<TimeProvider>())
         );
         services.AddSingleton(provider => new CallerAuthenticator(
             provider.GetRequiredService<IStore>(),
@@ -45,11 +46,11 @@ public static class AuthSlice
             return http => gate.InvokeAsync(http, next);
         });
 
-    private static TokenIssuer Issuer(ServerOptions options, IStore store, TimeProvider time)
+    private static TokenIssuer Issuer(AdmissionControl admission, ServerOptions options, IStore store, TimeProvider time)
     {
         var option = AuthTokenOption.Parse(options.AuthToken);
         return option.IsSimple
             ? new SignedTokens(store.Status.ClusterId, options.AuthTokenTtl, time)
-            : new JwtTokens(option, time);
+            : new JwtTokens(option, time, admission.Scheduler(WorkClass.ShortWork));
     }
 }

@@ -198,15 +198,16 @@ public sealed class CallerAuthenticator(
         CancellationToken cancellation
     ) =>
         issuer.Recall(store.View.Auth, TokenId.Of(token)) is { } caller ? new(TokenVerdict.Good(caller))
-        : issuer.Places is null || http is null ? issuer.RecogniseAsync(store.View.Auth, token)
-        : RecogniseInPlaceAsync(issuer, token, ForwardedClient.AddressOf(http), cancellation);
+        : issuer.Signing is null || http is null ? issuer.RecogniseAsync(store.View.Auth, token)
+        : RecogniseQueuedAsync(issuer, token, ForwardedClient.AddressOf(http), cancellation);
 
-    private ValueTask<TokenVerdict> RecogniseInPlaceAsync(
+    private async ValueTask<TokenVerdict> RecogniseQueuedAsync(
         TokenIssuer issuer,
         string token,
         string address,
         CancellationToken cancellation
-    ) => issuer.Places!.RunAsync(address, () => issuer.RecogniseAsync(store.View.Auth, token), cancellation);
+    ) { using var permit = await issuer.Signing!.AcquireAsync(address, cancellation).ConfigureAwait(false);
+return await issuer.RecogniseAsync(store.View.Auth, token).ConfigureAwait(false); }
 
     private async ValueTask<(Caller?, AuthRefusal)> ByPasswordAsync(
         string encoded,

@@ -24,14 +24,8 @@ internal sealed class AnswerStore
     /// </summary>
     private const long WaitingBytesMax = 64 << 20;
 
-    /// <summary>So many short files are read at once. Each needs a thread, and no call counts it yet.</summary>
-    private const int ReadsMax = 2;
-
-    /// <summary>Files take turns, so a burst of reads for one answer does not delay the others.</summary>
-    private readonly FairPlaces _reading = new(ReadsMax);
-
-    /// <summary>A very long file can take a second to parse. It has its own place, so it delays no short one.</summary>
-    private readonly FairPlaces _readingLong = new(1);
+    private readonly FairScheduler _reading;
+    private readonly FairScheduler _readingLong;
     private readonly string _folder;
     private readonly AgentLog _log;
     private readonly LongAnswers? _longAnswers;
@@ -85,9 +79,12 @@ internal sealed class AnswerStore
     /// </summary>
     private bool _hasForbiddenFiles;
 
-    public AnswerStore(AgentOptions options, AgentLog log, LongAnswers? longAnswers = null)
+    public AnswerStore(AdmissionControl admission, AgentOptions options, AgentLog log, LongAnswers? longAnswers = null)
     {
-        _longAnswers = longAnswers;
+        _reading = admission.Scheduler(WorkClass.AgentCacheRead);
+_readingLong = admission.Scheduler(WorkClass.AgentCacheLongRead);
+Parsing = admission.Scheduler(WorkClass.AgentCacheParse);
+_longAnswers = longAnswers;
         _folder = Path.GetFullPath(Path.Combine(options.DataDir, "answers"));
         _log = log;
         CreateFolder();
@@ -101,8 +98,7 @@ internal sealed class AnswerStore
         _disk = new(WriteWaiting, log);
     }
 
-    /// <summary>Answers that wait for the disk are parsed in turns, because thousands of calls may ask.</summary>
-    internal FairPlaces Parsing { get; } = new(1);
+    internal FairScheduler Parsing { get; }
 
     /// <summary>A working disk needs far less, and a call has five seconds.</summary>
     internal TimeSpan SoonMax { get; set; } = TimeSpan.FromSeconds(2);
@@ -249,20 +245,14 @@ internal sealed class AnswerStore
         {
             // A newer answer may replace this one during the wait, so the call must not keep its bytes.
             found = default;
-            await Parsing.EnterToWorkAsync(path, cancellation);
-            try
-            {
+            using var permit = await Parsing.AcquireAsync(path, cancellation);
                 using var places = await EnterAsync(Find(path).Waiting?.Length ?? 0, cancellation);
                 found = Find(path);
                 if (found.Waiting is not null)
                 {
                     return parser.ParseFrom(found.Waiting);
                 }
-            }
-            finally
-            {
-                Parsing.Leave();
-            }
+            
         }
 
         if (!found.IsOnDisk)
@@ -271,8 +261,8 @@ internal sealed class AnswerStore
         }
 
         var reading = _files.GetValueOrDefault(path) > LongAnswers.MessageBytesPerPlace ? _readingLong : _reading;
-        await reading.EnterAsync(path, cancellation);
-        var answer = await ReadAsync(path, parser, reading).WaitAsync(cancellation);
+        var readPermit = await reading.AcquireAsync(path, cancellation);
+        var answer = await ReadAsync(path, parser, readPermit).WaitAsync(cancellation);
         return era == Era ? answer : null;
     }
 
@@ -302,7 +292,7 @@ internal sealed class AnswerStore
         async Task<T?> RecallInTimeAsync()
         {
             using var timeLimit = new CancellationTokenSource();
-            timeLimit.CancelAfter(_isSlow && Volatile.Read(ref _reads) >= ReadsMax ? TimeSpan.Zero : SoonMax);
+            timeLimit.CancelAfter(_isSlow && Volatile.Read(ref _reads) >= _reading.Class.Concurrency ? TimeSpan.Zero : SoonMax);
             try
             {
                 return await RecallAsync(kind, question, parser, timeLimit.Token);
@@ -339,8 +329,8 @@ internal sealed class AnswerStore
         }
     }
 
-    /// <summary>A read cannot be cancelled, so it keeps its thread and its place when its caller leaves.</summary>
-    private async Task<T?> ReadAsync<T>(string path, MessageParser<T> parser, FairPlaces reading)
+    /// <summary>A read cannot be cancelled, so it keeps its thread and its permit when its caller leaves.</summary>
+    private async Task<T?> ReadAsync<T>(string path, MessageParser<T> parser, Permit permit)
         where T : class, IMessage<T>
     {
         Interlocked.Increment(ref _reads);
@@ -357,7 +347,7 @@ internal sealed class AnswerStore
         {
             _isSlow = false;
             Interlocked.Decrement(ref _reads);
-            reading.Leave();
+            permit.Dispose();
         }
     }
 

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using System.Threading.Channels;
 using Concord.Checks;
 using Concord.Client;
@@ -12,7 +13,7 @@ namespace Concord.Agent.Checks;
 /// </summary>
 /// <param name="look">Runs one check.</param>
 /// <param name="send">Reports to the servers.</param>
-internal sealed class HostChecker(
+internal sealed class HostChecker(AdmissionControl admission, 
     Func<AssignedCheck, CheckSpec, CancellationToken, Task<ProbeResult>> look,
     Func<ReportCheckRequest, CancellationToken, Task<ReportCheckResponse>> send,
     TimeProvider time,
@@ -33,7 +34,7 @@ internal sealed class HostChecker(
     private static readonly TimeSpan RetryMin = TimeSpan.FromMilliseconds(250),
         RetryMax = TimeSpan.FromSeconds(10);
 
-    private readonly CheckSchedule _pace = new(time, log.CheckFault);
+    private readonly CheckSchedule _pace = new(admission, time, log.CheckFault);
     private readonly Channel<bool> _news = Wish(),
         _back = Wish();
     private readonly Dictionary<Entry, CancellationTokenSource> _running = [];

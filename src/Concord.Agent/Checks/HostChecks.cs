@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
 using Concord.Agent.Gossip;
@@ -54,7 +55,7 @@ internal sealed class HostChecks : BackgroundService
         _beyond;
     private string _refusal = "";
 
-    public HostChecks(
+    public HostChecks(AdmissionControl admission, 
         AgentOptions options,
         Upstream upstream,
         AgentGossip gossip,
@@ -70,7 +71,7 @@ internal sealed class HostChecks : BackgroundService
         _time = time;
         _log = log;
         _servers = new(upstream.Invoker);
-        _ownHost = new(
+        _ownHost = new(admission, 
             new(
                 options.CheckPrivateTargets,
                 options.CheckRedirectHosts,
@@ -78,7 +79,7 @@ internal sealed class HostChecks : BackgroundService
                 new OwnAddresses(time).Contains
             )
         );
-        _elsewhere = new(
+        _elsewhere = new(admission, 
             new(
                 options.CheckPrivateTargets,
                 options.CheckRedirectHosts,
@@ -88,7 +89,7 @@ internal sealed class HostChecks : BackgroundService
         );
 
         // Which addresses a check may use depends on who registered the instance.
-        _checker = new(
+        _checker = new(admission, 
             (one, check, stop) =>
                 (seen.Allows(one.Service, one.Id, one.Generation, check) ? _ownHost : _elsewhere).RunAsync(check, stop),
             SendAsync,

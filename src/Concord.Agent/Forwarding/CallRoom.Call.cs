@@ -58,8 +58,8 @@ internal sealed partial class CallRoom
 
         public string Connection => _connection;
 
-        /// <summary>The places of its connection for single reads and edits. The call must be open.</summary>
-        public FairPlaces Reads
+        /// <summary>The scheduler of its connection for single reads and edits. The call must be open.</summary>
+        public FairScheduler Reads
         {
             get
             {
@@ -71,7 +71,7 @@ internal sealed partial class CallRoom
         }
 
         /// <summary>The same for streams that wait for a view. They delay no single read.</summary>
-        public FairPlaces Subscriptions
+        public FairScheduler Subscriptions
         {
             get
             {
@@ -83,27 +83,10 @@ internal sealed partial class CallRoom
         }
 
         /// <summary>Precedes a long step. Thousands of them in the thread pool would delay all other calls.</summary>
-        /// <remarks>The turn ends when the caller waits again, so a slow process cannot keep it.</remarks>
+        /// <remarks>The permit is released when the caller waits again, so a slow process cannot keep it.</remarks>
         /// <param name="isUrgent">See <see cref="LongAnswers.IsUrgent"/>.</param>
-        public Task TakeTurnAsync(bool isUrgent, CancellationToken cancellation)
-        {
-            var turn = new TaskCompletionSource();
-            _ = RunAsync();
-            return turn.Task;
-
-            async Task RunAsync()
-            {
-                var entering = room.Turns.EnterToWorkAsync(_connection, isUrgent, cancellation);
-                await entering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-                // A waiting caller continues within this call.
-                turn.SetFromTask(entering);
-                if (entering.IsCompletedSuccessfully)
-                {
-                    room.Turns.Leave();
-                }
-            }
-        }
+        public Task BeginStepAsync(bool isUrgent, CancellationToken cancellation)
+        => room.Encoding.BeginStepAsync(_connection, isUrgent, cancellation);
 
         public bool TryHoldRequest(long bytes) => TrySet(ref _requestBytes, Math.Max(_requestBytes, bytes));
 
@@ -227,7 +210,7 @@ internal sealed partial class CallRoom
             if (!NextMessage(result.Buffer, isCompressed: true).IsEmpty)
             {
                 // A short compressed message can take long. The read is complete, so it cannot be cancelled.
-                await TakeTurnAsync(isUrgent: false, CancellationToken.None);
+                await BeginStepAsync(isUrgent: false, CancellationToken.None);
                 if (Volatile.Read(ref _hasEnded))
                 {
                     // The bytes may belong to another call by now.

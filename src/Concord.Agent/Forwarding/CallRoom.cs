@@ -13,7 +13,7 @@ namespace Concord.Agent.Forwarding;
 /// watches would end the agent, and all instances of the host would become critical. A connection can use at most as
 /// much as it leaves for the others. Thread-safe.
 /// </summary>
-internal sealed partial class CallRoom(long bytesMax)
+internal sealed partial class CallRoom(AdmissionControl admission, long bytesMax)
 {
     /// <summary>The stream from the process, and the stream to the servers.</summary>
     internal const int CallBytes = 32 << 10;
@@ -27,11 +27,6 @@ internal sealed partial class CallRoom(long bytesMax)
     /// <summary>A request is collected, parsed into strings, and encoded several times.</summary>
     internal const int RequestCopies = 8;
 
-    /// <summary>
-    /// The single reads and edits of one connection that may be at the servers. A server works on the calls of the
-    /// agent in their order, so those of other processes wait behind them.
-    /// </summary>
-    internal const int ReadsMax = 16;
 
     /// <summary>A process that has left an answer unread for this time gives way to others that have no room.</summary>
     internal static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(3);
@@ -41,6 +36,9 @@ internal sealed partial class CallRoom(long bytesMax)
     /// look old, and a process that reads needs a moment to finish them.
     /// </summary>
     internal static readonly TimeSpan LastChance = TimeSpan.FromSeconds(1);
+
+    /// <summary>The client of the budget that all connections themselves are charged to.</summary>
+    private const string Connections = "connections";
 
     private static readonly ErrorDetail Refusal = new()
     {
@@ -53,8 +51,7 @@ internal sealed partial class CallRoom(long bytesMax)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Share> _ofConnection = [];
-    private long _used;
-    private long _connectionBytes;
+    private readonly MemoryBudget _budget = admission.Budget(MemoryPool.Requests with { Limit = bytesMax });
 
     /// <summary>A search visits all calls, and thousands may be refused at once. So only one runs.</summary>
     private Task _search = Task.CompletedTask;
@@ -62,8 +59,7 @@ internal sealed partial class CallRoom(long bytesMax)
     /// <summary>Reads wait when the answers of a connection take this much, so other calls keep room.</summary>
     private long AnswerBytesMax => bytesMax / 4;
 
-    /// <summary>The places for long steps. One processor stays free for short calls.</summary>
-    internal FairPlaces Turns { get; init; } = new(Math.Max(1, Environment.ProcessorCount - 1));
+    internal FairScheduler Encoding { get; } = admission.Scheduler(WorkClass.AgentEncode);
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -71,7 +67,7 @@ internal sealed partial class CallRoom(long bytesMax)
     internal Action<int>? ReportStalled { get; init; }
 
     /// <summary>What all calls and connections count.</summary>
-    public long CountedBytes => Volatile.Read(ref _used) + Volatile.Read(ref _connectionBytes);
+    public long CountedBytes => _budget.Used;
 
     /// <summary>The call that has started the running code. It may have ended.</summary>
     public static Call? Current => Running.Value;
@@ -86,12 +82,13 @@ internal sealed partial class CallRoom(long bytesMax)
 
     public static RpcException NoRoom() => ErrorOf(Refusal);
 
-    public static RpcException NoTurn() =>
+    /// <summary>The refusal of a call that has waited too long for a permit.</summary>
+    public static RpcException Busy(string message) =>
         ErrorOf(
             new()
             {
                 Code = Refusal.Code,
-                Message = "The call has waited too long for the earlier calls of this process. It has changed nothing.",
+                Message = message,
                 Remedy = "Send fewer calls at once.",
             }
         );
@@ -103,23 +100,17 @@ internal sealed partial class CallRoom(long bytesMax)
     public ConnectionDelegate CountConnection(ConnectionDelegate next) =>
         async connection =>
         {
-            Count(ConnectionBytes);
+            _budget.Take(Connections, ConnectionBytes);
             try
             {
                 await next(connection);
             }
             finally
             {
-                Count(-ConnectionBytes);
+                _budget.Give(Connections, ConnectionBytes);
             }
 
-            void Count(long bytes)
-            {
-                lock (_lock)
-                {
-                    _connectionBytes += bytes;
-                }
-            }
+            
         };
 
     public async Task ServeAsync(HttpContext http, RequestDelegate next)
@@ -162,11 +153,11 @@ internal sealed partial class CallRoom(long bytesMax)
         List<Call> calls = [];
         lock (_lock)
         {
-            var wanted = _used / 4;
-            var busiest = _ofConnection.Values.OrderByDescending(static one => one.Bytes);
-            foreach (var share in busiest.TakeWhile(_ => wanted > 0))
+            var wanted = (_budget.Used - _budget.UsedBy(Connections)) / 4;
+            var busiest = _ofConnection.OrderByDescending(one => _budget.UsedBy(one.Key));
+            foreach (var (connection, share) in busiest.TakeWhile(_ => wanted > 0))
             {
-                wanted -= share.Bytes;
+                wanted -= _budget.UsedBy(connection);
                 calls.AddRange(share.Calls);
             }
         }
@@ -197,16 +188,23 @@ internal sealed partial class CallRoom(long bytesMax)
     /// <summary>Requires the lock.</summary>
     private bool TryAdd(string connection, long bytes, bool needsRoom)
     {
-        var own = _ofConnection.GetValueOrDefault(connection)?.Bytes ?? 0;
-        var most = bytesMax - _connectionBytes;
-        if (!needsRoom || bytes <= 0 || own + bytes <= most - _used - bytes)
+        if (!needsRoom || bytes <= 0)
         {
             Add(connection, bytes);
             return true;
         }
 
+        // The bytes must also stay free afterwards, so that one long response cannot shut out the other processes.
+        if (_budget.TryTake(connection, bytes, overdraft: -bytes))
+        {
+            Track(connection);
+            return true;
+        }
+
         // A connection that only exceeds its own share is no reason to end the calls of others.
-        if (_used - own > most / 2 && _search.IsCompleted)
+        var overhead = _budget.UsedBy(Connections);
+        var others = _budget.Used - overhead - _budget.UsedBy(connection);
+        if (others > (bytesMax - overhead) / 2 && _search.IsCompleted)
         {
             _search = EndStalledAsync(connection);
         }
@@ -265,31 +263,31 @@ internal sealed partial class CallRoom(long bytesMax)
     /// <summary>Requires the lock.</summary>
     private void Add(string connection, long bytes)
     {
-        var share = _ofConnection.GetValueOrDefault(connection) ?? new();
-        var own = share.Bytes + bytes;
-        _used += bytes;
-        if (own == 0)
+        _budget.Take(connection, bytes);
+        Track(connection);
+    }
+
+    /// <summary>Keeps the entry of a connection while it holds memory. Requires the lock.</summary>
+    private void Track(string connection)
+    {
+        if (_budget.UsedBy(connection) == 0)
         {
             _ofConnection.Remove(connection);
         }
-        else
-        {
-            (_ofConnection[connection], share.Bytes) = (share, own);
+        else if (!_ofConnection.ContainsKey(connection)) { _ofConnection.Add(connection, new(admission));
         }
     }
 
     /// <summary>The calls of one connection. Guarded by the lock.</summary>
-    private sealed class Share
-    {
-        public long Bytes { get; set; }
+    private sealed class Share(AdmissionControl admission) {
 
         public Outlet? Outlet { get; set; }
 
         public LinkedList<Call> Calls { get; } = [];
 
-        public FairPlaces Reads => field ??= new(ReadsMax);
+        public FairScheduler Reads => field ??= admission.Partition(WorkClass.AgentCall);
 
-        public FairPlaces Subscriptions => field ??= new(ReadsMax);
+        public FairScheduler Subscriptions => field ??= admission.Partition(WorkClass.AgentSubscription);
 
         /// <summary>The calls with a long single answer. They make room as soon as the process has read it.</summary>
         public HashSet<Call> Answering { get; } = [];

@@ -12,7 +12,7 @@ namespace Concord.Agent.Forwarding;
 /// when they are complete, and all processes of a host may ask for their views at once. Thread-safe.
 /// </summary>
 /// <param name="callBytesMax">The memory that the open calls of all processes may take.</param>
-internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDisposable
+internal sealed class LongAnswers(AdmissionControl admission, long callBytesMax, TimeProvider time) : IDisposable
 {
     internal const int PlacesMin = 4;
 
@@ -51,7 +51,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     private static readonly AsyncLocal<(string? Connection, Action<long>? Count)> Owner = new();
 
     /// <summary>Only one message waits for the places themselves. Connections take turns before that.</summary>
-    private readonly FairPlaces _next = new(1);
+    private readonly FairScheduler _next = admission.Scheduler(WorkClass.AgentReceive);
 
     private readonly int _placeCount = PlacesOf(callBytesMax);
 
@@ -62,8 +62,8 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
         new() { PermitLimit = PlacesOf(callBytesMax), QueueLimit = int.MaxValue }
     );
 
-    /// <summary>The turns for short messages of streams. They need not wait for the network, as long ones do.</summary>
-    internal FairPlaces Parsing { get; } = new(PlacesOf(callBytesMax));
+    /// <summary>For short messages of streams. They need not wait for the network, as long ones do.</summary>
+    internal FairScheduler Parsing { get; } = admission.Scheduler(WorkClass.AgentParse(callBytesMax));
 
     private static string Connection => Owner.Value.Connection ?? CallRoom.Current?.Connection ?? "";
 
@@ -166,15 +166,8 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     )
     {
         var count = (int)Math.Min(_placeCount, 1 + (bytes / MessageBytesPerPlace));
-        await _next.EnterAsync(group, isUrgent, cancellation);
-        try
-        {
-            return await _places.AcquireAsync(count, cancellation);
-        }
-        finally
-        {
-            _next.Leave();
-        }
+        using var permit = await _next.AcquireAsync(group, isUrgent, cancellation);
+return await _places.AcquireAsync(count, cancellation);
     }
 
     /// <summary>
@@ -184,8 +177,7 @@ internal sealed class LongAnswers(long callBytesMax, TimeProvider time) : IDispo
     /// </summary>
     private async Task TakeTurnToParseAsync(bool isUrgent, CancellationToken cancellation)
     {
-        await Parsing.EnterToWorkAsync(Connection, isUrgent, cancellation);
-        Parsing.Leave();
+        (await Parsing.AcquireAsync(Connection, isUrgent, cancellation)).Dispose();
         CountUnread(0);
     }
 

@@ -22,16 +22,16 @@ internal sealed class RequestWindow
     private readonly Lock _lock = new();
     private int _bytes;
 
-    /// <param name="places">The stream keeps one of these while it has unanswered requests.</param>
-    public Share Open(FairPlaces? places = null) => new(this, places);
+    /// <param name="scheduler">The stream holds one of its permits while it has unanswered requests.</param>
+    public Share Open(FairScheduler? scheduler = null) => new(this, scheduler);
 
     /// <summary>The requests of one stream.</summary>
-    internal sealed class Share(RequestWindow all, FairPlaces? places) : IDisposable
+    internal sealed class Share(RequestWindow all, FairScheduler? scheduler) : IDisposable
     {
         /// <summary>The subscription of each request that waits for its answer.</summary>
         private readonly List<int?> _unanswered = [];
         private TaskCompletionSource? _answered;
-        private bool _hasPlace;
+        private Permit? _permit;
         private int _bytes;
 
         /// <summary>Waits until a request may be sent. Not to be called concurrently.</summary>
@@ -47,17 +47,17 @@ internal sealed class RequestWindow
 
             lock (all._lock)
             {
-                if (places is null || _hasPlace)
+                if (scheduler is null || _permit is not null)
                 {
                     _unanswered.Add(subscription);
                     return;
                 }
             }
 
-            await places.EnterAsync("", stop);
+            var permit = await scheduler.AcquireAsync("", stop);
             lock (all._lock)
             {
-                _hasPlace = true;
+                _permit = permit;
                 _unanswered.Add(subscription);
             }
         }
@@ -85,14 +85,10 @@ internal sealed class RequestWindow
         /// <summary>Requires the lock.</summary>
         private void Release()
         {
-            if (_hasPlace)
-            {
-                places!.Leave();
-            }
-
-            all._bytes -= _bytes;
+            _permit?.Dispose();
+all._bytes -= _bytes;
             _answered?.SetResult();
-            (_bytes, _answered, _hasPlace) = (0, null, false);
+            (_bytes, _answered, _permit) = (0, null, null);
         }
 
         private Task Take(int bytes, int? subscription)

@@ -576,7 +576,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             {
                 if (CallRoom.Current is { } call && BeginLongMessage(out var isUrgent))
                 {
-                    await call.TakeTurnAsync(isUrgent, cancellation);
+                    await call.BeginStepAsync(isUrgent, cancellation);
                 }
 
                 lock (all._lock)

@@ -9,21 +9,13 @@ using Grpc.Core;
 namespace Concord.Agent.Forwarding;
 
 /// <summary>Passes calls on to the servers, and answers from memory while they are unreachable.</summary>
-internal sealed class Upstream(ConcordClient client, AgentOptions options, AnswerStore store, AgentLog log)
+internal sealed class Upstream(AdmissionControl admission, ConcordClient client, AgentOptions options, AnswerStore store, AgentLog log)
 {
-    /// <summary>A server lets a call wait as long.</summary>
-    private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>After this time, the agent stops waiting for a fresh answer and uses the remembered one.</summary>
     public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// The places for reads at the servers. The beginning of an answer arrives before it can be counted, and
-    /// these may take an eighth as much as the calls. Connections take turns, so a burst delays only its own process.
-    /// </summary>
-    private readonly FairPlaces _reading = new(
-        (int)Math.Clamp(options.CallBytesMax / 8 / LongAnswers.ShortBytes, LongAnswers.PlacesMin, int.MaxValue)
-    );
+    private readonly FairScheduler _reading = admission.Scheduler(WorkClass.AgentRead(options.CallBytesMax));
 
     /// <summary>A long answer can arrive after the answer to a later read, and must not replace that one.</summary>
     private readonly ViewOrder _order = new();
@@ -85,27 +77,9 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         ServerCallContext context
     )
     {
-        var own = CallRoom.Current!.Reads;
-        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
-        timeLimit.CancelAfter(TurnTimeout);
-        try
-        {
-            // These calls are a group, so the reads of the same connection do not wait for all of them.
-            await own.EnterAsync(nameof(PassInTurnAsync), timeLimit.Token);
-        }
-        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
-        {
-            throw CallRoom.NoTurn();
-        }
-
-        try
-        {
-            return await PassAsync(call, context);
-        }
-        finally
-        {
-            own.Leave();
-        }
+        // These calls are one client, so the reads of the same connection do not wait for all of them.
+        using var permit = await CallRoom.Current!.Reads.AcquireAsync("edits", context.CancellationToken);
+        return await PassAsync(call, context);
     }
 
     /// <summary>
@@ -125,8 +99,7 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
 
         // The wait is part of the time limit.
         var soon = DateTime.UtcNow + ReadTimeout;
-        var own = CallRoom.Current?.Reads;
-        if (!await TryEnterAsync(own, context))
+        if (await TryAcquireAsync(CallRoom.Current?.Reads, context) is not { } permits)
         {
             return await store.RecallAsync(kind, request, parser, context.CancellationToken)
                 ?? throw new RpcException(
@@ -162,11 +135,11 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
         }
         finally
         {
-            _reading.Leave();
-            own?.Leave();
+            permits.Shared.Dispose();
+permits.Own?.Dispose();
         }
 
-        // The place is free again, so a hanging disk stops no reads when the servers are back.
+        // The permits are free again, so a hanging disk stops no reads when the servers are back.
         return await store.RecallAsync(kind, request, parser, context.CancellationToken) ?? throw Translate(outage);
     }
 
@@ -249,27 +222,22 @@ internal sealed class Upstream(ConcordClient client, AgentOptions options, Answe
             )
         );
 
-    private async Task<bool> TryEnterAsync(FairPlaces? own, ServerCallContext context)
+    private async Task<(Permit? Own, Permit Shared)?> TryAcquireAsync(FairScheduler? ofConnection, ServerCallContext context)
     {
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         timeLimit.CancelAfter(ReadTimeout);
         try
         {
-            await (own?.EnterAsync(context.Peer, timeLimit.Token) ?? Task.CompletedTask);
-            try
-            {
-                await _reading.EnterToWorkAsync(context.Peer, timeLimit.Token);
-                return true;
+            var own = ofConnection is null ? null : await ofConnection.AcquireAsync(context.Peer, timeLimit.Token);
+try { return (own, await _reading.AcquireAsync(context.Peer, timeLimit.Token));
             }
             catch (OperationCanceledException)
             {
-                own?.Leave();
+                own?.Dispose();
                 throw;
             }
         }
-        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
-        {
-            return false;
+        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested) { return null;
         }
     }
 

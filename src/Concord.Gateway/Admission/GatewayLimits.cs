@@ -42,22 +42,23 @@ internal sealed class GatewayLimits
     private readonly WarningThrottle _heapWarnings = new();
     private readonly WarningThrottle _streamWarnings = new();
     private readonly FollowedConnections _http2;
-    private readonly PoolTurns _turns = new();
+    private readonly FairScheduler _input;
     private readonly Lock _closing = new();
 
     /// <summary>When a shortage last closed more than half of the connections.</summary>
     private long? _mostClosedAt;
 
-    public GatewayLimits(Capacity capacity, InstanceSockets instances, TimeProvider time, ILogger<GatewayLimits> log)
+    public GatewayLimits(AdmissionControl admission, Capacity capacity, InstanceSockets instances, TimeProvider time, ILogger<GatewayLimits> log)
     {
         (_instances, _time, _log) = (instances, time, log);
+        _input = admission.Scheduler(WorkClass.ConnectionInput);
         _admin = Limit(Capacity.AdminConnections, "connections for health and metrics");
         Connections = Limit(capacity.Connections, "connections");
         Requests = Limit(capacity.Requests, "requests");
         Handshakes = Limit(capacity.Handshakes, "TLS handshakes");
 
         // The window of a connection limits its unread bodies, and the heap guard weighs their requests.
-        _http2 = new(new(capacity.StreamBytes, time, countsBodies: false), WarnOfStreams);
+        _http2 = new(admission, new(capacity.StreamBytes, time, countsBodies: false), WarnOfStreams);
         GatewayLog.Capacity(log, capacity.Connections, capacity.Requests);
 
         ConnectionLimit Limit(int most, string what) => new(most, time, new Warnings(what, time, log));
@@ -103,7 +104,7 @@ internal sealed class GatewayLimits
             if (takesTurns)
             {
                 var address = connection.Features.Get<ConnectionSlot>()?.Address ?? "";
-                connection.Transport = new RecordsInTurns(connection.Transport, () => _turns.WaitAsync(address));
+                connection.Transport = new RecordsInTurns(connection.Transport, () => _input.YieldAsync(address, CancellationToken.None).AsTask());
             }
 
             try
@@ -136,8 +137,8 @@ internal sealed class GatewayLimits
         {
             var place = connection.Features.Get<ConnectionSlot>();
             var address = place?.Address ?? "";
-            connection.Transport = new InputInTurns(connection.Transport, _turns, address);
-            await _turns.WaitAsync(address).ConfigureAwait(false);
+            connection.Transport = new InputInTurns(connection.Transport, _input, address);
+            await _input.YieldAsync(address, CancellationToken.None).ConfigureAwait(false);
             if (place is not { IsLost: true })
             {
                 await next(connection).ConfigureAwait(false);

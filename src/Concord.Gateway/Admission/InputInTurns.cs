@@ -1,7 +1,7 @@
+using Concord.Admission;
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using Concord.Transport.Streams;
 
 namespace Concord.Gateway.Admission;
 
@@ -9,7 +9,7 @@ namespace Concord.Gateway.Admission;
 /// Makes a connection that sends much wait for its turn. The web server keeps its thread while there is input, and a
 /// body in chunks of one byte takes milliseconds for each buffer.
 /// </summary>
-internal sealed class InputInTurns(IDuplexPipe inner, PoolTurns turns, string address) : PipeReader, IDuplexPipe
+internal sealed class InputInTurns(IDuplexPipe inner, FairScheduler scheduler, string address) : PipeReader, IDuplexPipe
 {
     /// <summary>Most requests are much shorter, so they seldom wait.</summary>
     internal const int BytesPerTurn = 16 << 10;
@@ -33,7 +33,7 @@ internal sealed class InputInTurns(IDuplexPipe inner, PoolTurns turns, string ad
         {
             // The buffer is read again, because it returns to its pool if the connection ends meanwhile.
             _input.AdvanceTo(read.Buffer.Start, read.Buffer.GetPosition(_examined));
-            await turns.WaitAsync(address).ConfigureAwait(false);
+            await scheduler.YieldAsync(address, CancellationToken.None).ConfigureAwait(false);
             read = await _input.ReadAsync(cancellationToken).ConfigureAwait(false);
             _allowed = read.Buffer.Length + BytesPerTurn;
         }

@@ -6,7 +6,6 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Admission;
 using Concord.Gateway.Hosting;
-using Concord.Transport.Streams;
 
 namespace Concord.Gateway.Admission;
 
@@ -14,7 +13,7 @@ namespace Concord.Gateway.Admission;
 /// Connects to instances, and closes the unused connections when there are too many. The HTTP client keeps them for a
 /// minute for each instance, and has no limit for all instances together.
 /// </summary>
-internal sealed class InstanceSockets(int most)
+internal sealed class InstanceSockets(AdmissionControl admission, int most)
 {
     /// <summary>Measuring the heap takes a lock. So many reads take only a few megabytes.</summary>
     internal const int ReadsPerMeasurement = 16;
@@ -25,12 +24,11 @@ internal sealed class InstanceSockets(int most)
     private readonly AsyncLocal<Work?> _request = new();
     private readonly ConcurrentDictionary<Use, bool> _open = new();
     private readonly ConnectFailures _failures = new();
-    private readonly PoolTurns _turns = new();
+    private readonly FairScheduler _input = admission.Scheduler(WorkClass.InstanceInput);
+    private readonly FairScheduler _handshakes = admission.Scheduler(WorkClass.OutboundHandshake);
     private volatile Task _pause = Task.CompletedTask;
     private int _count;
 
-    /// <summary>One processor stays free.</summary>
-    public HandshakeTurns Handshakes { get; init; } = new(Math.Max(1, Environment.ProcessorCount - 1));
 
     public TlsNames Names { get; } = new();
 
@@ -239,8 +237,16 @@ internal sealed class InstanceSockets(int most)
         {
             var read = ReadInTurnsAsync(buffer, cancellationToken);
             return !buffer.IsEmpty && Connecting.CanBeCanceled && cancellationToken == Connecting
-                ? new(owner.Handshakes.AfterAsync(read, service, cancellationToken))
+                ? ReadHandshakeAsync(read, cancellationToken)
                 : read;
+        }
+
+        /// <summary>The HTTP client runs the handshake itself, so only its reads can wait for a permit.</summary>
+        private async ValueTask<int> ReadHandshakeAsync(ValueTask<int> read, CancellationToken cancellation)
+        {
+            var bytes = await read.ConfigureAwait(false);
+            await owner._handshakes.BeginStepAsync(service, isUrgent: false, cancellation).ConfigureAwait(false);
+            return bytes;
         }
 
         /// <summary>
@@ -254,7 +260,7 @@ internal sealed class InstanceSockets(int most)
             if ((_bytesOfTurn += read) > InputInTurns.BytesPerTurn)
             {
                 _bytesOfTurn = 0;
-                await owner._turns.WaitAsync(service).ConfigureAwait(false);
+                await owner._input.YieldAsync(service, CancellationToken.None).ConfigureAwait(false);
             }
 
             // The proxy waits with an empty read, so a stream that stops here has no buffer yet. An unused connection
@@ -262,7 +268,7 @@ internal sealed class InstanceSockets(int most)
             while (use.Last is not { HasEnded: true } && owner.PauseOfRead() is { IsCompleted: false } pause)
             {
                 await pause.ConfigureAwait(false);
-                await owner._turns.WaitAsync(service).ConfigureAwait(false);
+                await owner._input.YieldAsync(service, CancellationToken.None).ConfigureAwait(false);
             }
 
             return read;

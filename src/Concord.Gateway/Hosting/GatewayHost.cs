@@ -39,7 +39,9 @@ internal static class GatewayHost
         AddLogging(builder.Logging, settings.LogLevel);
         builder.Services.AddSingleton(settings);
         AddConcord(builder, settings);
-        var instances = new InstanceSockets(settings.Capacity.InstanceConnections)
+        var admission = new AdmissionControl(TimeProvider.System, static message => new IOException(message));
+        builder.Services.AddSingleton(admission);
+        var instances = new InstanceSockets(admission, settings.Capacity.InstanceConnections)
         {
             Networks = new(settings.InstanceNetworks),
         };

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using System.Diagnostics.Metrics;
 using Concord.Client.Balancing;
 using Concord.Client.Registry;
@@ -16,8 +17,9 @@ internal sealed class GatewayTelemetry : IDisposable
     private readonly Counter<long> _retries;
     private readonly Histogram<double> _duration;
 
-    public GatewayTelemetry(BackendSet backends)
+    public GatewayTelemetry(AdmissionControl admission, BackendSet backends)
     {
+        AdmissionMetrics.Add(_meter, admission);
         _requests = _meter.CreateCounter<long>(
             "concord.gateway.requests",
             "{request}",

@@ -135,7 +135,8 @@ internal sealed class MetricsPage : IDisposable
                 Note(_factory.CreateCounter(name + "_total", help, names)).WithLabels(values).Inc(value);
                 break;
             case Kind.ObservedSum:
-                _factory.CreateCounter(name + "_total", help, names).WithLabels(values).IncTo(value);
+                var total = name.EndsWith("_total", StringComparison.Ordinal) ? name : name + "_total";
+_factory.CreateCounter(total, help, names).WithLabels(values).IncTo(value);
                 break;
             case Kind.Change:
                 _factory.CreateGauge(name, help, names).WithLabels(values).Inc(value);

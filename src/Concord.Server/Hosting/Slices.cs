@@ -48,10 +48,7 @@ internal static class Slices
         services.AddSingleton<CallGate>();
         services.AddSingleton(GuardHeap);
         services.AddHostedService(static all => all.GetRequiredService<HeapGuard>());
-        services.AddSingleton(static all => new Handshakes(
-            new(ResourceLimits.HandshakeBytes(ProcessLimits.MemoryBytes)),
-            all.GetRequiredService<MemoryBudget>(),
-            TimeProvider.System,
+        services.AddSingleton(all => new Handshakes(admission, TimeProvider.System,
             all.GetRequiredService<ILogger<Handshakes>>()
         ));
         services.AddSingleton<RequestCounter>(CallGate.CountRequest);

@@ -18,7 +18,7 @@ namespace Concord.Server.Members;
 /// <summary>
 /// The Gossip service of concord.v1. If this server does not gossip, each call says how to switch it on.
 /// </summary>
-internal sealed class GossipService(IServiceProvider services, IStore store, IHostApplicationLifetime lifetime)
+internal sealed class GossipService(AdmissionControl admission, IServiceProvider services, IStore store, IHostApplicationLifetime lifetime)
     : Protocol.V1.Gossip.GossipBase
 {
     /// <summary>
@@ -39,7 +39,7 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
     private readonly ServerGossip? _gossip = services.GetService<ServerGossip>();
 
     /// <summary>A list of thousands of members takes milliseconds, and a starting fleet asks for thousands.</summary>
-    public FairPlaces OfLists { get; } = new(Environment.ProcessorCount);
+    public FairScheduler OfLists => admission.Scheduler(WorkClass.ShortWork);
 
     private GossipMember Member =>
         _gossip?.Member switch
@@ -69,9 +69,9 @@ internal sealed class GossipService(IServiceProvider services, IStore store, IHo
         ServerCallContext context
     ) =>
         OfLists
-            .RunAsync<ListGossipMembersResponse>(
+            .RunAsync(
                 ForwardedClient.AddressOf(context.GetHttpContext()),
-                () => new(List(context)),
+                () => List(context),
                 context.CancellationToken
             )
             .AsTask();

@@ -18,7 +18,6 @@ internal sealed class PrometheusText : IDisposable
     );
     private readonly MeterListener _listener = new();
     private readonly List<PrometheusFamily> _families = [];
-    private readonly FairPlaces _asking = new(1);
 
     public PrometheusText(Meter meter)
     {
@@ -48,13 +47,10 @@ internal sealed class PrometheusText : IDisposable
     }
 
     /// <summary>The text has ten to a hundred kilobytes.</summary>
-    /// <param name="address">Addresses take turns, because anybody may ask thousands of times at once.</param>
-    public async Task<MemoryStream> ReadAsync(string address, CancellationToken cancellation)
+    public async Task<MemoryStream> ReadAsync(AdmissionControl admission, string address, CancellationToken cancellation)
     {
         var text = new MemoryStream();
-        await _asking.EnterToWorkAsync(address, cancellation).ConfigureAwait(false);
-        try
-        {
+        using var permit = await admission.Scheduler(WorkClass.Metrics).AcquireAsync(address, cancellation).ConfigureAwait(false);
             _listener.RecordObservableInstruments();
             lock (_families)
             {
@@ -64,11 +60,7 @@ internal sealed class PrometheusText : IDisposable
             await _registry
                 .Value.CollectAndExportAsTextAsync(text, ExpositionFormat.PrometheusText, cancellation)
                 .ConfigureAwait(false);
-        }
-        finally
-        {
-            _asking.Leave();
-        }
+        
 
         text.Position = 0;
         return text;

@@ -60,6 +60,8 @@ internal static class TelemetrySlice
             GossipInstruments.Add(telemetry.Meter, gossip);
         }
 
+        var admission = services.GetRequiredService<AdmissionControl>();
+        AdmissionMetrics.Add(telemetry.Meter, admission);
         ProcessInstruments.Add(
             telemetry.Meter,
             services.GetRequiredService<ConnectionLimit>(),
@@ -73,7 +75,7 @@ internal static class TelemetrySlice
         routes.Add(
             metrics =>
                 metrics
-                    .Map("/metrics", HealthEndpoints.Get(context => AnswerMetricsAsync(context, telemetry.Text)))
+                    .Map("/metrics", HealthEndpoints.Get(context => AnswerMetricsAsync(context, admission, telemetry.Text)))
                     .WithMetadata(OperatorPort.Served),
             "metrics"
         );
@@ -91,9 +93,9 @@ internal static class TelemetrySlice
         }
     }
 
-    private static async Task AnswerMetricsAsync(HttpContext context, PrometheusText metrics)
+    private static async Task AnswerMetricsAsync(HttpContext context, AdmissionControl admission, PrometheusText metrics)
     {
-        using var text = await metrics.ReadAsync(ForwardedClient.AddressOf(context), context.RequestAborted);
+        using var text = await metrics.ReadAsync(admission, ForwardedClient.AddressOf(context), context.RequestAborted);
         context.Response.ContentType = PrometheusText.ContentType;
         context.Response.ContentLength = text.Length;
         await text.CopyToAsync(context.Response.Body, context.RequestAborted);

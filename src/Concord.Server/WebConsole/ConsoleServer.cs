@@ -21,7 +21,7 @@ using Microsoft.AspNetCore.DataProtection.Repositories;
 namespace Concord.Server.WebConsole;
 
 /// <summary>Connects the console with its server.</summary>
-internal sealed class ConsoleServer(
+internal sealed class ConsoleServer(AdmissionControl admission, 
     IStore store,
     GatewayChannel channel,
     CallerAuthenticator callers,
@@ -36,16 +36,11 @@ internal sealed class ConsoleServer(
 {
     public string ClusterId { get; } = store.Status.ClusterId.ToString("x16", CultureInfo.InvariantCulture)[..6];
 
-    /// <summary>There are at least two places, so that one long page does not delay all others.</summary>
-    public FairPlaces Rendering { get; } = new(1 + ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes));
+    public FairScheduler Rendering => admission.Scheduler(WorkClass.ConsolePage);
 
-    /// <summary>
-    /// Counts the streams of open pages, not bytes. Each takes some 20 KB and a watch. A visitor can have at most as
-    /// many as stay free for the others.
-    /// </summary>
-    public MemoryBudget LivePlaces { get; } = new(2_000);
+    public MemoryBudget LivePages => admission.Budget(MemoryPool.LivePages);
 
-    public FairPlaces ProviderPlaces { get; } = new(ProviderSettings.ConnectionsMax);
+    public FairScheduler SignIns => admission.Scheduler(WorkClass.ProviderSignIn);
 
     public CallInvoker Api => channel.Invoker;
 
@@ -86,15 +81,8 @@ internal sealed class ConsoleServer(
 
     public async Task RenderInTurnAsync(HttpContext http, string? user, Func<Task> render)
     {
-        await Rendering.EnterToWorkAsync(user ?? ForwardedClient.AddressOf(http), http.RequestAborted);
-        try
-        {
-            await render();
-        }
-        finally
-        {
-            Rendering.Leave();
-        }
+        using var permit = await Rendering.AcquireAsync(user ?? ForwardedClient.AddressOf(http), http.RequestAborted);
+        await render();
     }
 
     public Metadata CallsFor(HttpContext http, string? session)
@@ -158,15 +146,12 @@ internal sealed class ConsoleServer(
     }
 
     public async Task<IDisposable> TakeProviderPlaceAsync(HttpContext http, CancellationToken cancellation)
-    {
-        await ProviderPlaces.EnterAsync(ForwardedClient.AddressOf(http), cancellation);
-        return new Place(ProviderPlaces.Leave);
-    }
+    => await SignIns.AcquireAsync(ForwardedClient.AddressOf(http), cancellation);
 
     public IDisposable? TakeLivePlace(HttpContext http, string? user)
     {
-        var visitor = user ?? ForwardedClient.AddressOf(http);
-        return LivePlaces.TryTake(visitor, 1) ? new Place(() => LivePlaces.Give(visitor, 1)) : null;
+        var account = LivePages.Open(user ?? ForwardedClient.AddressOf(http));
+return account.TryGrow(MemoryPool.LivePageBytes) ? account : null;
     }
 
     public IAsyncEnumerable<bool> ChangesAsync(CancellationToken cancellation) => news.FollowAsync(cancellation);
@@ -176,8 +161,4 @@ internal sealed class ConsoleServer(
             ? [.. auth.Users.Values.Where(static user => user.IsRoot).Select(static user => user.Name)]
             : [];
 
-    private sealed class Place(Action leave) : IDisposable
-    {
-        public void Dispose() => leave();
-    }
 }

@@ -39,12 +39,12 @@ public sealed class JwtTokens : TokenIssuer
     private readonly IDisposable? _key;
 
     /// <exception cref="AuthTokenOptionException">A key cannot be read or does not suit the method.</exception>
-    public JwtTokens(AuthTokenOption option, TimeProvider time)
+    public JwtTokens(AuthTokenOption option, TimeProvider time, FairScheduler? signing = null)
     {
         var (key, canSign, owned) = JwtKeys.Load(option);
 
         // A signature with a key pair can take milliseconds, and anybody can have thousands of them checked at once.
-        Places = key is SymmetricSecurityKey ? null : new(Environment.ProcessorCount);
+        Signing = key is SymmetricSecurityKey ? null : signing;
         _key = owned;
         _ttl = option.Ttl;
         _time = time;

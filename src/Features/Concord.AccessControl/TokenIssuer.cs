@@ -50,8 +50,8 @@ public abstract class TokenIssuer : IDisposable
     /// <summary>False if this server only recognises tokens.</summary>
     public virtual bool CanIssue => true;
 
-    /// <summary>The places in which signatures take turns. Null if a signature needs only microseconds.</summary>
-    public FairPlaces? Places { get; protected init; }
+    /// <summary>Schedules signatures. Null if a signature needs only microseconds.</summary>
+    public FairScheduler? Signing { get; protected init; }
 
     public abstract string Issue(AuthState state, string user);
 
@@ -63,9 +63,9 @@ public abstract class TokenIssuer : IDisposable
     /// </summary>
     public abstract Caller? Recall(AuthState state, TokenId token);
 
-    /// <summary>Makes a token when it is the turn of the client's address.</summary>
+    /// <summary>Makes a token when the client's address gets a permit.</summary>
     public ValueTask<string> IssueAsync(AuthState state, string user, string address, CancellationToken cancellation) =>
-        Places?.RunAsync<string>(address, () => new(Issue(state, user)), cancellation) ?? new(Issue(state, user));
+        Signing?.RunAsync(address, () => Issue(state, user), cancellation) ?? new(Issue(state, user));
 
     public virtual void Dispose() { }
 

@@ -45,7 +45,7 @@ public sealed class RegistryReader(RegistryStore store)
     {
         var query = InstanceQuery.From("", prefix, tag.Length == 0 ? [] : [tag], "", "", [], healthy: false, "");
         await store.ReadToServeAsync(cancellation);
-        return await store.Places.RunAsync(store, Count, List, cancellation);
+        return await store.Lists.RunAsync(store, Count, List, cancellation);
 
         long Count(RegistryState state) => Math.Max(state.CountListedFor(query), withZones ? state.CountZonesOut() : 0);
 
@@ -76,7 +76,7 @@ public sealed class RegistryReader(RegistryStore store)
     )
     {
         var query = following.Published.View.Query;
-        return store.Places.RunInPlaceAsync(store, store.State(), query, Present, cancellation);
+        return store.Lists.RunQueuedAsync(store, store.State(), query, Present, cancellation);
 
         (ResolvedInstances, long) Present(RegistryState state)
         {
@@ -105,7 +105,7 @@ public sealed class RegistryReader(RegistryStore store)
         Page page,
         CancellationToken cancellation
     ) =>
-        await store.Places.RunAsync(
+        await store.Lists.RunAsync(
             store,
             await store.ReadToServeAsync(cancellation),
             query,

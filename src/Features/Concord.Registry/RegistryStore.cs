@@ -1,3 +1,4 @@
+using Concord.Admission;
 using System.Globalization;
 using System.Security.Cryptography;
 using Concord.Http.Calls;
@@ -17,14 +18,15 @@ public sealed class RegistryStore : CallerStore
     private readonly OtherGossip? _others;
 
     /// <summary>For the server itself.</summary>
-    public RegistryStore(IStore store, OtherGossip? others = null)
-        : this(store, null, isServer: true, others, new()) { }
+    public RegistryStore(AdmissionControl admission, IStore store, OtherGossip? others = null)
+        : this(store, null, isServer: true, others, admission) { }
 
-    private RegistryStore(IStore store, Caller? caller, bool isServer, OtherGossip? others, RegistryPlaces places)
-        : base(store, caller, isServer) => (_others, Places) = (others, places);
+    private RegistryStore(IStore store, Caller? caller, bool isServer, OtherGossip? others, AdmissionControl admission)
+        : base(store, caller, isServer) => (_others, Admission) = (others, admission);
 
-    /// <summary>All callers share them.</summary>
-    public RegistryPlaces Places { get; }
+    public AdmissionControl Admission { get; }
+
+    public ListScheduler Lists => new(Admission);
 
     /// <summary>Changes of known instances may go beyond the quota until the key space has this size.</summary>
     public long SizeBytesMax { get; init; } = long.MaxValue;
@@ -61,7 +63,7 @@ public sealed class RegistryStore : CallerStore
 
     /// <summary>The store as one caller may use it.</summary>
     public RegistryStore For(Caller? caller, RequestMemory? call = null, bool isForPage = false) =>
-        new(Store, caller, isServer: false, _others, Places)
+        new(Store, caller, isServer: false, _others, Admission)
         {
             Call = call,
             IsForPage = isForPage,

@@ -8,6 +8,12 @@ namespace Concord.Admission;
 /// <param name="Limit">In bytes.</param>
 public sealed record MemoryPool(string Name, long Limit)
 {
+    /// <summary>The stream of an open console page, with its watch.</summary>
+    public const int LivePageBytes = 20 << 10;
+
+    /// <summary>The entry of a followed instance list. Its instances are charged to <see cref="Requests"/>.</summary>
+    public const int ViewEntryBytes = 1 << 10;
+
     /// <summary>Open requests with their messages, lists, watches and followed views.</summary>
     public static MemoryPool Requests { get; } = new("requests", ResourceLimits.CallBytes(ProcessLimits.MemoryBytes));
 
@@ -34,6 +40,15 @@ public sealed record MemoryPool(string Name, long Limit)
 
     /// <inheritdoc cref="OperatorHealth"/>
     public static MemoryPool OperatorMetrics { get; } = Metrics with { Name = "operator_metrics" };
+
+    /// <summary>Shared by users, because the people behind a proxy have one address.</summary>
+    public static MemoryPool LivePages { get; } = new("live_pages", 2_000 * LivePageBytes);
+
+    /// <summary>Followed lists of whole services. Each is resolved again after a change.</summary>
+    public static MemoryPool ServiceViews { get; } = new("service_views", 2 * 10_000 * ViewEntryBytes);
+
+    /// <summary>Clients can invent any number of filters, which must not keep others from whole services.</summary>
+    public static MemoryPool FilteredViews { get; } = new("filtered_views", 10_000 * ViewEntryBytes);
 
     /// <summary>TLS handshakes in progress, outside of the heap.</summary>
     public static MemoryPool Handshakes { get; } =

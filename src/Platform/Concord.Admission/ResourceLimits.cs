@@ -90,11 +90,6 @@ public static class ResourceLimits
     /// </summary>
     public static int HotCalls(long memoryBytes) => (int)Math.Clamp(memoryBytes / 32 / HotCallBytes, 64, 4096);
 
-    /// <summary>
-    /// How many large values are written as JSON at the same time. Each may take some 15 MB, and together they may take
-    /// an eighth of the memory.
-    /// </summary>
-    public static int LargeTexts(long memoryBytes) => Concurrency(memoryBytes, 15 << 20);
 
     /// <summary>
     /// How many calls read configurations at the same time, and how many edit them. Each may take some 60 MB, and each
@@ -102,11 +97,6 @@ public static class ResourceLimits
     /// </summary>
     public static int ConfigCalls(long memoryBytes) => Concurrency(memoryBytes, 60 << 20);
 
-    /// <summary>
-    /// How many long lists of keys are made at the same time. The key space grows with the memory, so each list may
-    /// take a twentieth of it, however large it is.
-    /// </summary>
-    public static int LongReads(long memoryBytes) => Math.Min(ConfigCalls(memoryBytes), 4);
 
     /// <summary>
     /// The hashes of one release for Redis clients. Those of the release before are kept too, so together they may take

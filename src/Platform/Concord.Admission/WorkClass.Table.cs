@@ -20,6 +20,9 @@ public sealed partial record WorkClass
     /// <summary>A connection with much input yields here after each slice of it.</summary>
     public static WorkClass ConnectionInput { get; } = Cpu("connection_input", Math.Max(16, 4 * Cores), Address);
 
+    /// <summary>The same for the gateway's connections to instances. Responses must not wait for new users.</summary>
+    public static WorkClass InstanceInput { get; } = Cpu("instance_input", ConnectionInput.Concurrency, Target);
+
     /// <summary>The TLS library checks each signature of a client's chain, even of an untrusted one.</summary>
     public static WorkClass InboundHandshake { get; } = Cpu("inbound_handshake", SpareCores, Address);
 

@@ -7,15 +7,14 @@ namespace Concord.Checks;
 /// The connections of one check. The check ends only when none of them uses a socket or a thread any more. So the limit
 /// of concurrent checks also limits those. An HTTP handler alone would go on connecting after its request has ended.
 /// </summary>
-/// <param name="longHandshakes">The places for checks whose targets send long certificates.</param>
-internal sealed class CheckConnections(CheckTargets targets, FairPlaces longHandshakes, FairPlaces turns)
+internal sealed class CheckConnections(AdmissionControl admission, CheckTargets targets)
     : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _ending = new();
     private readonly List<Task<Socket>> _begun = [];
     private HandshakeStream? _newest;
-    private Task? _place;
+    private Task<Permit>? _longPermit;
     private bool _isOver;
 
     /// <inheritdoc cref="CheckTargets.ConnectAsync"/>
@@ -31,7 +30,7 @@ internal sealed class CheckConnections(CheckTargets targets, FairPlaces longHand
 
     /// <summary>Connects for an HTTP handler, which must call <see cref="EndHandshake"/> before it uses HTTP.</summary>
     public async ValueTask<Stream> OpenAsync(string host, int port) =>
-        _newest = new(await ConnectAsync(host, port).ConfigureAwait(false), () => TakePlaceAsync(host), turns, host);
+        _newest = new(await ConnectAsync(host, port).ConfigureAwait(false), () => AdmitLongAsync(host), admission.Scheduler(WorkClass.OutboundHandshake), host);
 
     public void EndHandshake() => _newest?.EndHandshake();
 
@@ -58,25 +57,25 @@ internal sealed class CheckConnections(CheckTargets targets, FairPlaces longHand
             await _newest.DisposeAsync().ConfigureAwait(false);
         }
 
-        if (_place is not null)
+        if (_longPermit is not null)
         {
-            await _place.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (_place.IsCompletedSuccessfully)
+            await ((Task)_longPermit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_longPermit.IsCompletedSuccessfully)
             {
-                longHandshakes.Leave();
+                (await _longPermit).Dispose();
             }
         }
 
         _ending.Dispose();
     }
 
-    /// <summary>The check keeps the place until it ends, because its connection keeps the certificates.</summary>
-    private Task TakePlaceAsync(string host)
+    /// <summary>The check holds the permit until it ends, because its connection keeps the certificates.</summary>
+    private Task<Permit> AdmitLongAsync(string host)
     {
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isOver, this);
-            return _place ??= longHandshakes.EnterAsync(host, _ending.Token);
+            return _longPermit ??= admission.Scheduler(WorkClass.LongHandshake).AcquireAsync(host, _ending.Token).AsTask();
         }
     }
 }

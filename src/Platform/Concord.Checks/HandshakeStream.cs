@@ -5,11 +5,11 @@ namespace Concord.Checks;
 
 /// <summary>
 /// The stream below the TLS of a check. The TLS library keeps up to forty times the size of the target's certificates,
-/// outside of the heap. So a long handshake goes on only when its check has a place for that.
+/// outside of the heap. So a long handshake goes on only when its check has a permit for that.
 /// The stream also limits what a check reads, with or without TLS.
 /// </summary>
-/// <param name="turns">The TLS library has one of these places while it works on what it has read.</param>
-internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairPlaces turns, string host)
+/// <param name="handshakes">The TLS library holds one of its permits while it works on what it has read.</param>
+internal sealed class HandshakeStream(Socket socket, Func<Task> admitLong, FairScheduler handshakes, string host)
     : NetworkStream(socket, ownsSocket: true)
 {
     /// <summary>A handshake with a usual chain of certificates has less than half of this.</summary>
@@ -28,14 +28,14 @@ internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairP
     private readonly CancellationTokenSource _closed = new();
 #pragma warning restore CA2213
     private long _readBytes;
-    private int _hasTurn;
+    private Permit? _permit;
     private volatile bool _isEstablished;
 
     /// <summary>The handshake has ended, or the connection has none.</summary>
     public void EndHandshake()
     {
         _isEstablished = true;
-        EndTurn();
+        ReleasePermit();
     }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
@@ -55,20 +55,20 @@ internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairP
         var read = base.ReadAsync(buffer, cancellationToken);
         if (!read.IsCompleted)
         {
-            EndTurn();
+            ReleasePermit();
         }
 
         var count = await read.ConfigureAwait(false);
         _readBytes += count;
         if (!_isEstablished && _readBytes > ShortBytes)
         {
-            EndTurn();
-            await takePlace().WaitAsync(cancellationToken).ConfigureAwait(false);
+            ReleasePermit();
+            await admitLong().WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
         if (count > 0)
         {
-            await BeginTurnAsync().ConfigureAwait(false);
+            await AcquirePermitAsync().ConfigureAwait(false);
         }
 
         return count;
@@ -84,26 +84,25 @@ internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairP
         var waits = !write.IsCompleted;
         if (waits)
         {
-            EndTurn();
+            ReleasePermit();
         }
 
         await write.ConfigureAwait(false);
         if (waits)
         {
             // The library may have read certificates already.
-            await BeginTurnAsync().ConfigureAwait(false);
+            await AcquirePermitAsync().ConfigureAwait(false);
         }
     }
 
-    private async ValueTask BeginTurnAsync()
+    private async ValueTask AcquirePermitAsync()
     {
-        if (!_isEstablished && Volatile.Read(ref _hasTurn) == 0)
+        if (!_isEstablished && Volatile.Read(ref _permit) is null)
         {
-            await turns.EnterToWorkAsync(host, _closed.Token).ConfigureAwait(false);
-            Interlocked.Exchange(ref _hasTurn, 1);
+            Interlocked.Exchange(ref _permit, await handshakes.AcquireAsync(host, _closed.Token).ConfigureAwait(false));
             if (_closed.IsCancellationRequested)
             {
-                EndTurn();
+                ReleasePermit();
                 throw new OperationCanceledException(_closed.Token);
             }
         }
@@ -114,17 +113,11 @@ internal sealed class HandshakeStream(Socket socket, Func<Task> takePlace, FairP
         if (disposing)
         {
             _closed.Cancel();
-            EndTurn();
+            ReleasePermit();
         }
 
         base.Dispose(disposing);
     }
 
-    private void EndTurn()
-    {
-        if (Interlocked.Exchange(ref _hasTurn, 0) == 1)
-        {
-            turns.Leave();
-        }
-    }
+    private void ReleasePermit() => Interlocked.Exchange(ref _permit, null)?.Dispose();
 }

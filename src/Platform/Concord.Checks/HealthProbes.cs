@@ -10,7 +10,7 @@ using Grpc.Net.Client;
 namespace Concord.Checks;
 
 /// <summary>Runs single checks. Each one makes a new connection, as a new caller would.</summary>
-public sealed class HealthProbes(CheckTargets targets) : IDisposable
+public sealed class HealthProbes(AdmissionControl admission, CheckTargets targets) : IDisposable
 {
     /// <summary>A running check has several copies of its URL. Usual web servers accept less than this.</summary>
     public const int TargetCharactersMax = 18_432;
@@ -30,14 +30,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
 
     private volatile bool _isDisposed;
 
-    /// <summary>The places for checks whose targets send long certificates. Each can take 4 MB.</summary>
-    public FairPlaces LongHandshakes { get; init; } = new(4);
 
-    /// <summary>
-    /// The places in which the TLS library works on handshakes. The signatures of a target's certificates can take a
-    /// second, also if they are not trusted. One processor stays free.
-    /// </summary>
-    public FairPlaces HandshakeTurns { get; init; } = new(Math.Max(1, Environment.ProcessorCount - 1));
 
     /// <summary>Null: the authorities of the system decide. Tests replace it.</summary>
     internal RemoteCertificateValidationCallback? Trusts { get; init; }
@@ -56,7 +49,7 @@ public sealed class HealthProbes(CheckTargets targets) : IDisposable
             return ProbeResult.Critical($"the URL of the check has more than {TargetCharactersMax} characters");
         }
 
-        await using var connections = new CheckConnections(targets, LongHandshakes, HandshakeTurns);
+        await using var connections = new CheckConnections(admission, targets);
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeLimit.CancelAfter(check.TimeoutMs);
         try

@@ -378,12 +378,12 @@ public sealed class AuthServiceTests
                     AuthToken = $"jwt,sign-method=ES256,priv-key={file}",
                 }
             );
-            var places = server.Server.Services.GetRequiredService<TokenIssuer>().Places!;
+            var places = server.Server.Services.GetRequiredService<TokenIssuer>().Signing!;
 
-            var root = await TakenPlaces.AssertWaitsAsync(places, Environment.ProcessorCount, async () =>
+            var root = await places.AssertQueuesAsync(async () =>
                 await server.AsAsync("root")
             );
-            await TakenPlaces.AssertWaitsAsync(places, Environment.ProcessorCount, () =>
+            await places.AssertQueuesAsync(() =>
                 server.Kv(root).RangeAsync(new() { Key = Bytes("a") }).ResponseAsync
             );
         }

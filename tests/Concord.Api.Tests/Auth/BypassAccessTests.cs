@@ -178,10 +178,10 @@ public sealed class BypassAccessTests : IDisposable
         };
         using var client = await ConnectAsync(new(server.Url));
         await client.CallAsync(block, page);
-        var places = server.Server.Services.GetRequiredService<EtcdStore>().LongReads.OfFewKeys;
+        var places = server.Server.Services.GetRequiredService<EtcdStore>().LongReads.Short;
         for (var i = 0; i < Environment.ProcessorCount; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
         var read = CallAsync(client, block, page);
@@ -189,7 +189,7 @@ public sealed class BypassAccessTests : IDisposable
         var hasWaited = places.HasWaitingBesides("other");
         for (var i = 0; i < Environment.ProcessorCount; i++)
         {
-            places.Leave();
+            places.Vacate();
         }
 
         Assert.Equal((true, null), await read);

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using System.Text;
 using Concord.Api.Etcd;
 using Concord.Connectors;
@@ -135,10 +136,10 @@ public sealed class StoredSecretsTests : IAsyncLifetime
         // The sort of this value makes the transaction long.
         var large = new PutRequest { Key = Bytes("large"), Value = ByteString.CopyFrom(new byte[1_400_000]) };
         await _server.Kv(_root).PutAsync(large);
-        var places = _server.Server.Services.GetRequiredService<EtcdStore>().LongReads.Places;
-        for (var i = 0; i < LongReads.Count; i++)
+        var places = _server.Server.Services.GetRequiredService<EtcdStore>().LongReads.Long;
+        for (var i = 0; i < WorkClass.LongRange.Concurrency; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
         Task allowed;
@@ -152,9 +153,9 @@ public sealed class StoredSecretsTests : IAsyncLifetime
         }
         finally
         {
-            for (var i = 0; i < LongReads.Count; i++)
+            for (var i = 0; i < WorkClass.LongRange.Concurrency; i++)
             {
-                places.Leave();
+                places.Vacate();
             }
         }
 

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Api.Etcd;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
@@ -13,7 +14,7 @@ public sealed class AuthChangePlaceTests
     public async Task A_put_gets_into_the_log_before_most_of_a_crowd_of_new_roles()
     {
         using var slow = new SlowStore(new FakeTimeProvider());
-        var store = new EtcdStore(slow, new(new()));
+        var store = new EtcdStore(TestAdmission.Create(), slow, new(new()));
 
         Task[] calls =
         [
@@ -23,7 +24,7 @@ public sealed class AuthChangePlaceTests
             new KvService(store).PutAsync(new() { Key = ByteString.CopyFromUtf8("a") }, null, default).AsTask(),
         ];
 
-        Assert.Equal(EtcdStore.AuthChangesMax + 1, slow.Proposed);
+        Assert.Equal(WorkClass.AuthChange.Concurrency + 1, slow.Proposed);
         slow.Answers.SetResult();
         await Task.WhenAll(calls);
         Assert.Equal(calls.Length, slow.Proposed);

@@ -138,15 +138,15 @@ public sealed class GatewayChannelTests
             Value = Google.Protobuf.ByteString.CopyFrom(new byte[GatewayRange.LargeBytes]),
         };
         await server.Kv(channel.Invoker).PutAsync(put, cancellationToken: ending.Token);
-        var crowd = Enumerable.Range(0, 100).Select(_ => channel.LargeTexts.EnterAsync("crowd", ending.Token)).ToList();
+        var crowd = Enumerable.Range(0, 100).Select(_ => channel.LargeTexts.OccupyAsync("crowd", ending.Token)).ToList();
         using var http = new HttpClient();
         using var body = new StringContent("""{"key":"YQ=="}""", Encoding.UTF8, "application/json");
 
         var reading = http.PostAsync(new Uri(server.Url + "/v3/kv/range"), body, ending.Token);
         await Wait.UntilAsync(() => channel.LargeTexts.HasWaitingBesides("crowd"), "the range waits");
 
-        channel.LargeTexts.Leave();
-        channel.LargeTexts.Leave();
+        channel.LargeTexts.Vacate();
+        channel.LargeTexts.Vacate();
 
         using var answer = await reading;
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);

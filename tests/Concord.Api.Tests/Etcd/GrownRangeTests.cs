@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Api.Etcd;
 using Concord.Http.Grpc;
 using Concord.Http.Http2;
@@ -15,17 +16,17 @@ public sealed class GrownRangeTests
     public async Task A_range_that_becomes_long_during_the_wait_for_the_leader_takes_a_place()
     {
         using var growing = new GrowingStore();
-        var store = new EtcdStore(growing, new(new()));
-        for (var i = 0; i < LongReads.Count; i++)
+        var store = new EtcdStore(TestAdmission.Create(), growing, new(new()));
+        for (var i = 0; i < WorkClass.LongRange.Concurrency; i++)
         {
-            await store.LongReads.Places.EnterAsync("other", default);
+            await store.LongReads.Long.OccupyAsync("other", default);
         }
 
         var range = new RangeRequest { Key = EtcdServer.Bytes("a/"), RangeEnd = EtcdServer.Bytes("a0") };
         var read = new KvService(store).RangeAsync(range, null, default).AsTask();
 
         Assert.False(read.IsCompleted);
-        store.LongReads.Places.Leave();
+        store.LongReads.Long.Vacate();
         Assert.Equal(LongReads.FewKeys + 1, (await read.WaitAsync(Wait.Bound)).Result.Count);
     }
 
@@ -42,7 +43,7 @@ public sealed class GrownRangeTests
             RangeEnd = EtcdServer.Bytes("a0"),
             Limit = limit,
         };
-        var answer = await new KvService(new(growing, new(new()))).RangeAsync(range, null, default);
+        var answer = await new KvService(new(TestAdmission.Create(), growing, new(new()))).RangeAsync(range, null, default);
         var buffer = new PooledBytes();
 
         GrpcFrames.WriteMessage<RangeAnswer, RangeAnswerWriter>(buffer, answer, (int)RangeAnswerWriter.Size(answer));

@@ -22,7 +22,7 @@ public sealed class HistoryThreadTests
     )
     {
         using var store = new WaitingStore();
-        var kv = new KvService(new(store, new(new())));
+        var kv = new KvService(new(TestAdmission.Create(), store, new(new())));
         var range = new RangeRequest { Key = EtcdServer.Bytes("a"), Revision = revision };
         var transaction = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
         Task read = isTransaction

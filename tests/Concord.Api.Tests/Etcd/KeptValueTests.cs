@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Api.Etcd;
 using Concord.Protocol.Etcd;
 using Concord.Tests.Store;
@@ -16,7 +17,7 @@ public sealed class KeptValueTests
     public async Task A_few_are_in_progress_and_the_others_wait_for_their_turn()
     {
         using var store = new SlowStore(new FakeTimeProvider());
-        var kv = new KvService(new(store, new(new())));
+        var kv = new KvService(new(TestAdmission.Create(store.Time), store, new(new())));
         var nested = new TxnRequest { Success = { new RequestOp { RequestPut = Keep } } };
         var transaction = new TxnRequest { Success = { new RequestOp { RequestTxn = nested } } };
 
@@ -27,7 +28,7 @@ public sealed class KeptValueTests
             .. Enumerable.Range(0, 50).Select(_ => kv.TxnAsync(transaction, null, default).AsTask()),
         ];
 
-        Assert.Equal(1 + KeptValues.AtOnceMax, store.Proposed);
+        Assert.Equal(1 + WorkClass.KeptValueWrite.Concurrency, store.Proposed);
         store.Answers.SetResult();
         await Task.WhenAll(calls);
         Assert.Equal(calls.Length, store.View.Get(Keep.Key.Span)!.Version);
@@ -38,13 +39,13 @@ public sealed class KeptValueTests
     {
         var time = new FakeTimeProvider();
         using var store = new SlowStore(time);
-        var kv = new KvService(new(store, new(new())));
+        var kv = new KvService(new(TestAdmission.Create(store.Time), store, new(new())));
         using var cancellation = new CancellationTokenSource();
         Task[] calls =
         [
             kv.PutAsync(new() { Key = Keep.Key }, null, default).AsTask(),
             .. Enumerable
-                .Range(0, KeptValues.AtOnceMax)
+                .Range(0, WorkClass.KeptValueWrite.Concurrency)
                 .Select(_ => kv.PutAsync(Keep, null, cancellation.Token).AsTask()),
         ];
         await cancellation.CancelAsync();

@@ -12,7 +12,7 @@ public sealed class KvOverBareStoreTests
     public async Task Keys_are_written_and_read_and_the_reads_are_counted()
     {
         using var bare = new BareStore(TimeProvider.System);
-        var store = new EtcdStore(bare, new(new()));
+        var store = new EtcdStore(TestAdmission.Create(), bare, new(new()));
         var kv = new KvService(store);
         var cancellation = TestContext.Current.CancellationToken;
         var range = new RangeRequest { Key = ByteString.CopyFromUtf8("greeting") };

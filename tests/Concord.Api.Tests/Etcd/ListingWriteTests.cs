@@ -31,16 +31,16 @@ public sealed class ListingWriteTests
     }
 
     [Theory]
-    [InlineData(1, 0, ListingWrites.AtOnceMax)]
-    [InlineData(2, 1000, ListingWrites.AtOnceMax)]
-    [InlineData(16, 0, ListingWrites.OverlappingAtOnceMax)]
-    [InlineData(1, 1, ListingWrites.PassingAtOnceMax)]
-    [InlineData(2, 1, ListingWrites.PassingAtOnceMax)]
-    [InlineData(0, 0, ListingWrites.PassingAtOnceMax, 0, 2)]
-    [InlineData(1, 2, ListingWrites.AtOnceMax)]
-    [InlineData(16, 1, ListingWrites.OverlappingAtOnceMax)]
-    [InlineData(0, 0, ListingWrites.OverlappingAtOnceMax, 0, 16)]
-    [InlineData(1, 1, ListingWrites.AtOnceMax, LongReads.KeysWithoutPlace + 1)]
+    [InlineData(1, 0, 32)]
+    [InlineData(2, 1000, 32)]
+    [InlineData(16, 0, 2)]
+    [InlineData(1, 1, 128)]
+    [InlineData(2, 1, 128)]
+    [InlineData(0, 0, 128, 0, 2)]
+    [InlineData(1, 2, 32)]
+    [InlineData(16, 1, 2)]
+    [InlineData(0, 0, 2, 0, 16)]
+    [InlineData(1, 1, 32, LongReads.KeysWithoutPermit + 1)]
     public async Task Writes_that_examine_a_range_wait_for_a_place(
         int ranges,
         int limit,
@@ -55,7 +55,7 @@ public sealed class ListingWriteTests
             store.Apply(new WriteCommand(new PutOperation(EtcdServer.Bytes($"a/{i}").Memory, default)));
         }
 
-        var kv = new KvService(new(store, new(new())));
+        var kv = new KvService(new(TestAdmission.Create(), store, new(new())));
         var range = new RangeRequest
         {
             Key = EtcdServer.Bytes("a/"),
@@ -91,7 +91,7 @@ public sealed class ListingWriteTests
         using var store = new BareStore(TimeProvider.System);
         var admission = new AdmissionControl(TimeProvider.System, StoreException.Overloaded);
         admission.Budget(MemoryPool.Requests with { Limit = 1 << 20 });
-        var kv = new KvService(new(store, new(new())), new(admission, NullLogger<CallGate>.Instance));
+        var kv = new KvService(new(TestAdmission.Create(), store, new(new())), new(admission, NullLogger<CallGate>.Instance));
         var put = new PutRequest { Key = EtcdServer.Bytes("a"), Value = ByteString.CopyFrom(new byte[600_000]) };
         var read = new RequestOp
         {

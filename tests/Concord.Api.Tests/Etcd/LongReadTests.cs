@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Api.Etcd;
 using Concord.Protocol.Etcd;
 using Concord.Tests.Client;
@@ -42,10 +43,10 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
     [InlineData("delete of deleted keys")]
     public async Task A_long_read_waits_for_a_place_and_short_reads_do_not(string kind)
     {
-        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Places;
-        for (var i = 0; i < LongReads.Count; i++)
+        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Long;
+        for (var i = 0; i < WorkClass.LongRange.Concurrency; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
         var read = kind switch
@@ -65,9 +66,9 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
         }
         finally
         {
-            for (var i = 0; i < LongReads.Count; i++)
+            for (var i = 0; i < WorkClass.LongRange.Concurrency; i++)
             {
-                places.Leave();
+                places.Vacate();
             }
         }
 
@@ -79,10 +80,10 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
     [InlineData(true)]
     public async Task A_read_of_a_thousand_keys_takes_turns_and_one_of_a_hundred_does_not(bool isTransaction)
     {
-        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.OfFewKeys;
+        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Short;
         for (var i = 0; i < Environment.ProcessorCount; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
         var range = new RangeRequest(Newest) { Key = EtcdServer.Bytes("many/9") };
@@ -100,7 +101,7 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
         {
             for (var i = 0; i < Environment.ProcessorCount; i++)
             {
-                places.Leave();
+                places.Vacate();
             }
         }
 
@@ -110,10 +111,10 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
     [Fact]
     public async Task A_lock_with_a_long_queue_waits_for_a_place_before_it_writes()
     {
-        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Places;
-        for (var i = 0; i < LongReads.Count; i++)
+        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Long;
+        for (var i = 0; i < WorkClass.LongRange.Concurrency; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
         try
@@ -128,9 +129,9 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
         }
         finally
         {
-            for (var i = 0; i < LongReads.Count; i++)
+            for (var i = 0; i < WorkClass.LongRange.Concurrency; i++)
             {
-                places.Leave();
+                places.Vacate();
             }
         }
     }
@@ -150,10 +151,10 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
         var leader = EtcdServer.Bytes("vote/0000");
         using var call = server.Election.Observe(new() { Name = EtcdServer.Bytes("vote") });
         Assert.Equal(leader, (await NextAsync()).Kv.Key);
-        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Places;
-        for (var i = 0; i < LongReads.Count; i++)
+        var places = server.Services.GetRequiredService<EtcdStore>().LongReads.Long;
+        for (var i = 0; i < WorkClass.LongRange.Concurrency; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
         Task<LeaderResponse> next;
@@ -170,9 +171,9 @@ public sealed class LongReadTests(LongReadTests.FilledServer server) : IClassFix
         }
         finally
         {
-            for (var i = 0; i < LongReads.Count; i++)
+            for (var i = 0; i < WorkClass.LongRange.Concurrency; i++)
             {
-                places.Leave();
+                places.Vacate();
             }
         }
 

@@ -110,7 +110,7 @@ public sealed class RepeatedLockTests : IDisposable
 
     private Task EnterAsync(bool isElection, long lease, CancellationToken cancellation = default)
     {
-        var store = new EtcdStore(_store, new(new()));
+        var store = new EtcdStore(TestAdmission.Create(), _store, new(new()));
         var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
         var call = new TestCallContext(cancellation: cancellation)
         {

@@ -10,7 +10,7 @@ public sealed class SharedHeaderTests
     {
         await using var group = await ReplicaGroup.StartAsync(3);
         var leader = await group.LeaderAsync();
-        var store = new EtcdStore(group[leader], new(new()));
+        var store = new EtcdStore(TestAdmission.Create(), group[leader], new(new()));
         Assert.Equal(4, store.SharedHeader(4).Revision);
         var first = store.SharedHeader(5);
         Assert.Equal(5, first.Revision);

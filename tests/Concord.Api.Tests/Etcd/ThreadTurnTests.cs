@@ -64,38 +64,21 @@ public sealed class ThreadTurnTests
         }
     }
 
-    [Fact]
-    public async Task Redis_clients_wait_for_their_turns_only_for_a_moment_after_a_long_command()
-    {
-        var (pipe, turns, command) = (new Pipe(), new LongTurns(_time), TimeSpan.FromMilliseconds(5));
-        var slow = new Outbox(pipe.Reader, pipe.Writer, _time, turns: turns);
-        var next = new Outbox(pipe.Reader, pipe.Writer, _time, turns: turns);
-        _time.Advance(ThreadTurn.Longest);
-        await slow.MakeRoomAsync();
-        Assert.False(turns.IsBusy);
-
-        _time.Advance(command);
-        await slow.MakeRoomAsync();
-        await TakenPlaces.AssertWaitsAsync(turns.Places, Environment.ProcessorCount, async () =>
-        {
-            await next.BeginTurnAsync();
-            return true;
-        });
-
-        _time.Advance(command);
-        Assert.False(GivesWay(() => next.BeginTurnAsync().AsTask()));
-    }
 
     [Fact]
-    public void A_Redis_client_that_takes_each_long_answer_at_once_gives_way_too()
+    public async Task A_Redis_client_that_takes_each_long_answer_at_once_gives_way_too()
     {
         var pipe = new Pipe(new(pauseWriterThreshold: 0));
-        var outbox = new Outbox(pipe.Reader, pipe.Writer, _time);
+        var scheduler = TestAdmission.Scheduler(1);
+var outbox = new Outbox(pipe.Reader, pipe.Writer, _time, scheduler);
 
-        Assert.False(GivesWay(AnswerAsync));
+        using var busy = scheduler.TryAcquire("other")!;
+Assert.True(AnswerAsync().IsCompletedSuccessfully);
         _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.True(GivesWay(AnswerAsync));
-        Assert.Equal(0, pipe.Writer.UnflushedBytes);
+        var answering = AnswerAsync();
+Assert.Equal((1, 0), (scheduler.QueueLength, pipe.Writer.UnflushedBytes));
+busy.Dispose();
+await answering;
 
         Task AnswerAsync()
         {

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using System.Globalization;
 using Concord.Api.Etcd;
 using Concord.Protocol.Etcd;
@@ -169,7 +170,7 @@ public sealed class BypassLockTests(EtcdServer server) : IClassFixture<EtcdServe
         var writes = server.Services.GetRequiredService<EtcdStore>().ListingWrites;
         var applied = new TaskCompletionSource<int>();
         var others = Enumerable
-            .Range(0, ListingWrites.PassingAtOnceMax)
+            .Range(0, WorkClass.LockWrite.Concurrency)
             .Select(_ => writes.WriteAsync<int>(passes: 0, null, () => new(applied.Task), default).AsTask())
             .ToList();
 

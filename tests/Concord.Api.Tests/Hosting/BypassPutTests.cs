@@ -61,7 +61,7 @@ public sealed class BypassPutTests(EtcdServer server) : IClassFixture<EtcdServer
     public async Task Each_failure_of_the_store_is_answered_and_frees_the_place(bool isThrownAtOnce)
     {
         using var store = new FailingStore(isThrownAtOnce);
-        var calls = new KvService(new(store, new(new())));
+        var calls = new KvService(new(TestAdmission.Create(), store, new(new())));
         var bypass = new EtcdBypass(calls, null!, store, null!, atOnceMax: 1, int.MaxValue, NullLogger.Instance);
         foreach (var failure in Enum.GetValues<StoreFailure>())
         {

@@ -413,7 +413,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     {
         using var store = new GrownRangeTests.GrowingStore(valueBytes: 30_000, keys: 10);
         var reads = new EtcdBypass(
-            new(new(store, new(new()))),
+            new(new(TestAdmission.Create(), store, new(new()))),
             null!,
             store,
             null!,
@@ -443,7 +443,7 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     {
         using var store = new GrownRangeTests.GrowingStore(valueBytes: 30_000, keys: 2);
         await store.ReadAsync(default);
-        var calls = new KvService(new(store, new(new())));
+        var calls = new KvService(new(TestAdmission.Create(), store, new(new())));
         var bypass = new EtcdBypass(calls, null!, store, null!, 1, int.MaxValue, NullLogger.Instance);
         var wire = new Wire();
         await wire.LearnAsync();

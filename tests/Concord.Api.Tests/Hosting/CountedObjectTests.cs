@@ -109,8 +109,8 @@ public sealed class CountedObjectTests
     [Fact]
     public async Task A_read_that_gets_its_turn_after_the_end_of_its_call_passes_the_turn_on()
     {
-        var turns = new FairPlaces(1);
-        await turns.EnterAsync("other", _cancellation);
+        var turns = TestAdmission.Scheduler(1);
+        await turns.OccupyAsync("other", _cancellation);
         var share = new RequestMemory(new MemoryBudget(1 << 20), "here");
         var http = new Microsoft.AspNetCore.Http.DefaultHttpContext();
         http.Request.Body = new MemoryStream([1, 0, 0, 0, 1, 0]);
@@ -118,10 +118,10 @@ public sealed class CountedObjectTests
         var read = http.Request.BodyReader.ReadAsync(_cancellation).AsTask();
 
         share.Dispose();
-        turns.Leave();
+        turns.Vacate();
 
         await Assert.ThrowsAsync<OperationCanceledException>(() => read);
-        Assert.True(turns.EnterAsync("other", _cancellation).IsCompletedSuccessfully);
+        Assert.True(turns.OccupyAsync("other", _cancellation).IsCompletedSuccessfully);
     }
 
     private static async Task RefusedAsync(Func<Task> call) =>

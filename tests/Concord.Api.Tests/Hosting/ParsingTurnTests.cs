@@ -56,6 +56,6 @@ public sealed class ParsingTurnTests
         using var http = server.Client(authority);
         var places = server.Server.Services.GetRequiredService<CallGate>().OfParsing;
 
-        Assert.True(await TakenPlaces.AssertWaitsAsync(places, Environment.ProcessorCount, () => call(http)));
+        Assert.True(await places.AssertQueuesAsync(() => call(http)));
     }
 }

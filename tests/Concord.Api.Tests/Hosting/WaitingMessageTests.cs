@@ -17,7 +17,7 @@ public sealed class WaitingMessageTests : IDisposable
 
     private readonly DefaultHttpContext _http = new();
     private readonly Pipe _body = new();
-    private readonly FairPlaces _turns = new(1);
+    private readonly FairScheduler _turns = TestAdmission.Scheduler(1);
     private readonly RequestMemory _share = new(new(1 << 20), "client");
 
     public void Dispose() => _share.Dispose();
@@ -48,15 +48,15 @@ public sealed class WaitingMessageTests : IDisposable
     [Fact]
     public async Task A_compressed_message_has_a_place_while_it_is_parsed()
     {
-        await _turns.EnterAsync("other", default);
+        await _turns.OccupyAsync("other", default);
         await _body.Writer.WriteAsync(Compressed);
 
         var read = ReadAsync(MethodType.DuplexStreaming);
 
         Assert.True(_turns.HasWaitingBesides("other"));
-        _turns.Leave();
+        _turns.Vacate();
         var message = await read.WaitAsync(Wait.Bound);
-        var next = _turns.EnterAsync("other", default);
+        var next = _turns.OccupyAsync("other", default);
         Assert.False(next.IsCompleted);
         _http.Request.BodyReader.AdvanceTo(message.Buffer.End);
         await next.WaitAsync(Wait.Bound);

@@ -66,7 +66,7 @@ public sealed class SpillingReplicaTests : IDisposable
     )
     {
         await using var replica = await StartSpilledAsync();
-        var kv = new KvService(new(replica, new(new())));
+        var kv = new KvService(new(TestAdmission.Create(), replica, new(new())));
         var range = new RangeRequest
         {
             Key = ByteString.CopyFromUtf8("k"),

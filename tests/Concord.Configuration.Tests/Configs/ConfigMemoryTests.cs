@@ -170,14 +170,14 @@ public sealed class ConfigMemoryTests
         var places = server.Server.Services.ConsoleServer().Rendering;
         using (var others = new CancellationTokenSource())
         {
-            while (places.EnterAsync("others", others.Token).IsCompleted) { }
+            while (places.OccupyAsync("others", others.Token).IsCompleted) { }
 
             await others.CancelAsync();
         }
 
         var page = http.GetStringAsync("/console/", Cancellation);
         await Client.Wait.UntilAsync(() => places.HasWaitingBesides("others"), "the page waits");
-        places.Leave();
+        places.Vacate();
 
         Assert.Contains("</html>", await page, StringComparison.Ordinal);
     }

@@ -23,7 +23,7 @@ public sealed class BoundTests
         await using var server = await RedisPortServer.StartAsync();
         var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
         var output = PipeWriter.Create(Stream.Null);
-        var outbox = new Outbox(new Pipe().Reader, output, TimeProvider.System);
+        var outbox = new Outbox(new Pipe().Reader, output, TimeProvider.System, TestAdmission.Scheduler(1));
         var session = new RedisSession(
             redisPort,
             new(redisPort.Callers, "", null),
@@ -174,7 +174,7 @@ public sealed class BoundTests
         );
         var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
         // Time stands still, so that the command does not yield to others before it waits for its client.
-        var outbox = new Outbox(toServer.Reader, toClient.Writer, new FakeTimeProvider());
+        var outbox = new Outbox(toServer.Reader, toClient.Writer, new FakeTimeProvider(), TestAdmission.Scheduler(1));
         var session = new RedisSession(redisPort, new(redisPort.Callers, "", null), outbox, toClient.Writer, default);
 
         // The first read makes the hash, and continues on another thread for that.
@@ -227,7 +227,7 @@ public sealed class BoundTests
     public async Task Messages_count_until_they_are_written_and_a_client_without_room_for_them_is_disconnected()
     {
         var (pipe, memory) = (new Pipe(new(pauseWriterThreshold: 0)), new MemoryBudget(150_000));
-        var outbox = new Outbox(pipe.Reader, pipe.Writer, TimeProvider.System, new(memory, "here"));
+        var outbox = new Outbox(pipe.Reader, pipe.Writer, TimeProvider.System, TestAdmission.Scheduler(1), memory.Open("here"));
         Notice[] notices = [.. Enumerable.Repeat(new Notice.Message([1], [2]), 1000)];
 
         outbox.Post(notices);
@@ -245,7 +245,7 @@ public sealed class BoundTests
     public async Task Answers_count_until_they_are_read_and_a_client_without_room_for_them_is_refused()
     {
         var (pipe, memory) = (new Pipe(), new MemoryBudget(1_000_000));
-        var outbox = new Outbox(pipe.Reader, pipe.Writer, new FakeTimeProvider(), new(memory, "here"));
+        var outbox = new Outbox(pipe.Reader, pipe.Writer, new FakeTimeProvider(), TestAdmission.Scheduler(1), memory.Open("here"));
         var reply = new Concord.Resp.ReplyWriter(pipe.Writer, isVersion3: true);
 
         reply.Encoded(new byte[500_000]);
@@ -440,7 +440,7 @@ public sealed class BoundTests
         var store = server.Server.Services.GetRequiredService<IStore>();
         var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
         var (time, toClient) = (new FakeTimeProvider(), new Pipe());
-        var outbox = new Outbox(new Pipe().Reader, toClient.Writer, time);
+        var outbox = new Outbox(new Pipe().Reader, toClient.Writer, time, TestAdmission.Scheduler(1));
         var session = new RedisSession(redisPort, new(redisPort.Callers, "", null), outbox, toClient.Writer, default);
         await AskAsync("MULTI");
         for (var i = 0; i < 4; i++)
@@ -521,7 +521,7 @@ public sealed class BoundTests
         Outbox Subscriber(string address)
         {
             var pipe = new Pipe();
-            var outbox = new Outbox(pipe.Reader, pipe.Writer, clock);
+            var outbox = new Outbox(pipe.Reader, pipe.Writer, clock, TestAdmission.Scheduler(1));
             var session = new RedisSession(
                 redisPort,
                 new(redisPort.Callers, address, null),
@@ -554,7 +554,7 @@ public sealed class BoundTests
         var session = new RedisSession(
             redisPort,
             new(redisPort.Callers, "", null),
-            new Outbox(toServer.Reader, toClient.Writer, time),
+            new Outbox(toServer.Reader, toClient.Writer, time, TestAdmission.Scheduler(1)),
             toClient.Writer,
             default
         );

@@ -194,7 +194,7 @@ public sealed class ListeningTests
     )
     {
         var pipe = new Pipe();
-        var outbox = new Outbox(pipe.Reader, pipe.Writer, TimeProvider.System);
+        var outbox = new Outbox(pipe.Reader, pipe.Writer, TimeProvider.System, TestAdmission.Scheduler(1));
         outbox.Post([new Notice.Message("__keyspace@0__:orders"u8.ToArray(), "hset"u8.ToArray())]);
 
         await outbox.WriteNoticesAsync(new(pipe.Writer, isVersion3: false), isSubscribed);

@@ -18,7 +18,7 @@ public sealed class AddressTurnsTests
         await using var backend = await TestBackend.StartAsync("a");
         using var silent = await SilenceAsync(backend.Url.Port);
         using var handler = new SocketsHttpHandler { UseProxy = false };
-        new InstanceSockets(10) { Lookups = new(static _ => Addresses) }.Serve(handler);
+        new InstanceSockets(TestAdmission.Create(), 10) { Lookups = new(static _ => Addresses) }.Serve(handler);
         using var http = new HttpClient(handler);
 
         var answer = await http.GetStringAsync($"http://two.test:{backend.Url.Port}/", Patience);

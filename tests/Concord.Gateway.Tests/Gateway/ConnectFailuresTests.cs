@@ -53,7 +53,7 @@ public sealed class ConnectFailuresTests
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        using var http = ClientOf(new(10));
+        using var http = ClientOf(new(TestAdmission.Create(), 10));
         var waiting = Task.WhenAll(Enumerable.Range(0, 5).Select(_ => FailAsync()).ToList());
 
         var handshakes = 0;
@@ -84,7 +84,7 @@ public sealed class ConnectFailuresTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var address = new Uri($"https://{listener.LocalEndpoint}");
-        using var http = ClientOf(new(10));
+        using var http = ClientOf(new(TestAdmission.Create(), 10));
         using var ordinary = Stamped(address);
         using var first = WebSocket();
         using var second = WebSocket();
@@ -132,7 +132,7 @@ public sealed class ConnectFailuresTests
     public async Task The_end_of_a_working_connection_is_no_failure()
     {
         await using var backend = await TestBackend.StartAsync("a");
-        var sockets = new InstanceSockets(10);
+        var sockets = new InstanceSockets(TestAdmission.Create(), 10);
         using var first = Stamped(backend.Url);
         using var second = Stamped(backend.Url);
         using (var closing = ClientOf(sockets))

@@ -25,7 +25,7 @@ public sealed class InstanceTlsTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var handler = new SocketsHttpHandler { UseProxy = false };
-        new InstanceSockets(10).Serve(handler);
+        new InstanceSockets(TestAdmission.Create(), 10).Serve(handler);
         handler.SslOptions.RemoteCertificateValidationCallback = (_, shown, _, _) => own.Equals(shown);
         using var http = new HttpClient(handler);
 

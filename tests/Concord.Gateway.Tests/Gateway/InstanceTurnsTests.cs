@@ -17,17 +17,19 @@ public sealed class InstanceTurnsTests
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        await using var stream = await ConnectAsync(new(10), listener);
+        var turns = new Turns();
+var admission = new AdmissionControl(TimeProvider.System, static message => new IOException(message)) { Workers = turns };
+await using var stream = await ConnectAsync(new(admission, 10), listener);
         using var instance = await listener.AcceptSocketAsync(Cancellation);
 
         const int Reads = 100;
-        var (turns, sent, received) = (new Turns(), new byte[1000], new byte[1000]);
+        var (sent, received) = ( new byte[1000], new byte[1000]);
         for (var i = 0; i < Reads; i++)
         {
             Array.Fill(sent, (byte)i);
             await instance.SendAsync(sent, Cancellation);
             Assert.True(stream.Socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead));
-            await turns.Begin(() => stream.ReadExactlyAsync(received, Cancellation).AsTask());
+            await stream.ReadExactlyAsync(received, Cancellation);
             Assert.Equal(sent, received);
         }
 
@@ -38,8 +40,8 @@ public sealed class InstanceTurnsTests
     [Fact]
     public async Task Reads_wait_for_the_guard_of_a_full_heap_and_then_for_the_closed_connections()
     {
-        var (time, heap, sockets) = (new FakeTimeProvider(), new Heap(), new InstanceSockets(10));
-        var limits = new GatewayLimits(Capacity.Of(1 << 30, null), sockets, time, NullLogger<GatewayLimits>.Instance);
+        var (time, heap, sockets) = (new FakeTimeProvider(), new Heap(), new InstanceSockets(TestAdmission.Create(), 10));
+        var limits = new GatewayLimits(TestAdmission.Create(), Capacity.Of(1 << 30, null), sockets, time, NullLogger<GatewayLimits>.Instance);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         await using var stream = await ConnectAsync(sockets, listener);
@@ -76,7 +78,7 @@ public sealed class InstanceTurnsTests
     public async Task The_end_of_an_unused_connection_is_seen_during_a_pause()
     {
         var (sockets, request) = (
-            new InstanceSockets(10),
+            new InstanceSockets(TestAdmission.Create(), 10),
             new Work(new IPEndPoint(IPAddress.Loopback, 1), static () => { })
         );
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -153,29 +155,16 @@ public sealed class InstanceTurnsTests
         public long Collect(bool isFull) => UsedBytes;
     }
 
-    /// <summary>Counts how often a read continues as new work.</summary>
-    private sealed class Turns : SynchronizationContext
+    private sealed class Turns : IWorkerPool
     {
         public int Count { get; private set; }
 
-        public Task Begin(Func<Task> read)
-        {
-            var before = Current;
-            SetSynchronizationContext(this);
-            try
-            {
-                return read();
-            }
-            finally
-            {
-                SetSynchronizationContext(before);
-            }
-        }
+        public long Backlog => 0;
 
-        public override void Post(SendOrPostCallback d, object? state)
+        public void Post(Action work)
         {
             Count++;
-            base.Post(d, state);
+            _ = Task.Run(work);
         }
     }
 }

@@ -179,7 +179,7 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
     public async Task A_handshake_waits_until_another_one_has_ended()
     {
         var time = new FakeTimeProvider();
-        var limits = new GatewayLimits(Small, new(1), time, NullLogger<GatewayLimits>.Instance);
+        var limits = new GatewayLimits(TestAdmission.Create(), Small, new(TestAdmission.Create(), 1), time, NullLogger<GatewayLimits>.Instance);
         await using var first = new DefaultConnectionContext();
         await using var second = new DefaultConnectionContext();
         await limits.BeginHandshakeAsync(first, Patience);
@@ -198,7 +198,7 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
     public async Task A_new_connection_to_an_instance_replaces_only_unused_ones(bool isHttp2, bool hasEnded, bool stays)
     {
         await using var backend = await TestBackend.StartAsync("a");
-        var (sockets, streams) = (new InstanceSockets(1), new List<NetworkStream>());
+        var (sockets, streams) = (new InstanceSockets(TestAdmission.Create(), 1), new List<NetworkStream>());
         using var http = new HttpClient(
             new SocketsHttpHandler
             {
@@ -233,7 +233,7 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
     public async Task A_connection_for_a_name_of_TLS_is_replaced_when_no_request_has_that_name(string host, bool stays)
     {
         await using var backend = await TestBackend.StartAsync("a");
-        var (sockets, streams) = (new InstanceSockets(1), new List<NetworkStream>());
+        var (sockets, streams) = (new InstanceSockets(TestAdmission.Create(), 1), new List<NetworkStream>());
         using var http = new HttpClient(
             new SocketsHttpHandler
             {
@@ -269,7 +269,7 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
     public async Task At_the_limit_an_instance_with_HTTP_2_keeps_one_connection_for_each_open_request(int requests)
     {
         await using var backend = await TestBackend.StartAsync("a");
-        var (sockets, streams, owned) = (new InstanceSockets(3), new List<NetworkStream>(), new List<IDisposable?>());
+        var (sockets, streams, owned) = (new InstanceSockets(TestAdmission.Create(), 3), new List<NetworkStream>(), new List<IDisposable?>());
         for (var i = 0; i < 3; i++)
         {
             using var message = new HttpRequestMessage(HttpMethod.Get, new Uri(server.Url, "/livez"))

@@ -45,7 +45,7 @@ public sealed class NameLookupsTests
     {
         await using var backend = await TestBackend.StartAsync("a");
         using var handler = new SocketsHttpHandler { UseProxy = false };
-        new InstanceSockets(10)
+        new InstanceSockets(TestAdmission.Create(), 10)
         {
             Lookups = new(static host =>
                 host == "two.test"

@@ -1,3 +1,4 @@
+using Concord.Tests.Client;
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
@@ -13,6 +14,9 @@ namespace Concord.Tests.Gateway;
 public sealed class OverloadTests
 {
     private readonly FakeTimeProvider _time = new();
+private readonly ManualWorkers _workers = new();
+
+private AdmissionControl Admission => field ??= new(_time, static message => new IOException(message)) { Workers = _workers };
 
     [Fact]
     public void The_memory_of_the_process_is_measured()
@@ -47,7 +51,7 @@ public sealed class OverloadTests
     [InlineData(0, 90)]
     public void Other_users_stay_while_closed_connections_can_free_their_memory(int seconds, int percent)
     {
-        var limits = new GatewayLimits(Capacity.Of(1 << 30, null), new(1), _time, NullLogger<GatewayLimits>.Instance);
+        var limits = new GatewayLimits(Admission, Capacity.Of(1 << 30, null), new(Admission, 1), _time, NullLogger<GatewayLimits>.Instance);
         foreach (var address in (int[])[1, 1, 1, 2])
         {
             limits.Connections.TryAdmit(new Work(new IPEndPoint(address, 1), static () => { }));
@@ -65,7 +69,7 @@ public sealed class OverloadTests
     [Fact]
     public Task Only_a_few_connections_with_many_frames_wait_in_the_thread_pool() =>
         AssertTakeTurnsAsync(
-            new FollowedConnections(new(1 << 20, _time), static _ => { }).Wrap(static connection =>
+            new FollowedConnections(Admission, new(1 << 20, _time), static _ => { }).Wrap(static connection =>
                 connection.Transport.Input.CopyToAsync(Stream.Null)
             )
         );
@@ -73,14 +77,14 @@ public sealed class OverloadTests
     [Fact]
     public Task Only_a_few_new_connections_wait_in_the_thread_pool()
     {
-        var limits = new GatewayLimits(Capacity.Of(1 << 30, null), new(1), _time, NullLogger<GatewayLimits>.Instance);
+        var limits = new GatewayLimits(Admission, Capacity.Of(1 << 30, null), new(Admission, 1), _time, NullLogger<GatewayLimits>.Instance);
         return AssertTakeTurnsAsync(limits.BeginInTurn(static _ => Task.CompletedTask));
     }
 
     [Fact]
     public Task Only_a_few_connections_with_much_input_wait_in_the_thread_pool()
     {
-        var turns = new PoolTurns();
+        var turns = Admission.Scheduler(WorkClass.ConnectionInput);
         return AssertTakeTurnsAsync(async connection =>
         {
             using var copy = new MemoryStream();
@@ -93,22 +97,20 @@ public sealed class OverloadTests
     public Task Only_a_few_connections_with_many_TLS_records_wait_in_the_thread_pool()
     {
         // Five zeros are an empty record.
-        var limits = new GatewayLimits(Capacity.Of(1 << 30, null), new(1), _time, NullLogger<GatewayLimits>.Instance);
+        var limits = new GatewayLimits(Admission, Capacity.Of(1 << 30, null), new(Admission, 1), _time, NullLogger<GatewayLimits>.Instance);
         return AssertTakeTurnsAsync(
             limits.BeforeTls(static connection => connection.Transport.Input.CopyToAsync(Stream.Null), takesTurns: true)
         );
     }
 
-    private static async Task AssertTakeTurnsAsync(ConnectionDelegate serve)
+    private async Task AssertTakeTurnsAsync(ConnectionDelegate serve)
     {
-        var (pool, before) = (new BusyPool(), SynchronizationContext.Current);
-        SynchronizationContext.SetSynchronizationContext(pool);
-        var all = Enumerable.Range(0, 3 * PoolTurns.QueuedMax).Select(_ => ServeAsync()).ToList();
-        SynchronizationContext.SetSynchronizationContext(before);
+        var permits = WorkClass.ConnectionInput.Concurrency;
+        var all = Task.WhenAll(Enumerable.Range(0, 3 * permits).Select(_ => ServeAsync()));
 
-        Assert.Equal(PoolTurns.QueuedMax, pool.Queued);
-        pool.Free.SetResult();
-        await Task.WhenAll(all);
+        Assert.Equal(permits, _workers.Backlog);
+        await Task.Run(() => SpinWait.SpinUntil(() => { while (_workers.RunNext()) { } return all.IsCompleted; }, Wait.Bound));
+        await all;
 
         async Task ServeAsync()
         {
@@ -124,16 +126,4 @@ public sealed class OverloadTests
 
     private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
-    private sealed class BusyPool : SynchronizationContext
-    {
-        public TaskCompletionSource Free { get; } = new();
-
-        public int Queued { get; private set; }
-
-        public override void Post(SendOrPostCallback d, object? state)
-        {
-            Queued++;
-            _ = Free.Task.ContinueWith(_ => d(state), TaskScheduler.Default);
-        }
-    }
 }

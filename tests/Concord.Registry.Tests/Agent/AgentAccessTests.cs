@@ -93,7 +93,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
     {
         await using var client = _server.Client("alice", "alice");
         var store = _folder.OpenStore(Options("alice"));
-        var upstream = new Upstream(client, Options("alice"), store, new(NullLogger<AgentLog>.Instance));
+        var upstream = new Upstream(TestAdmission.Create(), client, Options("alice"), store, new(NullLogger<AgentLog>.Instance));
         store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
         var refusal = new ConcordServerException(
             StatusCode.InvalidArgument,
@@ -294,6 +294,6 @@ public sealed class AgentAccessTests : IAsyncLifetime
         };
         var log = new AgentLog(NullLogger.Instance);
         var store = _folder.OpenStore(options);
-        return new(new Upstream(client, options, store, log), store, TimeProvider.System);
+        return new(new Upstream(TestAdmission.Create(), client, options, store, log), store, TimeProvider.System);
     }
 }

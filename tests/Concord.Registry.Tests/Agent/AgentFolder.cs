@@ -16,7 +16,7 @@ internal sealed class AgentFolder : IDisposable
     {
         // A store lists the files only once.
         _stores.ForEach(static store => store.Flush());
-        _stores.Add(new(options, new(NullLogger.Instance)));
+        _stores.Add(new(TestAdmission.Create(), options, new(NullLogger.Instance)));
         return _stores[^1];
     }
 

@@ -29,7 +29,7 @@ public sealed class AgentLimitsTests
     {
         const int Long = LongAnswers.ShortBytes + 1;
         var time = new FakeTimeProvider();
-        using var answers = new LongAnswers(callBytesMax, time);
+        using var answers = new LongAnswers(TestAdmission.Create(), callBytesMax, time);
         var bodies = Enumerable.Range(0, places + 2).Select(_ => Body(Long)).ToList();
         var prefixes = bodies.ConvertAll(body => body.ReadAsync(new byte[5], Stop).AsTask());
         Assert.Equal(places, prefixes.Count(static prefix => prefix.IsCompleted));
@@ -53,7 +53,7 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_stream_that_ends_while_it_gets_its_place_gives_it_back()
     {
-        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         var receiving = await TakeAllPlacesAsync(answers);
         var ended = answers.Wrap(new MemoryStream(Framed(LongAnswers.ShortBytes + 1)));
         var prefix = ended.ReadExactlyAsync(new byte[5], Stop).AsTask();
@@ -71,7 +71,7 @@ public sealed class AgentLimitsTests
     [InlineData(LongAnswers.MessageBytesPerPlace + 1, false)]
     public async Task A_first_answer_gets_a_place_before_the_changes_of_other_streams(int length, bool isAhead)
     {
-        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         var receiving = await TakeAllPlacesAsync(answers);
         var order = new System.Collections.Concurrent.ConcurrentQueue<string>();
         List<Task> reads = [];
@@ -100,29 +100,29 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_first_answer_is_parsed_before_the_changes_of_other_streams()
     {
-        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         await Task.WhenAll(
-            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.EnterAsync("other", Stop))
+            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.OccupyAsync("other", Stop))
         );
-        var change = answers.Parsing.EnterAsync("other", Stop);
+        var change = answers.Parsing.OccupyAsync("other", Stop);
         var body = answers.Wrap(
             new MemoryStream([.. Framed(4096), .. Framed(4096)]),
             ServerCalls.MethodOf("/concord.v1.Registry/Watch")
         );
         var first = body.ReadExactlyAsync(new byte[5 + 4096], Stop).AsTask();
-        var otherChange = answers.Parsing.EnterAsync("third", Stop);
+        var otherChange = answers.Parsing.OccupyAsync("third", Stop);
 
         // The test keeps each place that it gets, so the stream can only have had its turn before.
-        answers.Parsing.Leave();
+        answers.Parsing.Vacate();
         await change;
         Assert.False(answers.Parsing.HasWaitingBesides("third"));
         await first;
 
         var second = body.ReadExactlyAsync(new byte[5 + 4096], Stop).AsTask();
-        answers.Parsing.Leave();
+        answers.Parsing.Vacate();
         await otherChange;
         Assert.False(second.IsCompleted);
-        answers.Parsing.Leave();
+        answers.Parsing.Vacate();
         await second;
     }
 
@@ -153,7 +153,7 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task Connections_take_turns_for_long_answers()
     {
-        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         List<Task<Stream>> burst = [BeginAsync("a"), BeginAsync("a"), BeginAsync("a"), BeginAsync("a")];
         var other = BeginAsync("b");
 
@@ -169,7 +169,7 @@ public sealed class AgentLimitsTests
         async Task<Stream> BeginAsync(string connection)
         {
             var body = answers.Wrap(new MemoryStream([0, 1, 0, 0, 0]));
-            await new CallRoom(1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = connection } }, _ =>
+            await new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = connection } }, _ =>
                 body.ReadExactlyAsync(new byte[5], Stop).AsTask()
             );
             return body;
@@ -181,15 +181,15 @@ public sealed class AgentLimitsTests
     [InlineData(1, true)]
     public async Task Only_a_compressed_request_waits_for_a_turn(byte flag, bool waits)
     {
-        var room = new CallRoom(1 << 20) { Turns = new(1) };
+        var room = new CallRoom(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
         var http = new DefaultHttpContext { Connection = { Id = "one" } };
         http.Request.Body = new MemoryStream([flag, 0, 0, 0, 1, 0]);
-        await room.Turns.EnterAsync("other", Stop);
+        await room.Encoding.OccupyAsync("other", Stop);
 
         var serving = room.ServeAsync(http, async _ => await CallRoom.Current!.ReadAsync(Stop));
 
-        Assert.Equal(waits, room.Turns.HasWaitingBesides("other"));
-        room.Turns.Leave();
+        Assert.Equal(waits, room.Encoding.HasWaitingBesides("other"));
+        room.Encoding.Vacate();
         await serving;
     }
 
@@ -210,7 +210,7 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_very_long_answer_keeps_its_places_until_the_next_read()
     {
-        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         byte[] bytes = [0, 0, 48, 0, 0, .. new byte[3 << 20]];
         var body = answers.Wrap(new MemoryStream(bytes), ServerCalls.MethodOf("/concord.v1.Registry/Watch"));
         await body.ReadExactlyAsync(new byte[bytes.Length], Stop);
@@ -225,7 +225,7 @@ public sealed class AgentLimitsTests
     public async Task A_very_long_answer_takes_all_places()
     {
         var time = new FakeTimeProvider();
-        using var answers = new LongAnswers(0, time);
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, time);
         await answers.Wrap(new MemoryStream([0, 1, 0, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
         var next = answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadAsync(new byte[5], Stop).AsTask();
         Assert.False(next.IsCompleted);
@@ -237,10 +237,10 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_read_that_gets_its_turn_after_the_end_of_its_call_returns_no_bytes()
     {
-        var room = new CallRoom(1 << 20) { Turns = new(1) };
+        var room = new CallRoom(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
         var http = new DefaultHttpContext { Connection = { Id = "one" } };
         http.Request.Body = new MemoryStream([1, 0, 0, 0, 1, 0]);
-        await room.Turns.EnterAsync("other", Stop);
+        await room.Encoding.OccupyAsync("other", Stop);
         var read = Task.CompletedTask;
         await room.ServeAsync(http, _ =>
         {
@@ -248,16 +248,16 @@ public sealed class AgentLimitsTests
             return Task.CompletedTask;
         });
 
-        room.Turns.Leave();
+        room.Encoding.Vacate();
 
         await Assert.ThrowsAsync<OperationCanceledException>(() => read);
     }
 
     [Fact]
     public Task A_stream_does_not_receive_a_message_that_it_has_no_room_for() =>
-        new CallRoom(2 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
+        new CallRoom(TestAdmission.Create(), 2 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
         {
-            using var answers = new LongAnswers(0, new FakeTimeProvider());
+            using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
             CallRoom.Current!.PassesMessages = true;
             await answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
 
@@ -281,7 +281,7 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_stream_keeps_a_place_of_its_connection_until_its_subscriptions_are_answered()
     {
-        var (window, places) = (new RequestWindow(), new FairPlaces(1));
+        var (window, places) = (new RequestWindow(), TestAdmission.Scheduler(1));
         using var first = window.Open(places);
         using var second = window.Open(places);
         await first.EnterAsync(1, getsAnswer: true, 1, Stop);
@@ -364,7 +364,7 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_compressed_request_counts_with_its_real_size()
     {
-        var room = new CallRoom(4 * CallRoom.CallBytes);
+        var room = new CallRoom(TestAdmission.Create(), 4 * CallRoom.CallBytes);
         var gzip = new CountedCompression(new GzipCompressionProvider(CompressionLevel.Fastest));
         const int Longest = (CallRoom.CallBytes + CallRoom.IncludedBytes) / CallRoom.RequestCopies;
 
@@ -392,7 +392,7 @@ public sealed class AgentLimitsTests
     public async Task A_read_waits_for_room_only_while_its_connection_has_other_answers()
     {
         const int Answer = 600 << 10;
-        var room = new CallRoom(2 << 20);
+        var room = new CallRoom(TestAdmission.Create(), 2 << 20);
         var (first, second, third) = (Begin(room), Begin(room), Begin(room));
         Assert.True(first.TryHoldSingleAnswer(Answer));
         var fitting = second.HoldSingleAnswerAsync(Answer, Stop);
@@ -411,9 +411,9 @@ public sealed class AgentLimitsTests
     [InlineData("GetEffective", LongAnswers.TinyBytes + 1, false)]
     public async Task A_message_of_a_stream_is_parsed_in_a_turn(string method, int length, bool waits)
     {
-        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         await Task.WhenAll(
-            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.EnterAsync("other", Stop))
+            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.OccupyAsync("other", Stop))
         );
         var bytes = new byte[5 + length];
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), length);
@@ -422,7 +422,7 @@ public sealed class AgentLimitsTests
         var reading = body.CopyToAsync(Stream.Null, Stop);
 
         Assert.Equal(waits, answers.Parsing.HasWaitingBesides("other"));
-        answers.Parsing.Leave();
+        answers.Parsing.Vacate();
         await reading;
     }
 
@@ -430,9 +430,9 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_message_stays_in_its_window_while_it_waits_for_a_turn()
     {
-        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         await Task.WhenAll(
-            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.EnterAsync("other", Stop))
+            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.OccupyAsync("other", Stop))
         );
         var window = new MemoryStream([0, 0, 0, 16, 0, .. new byte[4096]]);
 
@@ -441,34 +441,34 @@ public sealed class AgentLimitsTests
             .CopyToAsync(Stream.Null, Stop);
 
         Assert.Equal(5, window.Position);
-        answers.Parsing.Leave();
+        answers.Parsing.Vacate();
         await reading;
     }
 
     [Fact]
     public async Task A_message_that_arrives_in_parts_takes_another_turn()
     {
-        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         var network = new Pipe();
         var body = answers.Wrap(network.Reader.AsStream(), ServerCalls.MethodOf("/concord.v1.Configs/Watch"));
         await network.Writer.WriteAsync(new byte[] { 0, 0, 0, 16, 0 }, Stop);
         await body.ReadExactlyAsync(new byte[5], Stop);
         await Task.WhenAll(
-            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.EnterAsync("other", Stop))
+            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.OccupyAsync("other", Stop))
         );
 
         var reading = body.ReadExactlyAsync(new byte[4096], Stop).AsTask();
         await network.Writer.WriteAsync(new byte[4096], Stop);
 
         await Wait.UntilAsync(() => answers.Parsing.HasWaitingBesides("other"), "the message waits for a turn");
-        answers.Parsing.Leave();
+        answers.Parsing.Vacate();
         await reading;
     }
 
     [Fact]
     public async Task A_read_of_a_cancelled_call_does_not_blame_the_server()
     {
-        using var answers = new LongAnswers(0, new FakeTimeProvider());
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         var body = answers.Wrap(new AbortedStream());
 
         await Assert.ThrowsAsync<IOException>(() => body.ReadAsync(new byte[5], Stop).AsTask());
@@ -479,7 +479,7 @@ public sealed class AgentLimitsTests
     public async Task Only_calls_that_do_not_read_give_way_to_a_process_without_room()
     {
         var (time, reported) = (new FakeTimeProvider(), new TaskCompletionSource<int>());
-        var room = new CallRoom(1 << 20) { Time = time, ReportStalled = count => reported.SetResult(count) };
+        var room = new CallRoom(TestAdmission.Create(), 1 << 20) { Time = time, ReportStalled = count => reported.SetResult(count) };
         List<string> reset = [];
         _ = Hold("frozen", 400 << 10).WaitForProcessAsync(new TaskCompletionSource().Task, 0);
         await Hold("reading", 200 << 10).WaitForProcessAsync(Task.CompletedTask, 0);
@@ -511,7 +511,7 @@ public sealed class AgentLimitsTests
     public async Task An_answer_counts_after_its_call_until_its_blocked_connection_is_closed()
     {
         var (time, socket) = (new FakeTimeProvider(), new Pipe());
-        var room = new CallRoom(1 << 20) { Time = time };
+        var room = new CallRoom(TestAdmission.Create(), 1 << 20) { Time = time };
         var outlet = new Outlet(socket.Writer, () => socket.Reader.Complete(), time);
         var http = new DefaultHttpContext { Connection = { Id = "frozen" } };
         http.Features.Set(outlet);
@@ -530,7 +530,7 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task An_open_connection_leaves_less_room_for_calls()
     {
-        var (room, closing) = (new CallRoom(2 * CallRoom.CallBytes), new TaskCompletionSource());
+        var (room, closing) = (new CallRoom(TestAdmission.Create(), 2 * CallRoom.CallBytes), new TaskCompletionSource());
         var call = new CallRoom.Call(room, new DefaultHttpContext { Connection = { Id = "one" } });
 
         var connection = room.CountConnection(_ => closing.Task)(null!);
@@ -544,7 +544,7 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_full_heap_ends_the_calls_of_the_busiest_connection()
     {
-        var (room, ending) = (new CallRoom(1 << 20), new TaskCompletionSource());
+        var (room, ending) = (new CallRoom(TestAdmission.Create(), 1 << 20), new TaskCompletionSource());
         List<string> reset = [];
         Task[] calls = [Serve("quiet"), Serve("busy"), Serve("busy")];
 
@@ -565,12 +565,12 @@ public sealed class AgentLimitsTests
 
     [Fact]
     public Task A_long_answer_counts_while_it_waits_for_a_place() =>
-        new CallRoom(2 * (CallRoom.CallBytes + LongAnswers.ShortBytes)).ServeAsync(
+        new CallRoom(TestAdmission.Create(), 2 * (CallRoom.CallBytes + LongAnswers.ShortBytes)).ServeAsync(
             new DefaultHttpContext { Connection = { Id = "one" } },
             async _ =>
             {
                 var time = new FakeTimeProvider();
-                using var answers = new LongAnswers(0, time);
+                using var answers = new LongAnswers(TestAdmission.Create(), 0, time);
                 List<Task<int>> prefixes = [];
                 while (prefixes.Count <= LongAnswers.PlacesMin)
                 {

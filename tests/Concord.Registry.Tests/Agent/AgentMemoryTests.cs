@@ -119,11 +119,11 @@ public sealed class AgentMemoryTests : IDisposable
         store.Flush();
         Directory.CreateDirectory(Directory.GetFiles(Path.Combine(_folder.FullName, "answers")).Single() + ".new");
         store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 2 });
-        await store.Parsing.EnterAsync("other", stop);
+        await store.Parsing.OccupyAsync("other", stop);
 
         var recalling = store.RecallAsync("ConfigView", view, EffectiveConfiguration.Parser, stop);
         store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 3 });
-        store.Parsing.Leave();
+        store.Parsing.Vacate();
 
         Assert.Equal(3, (await recalling)?.Release);
     }
@@ -135,8 +135,8 @@ public sealed class AgentMemoryTests : IDisposable
         var (view, parser, stop) = (new ViewId(), EffectiveConfiguration.Parser, TestContext.Current.CancellationToken);
         var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.MessageBytesPerPlace) };
         _folder.Save(Options(), "ConfigView", view, saved);
-        using var answers = new LongAnswers(0, TimeProvider.System);
-        var store = new AnswerStore(Options(), new(NullLogger.Instance), answers) { SoonMax = Wait.Bound };
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, TimeProvider.System);
+        var store = new AnswerStore(TestAdmission.Create(), Options(), new(NullLogger.Instance), answers) { SoonMax = Wait.Bound };
         Task<EffectiveConfiguration?> first,
             second;
 
@@ -166,8 +166,8 @@ public sealed class AgentMemoryTests : IDisposable
         var (view, stop) = (new ViewId(), TestContext.Current.CancellationToken);
         var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.MessageBytesPerPlace) };
         _folder.Save(Options(), "ConfigView", view, saved);
-        using var answers = new LongAnswers(0, TimeProvider.System);
-        var store = new AnswerStore(Options(), new(NullLogger.Instance), answers);
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, TimeProvider.System);
+        var store = new AnswerStore(TestAdmission.Create(), Options(), new(NullLogger.Instance), answers);
 
         using (await answers.EnterSavedAsync(long.MaxValue, stop))
         {
@@ -184,8 +184,8 @@ public sealed class AgentMemoryTests : IDisposable
         var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.MessageBytesPerPlace) };
         _folder.Save(Options(), "Long", view, saved);
         _folder.Save(Options(), "Short", view, new EffectiveConfiguration());
-        using var answers = new LongAnswers(0, TimeProvider.System);
-        var store = new AnswerStore(Options(), new(NullLogger.Instance), answers);
+        using var answers = new LongAnswers(TestAdmission.Create(), 0, TimeProvider.System);
+        var store = new AnswerStore(TestAdmission.Create(), Options(), new(NullLogger.Instance), answers);
         Task waiting;
 
         using (await answers.EnterSavedAsync(long.MaxValue, stop))
@@ -649,7 +649,7 @@ public sealed class AgentMemoryTests : IDisposable
         var (store, view) = (Store(), new ViewId { Application = "orders", Environment = "prod" });
         store.Remember("ConfigView", view, new EffectiveConfiguration { Version = "v1" });
 
-        new Upstream(client, options, store, new(NullLogger.Instance)).Refused(
+        new Upstream(TestAdmission.Create(), client, options, store, new(NullLogger.Instance)).Refused(
             "ConfigView",
             view,
             new ConcordServerException(status, new() { Code = code, Message = "No." }, null)

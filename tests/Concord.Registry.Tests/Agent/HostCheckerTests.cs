@@ -33,7 +33,7 @@ public sealed class HostCheckerTests : IAsyncDisposable
 
     public HostCheckerTests()
     {
-        _checker = new(LookAsync, SendAsync, _time, new AgentLog(NullLogger.Instance));
+        _checker = new(TestAdmission.Create(), LookAsync, SendAsync, _time, new AgentLog(NullLogger.Instance));
         _reporting = _checker.ReportAsync(_stop.Token);
     }
 
@@ -211,7 +211,7 @@ public sealed class HostCheckerTests : IAsyncDisposable
     public async Task Services_whose_checks_hang_leave_places_for_others(int services, int timeoutMs)
     {
         var hanging = new TaskCompletionSource<ProbeResult>();
-        using var checker = new HostChecker(
+        using var checker = new HostChecker(TestAdmission.Create(), 
             (one, check, stop) => one.Service != "other" ? hanging.Task.WaitAsync(stop) : LookAsync(one, check, stop),
             SendAsync,
             _time,

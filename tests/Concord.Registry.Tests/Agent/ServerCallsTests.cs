@@ -112,7 +112,7 @@ public sealed class ServerCallsTests
     [Fact]
     public async Task A_long_request_counts_until_its_call_ends()
     {
-        var room = new CallRoom(4 * CallRoom.CallBytes);
+        var room = new CallRoom(TestAdmission.Create(), 4 * CallRoom.CallBytes);
         const int Longest = (CallRoom.CallBytes + CallRoom.IncludedBytes) / CallRoom.RequestCopies;
 
         await ReadAsync(Longest);

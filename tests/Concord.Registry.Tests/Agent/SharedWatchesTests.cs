@@ -30,7 +30,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     private readonly TaskCompletionSource<CallRoom.Call?> _caller = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly LongAnswers _answers = new(0, new FakeTimeProvider());
+    private readonly LongAnswers _answers = new(TestAdmission.Create(), 0, new FakeTimeProvider());
     private readonly AgentOptions _options;
     private readonly ConcordClient _client;
     private readonly AnswerStore _store;
@@ -57,7 +57,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
             }
         );
         _store = _folder.OpenStore(_options);
-        _upstream = new(_client, _options with { CallBytesMax = 0 }, _store, log) { ReadTimeout = Wait.Bound };
+        _upstream = new(TestAdmission.Create(), _client, _options with { CallBytesMax = 0 }, _store, log) { ReadTimeout = Wait.Bound };
         _watches = new(_upstream, _store, new FakeTimeProvider()) { LastIdleBytesMax = 20 << 20 };
     }
 
@@ -74,7 +74,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
     [Fact]
     public Task A_watch_does_not_run_as_the_call_of_its_first_follower() =>
-        new CallRoom(1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
+        new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
         {
             using var reader = _watches.Open(new());
             Assert.Null(await _caller.Task.WaitAsync(Stop));
@@ -100,7 +100,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     [Fact]
     public async Task Followers_of_a_small_view_need_no_room_when_it_grows_or_moves()
     {
-        var room = new CallRoom(1 << 20);
+        var room = new CallRoom(TestAdmission.Create(), 1 << 20);
         var (oldest, next) = (Begin("oldest"), Begin("next"));
         var refusals = 0;
         var leaving = Follow(oldest);
@@ -155,7 +155,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
         Task WriteAsync<T>(T message, bool isKept)
             where T : class, IMessage<T> =>
-            new CallRoom(1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
+            new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
             {
                 var (whole, answers) = (message.Clone(), new Messages<T>());
                 var writing = new CountedAnswers.Writer<T>(answers, CallRoom.Current!, false).WriteAsync(message, Stop);
@@ -171,7 +171,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     {
         var time = new FakeTimeProvider();
         await using var client = new ConcordClient(TestClients.Options(TestClients.Dead()));
-        var away = new Upstream(client, _options, _store, new(NullLogger.Instance))
+        var away = new Upstream(TestAdmission.Create(), client, _options, _store, new(NullLogger.Instance))
         {
             ReadTimeout = TimeSpan.FromMilliseconds(100),
         };
@@ -295,14 +295,14 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         using var second = _watches.Open(new());
         await SendAsync(new() { Full = new() { Instances = { new ServiceInstance { Id = new('i', characters) } } } });
         await first.NextAsync(Stop);
-        var room = new CallRoom(1 << 20) { Turns = new(1) };
-        await room.Turns.EnterAsync("other", Stop);
+        var room = new CallRoom(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
+        await room.Encoding.OccupyAsync("other", Stop);
 
         var http = new DefaultHttpContext { Connection = { Id = "one" } };
         var call = room.ServeAsync(http, async _ => await second.NextAsync(Stop));
 
-        Assert.Equal(waits, room.Turns.HasWaitingBesides("other"));
-        room.Turns.Leave();
+        Assert.Equal(waits, room.Encoding.HasWaitingBesides("other"));
+        room.Encoding.Vacate();
         await call;
     }
 
@@ -317,8 +317,8 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         using var newer = _watches.Open(new());
         await SendAsync(view);
         await older.NextAsync(Stop);
-        var room = new CallRoom(1 << 20) { Turns = new(1) };
-        await room.Turns.EnterAsync("other", Stop);
+        var room = new CallRoom(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
+        await room.Encoding.OccupyAsync("other", Stop);
 
         // The test keeps each place that it gets, so the follower can only have had its turn before.
         Assert.False(await IsLeftWaitingAsync());
@@ -328,15 +328,15 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
         async Task<bool> IsLeftWaitingAsync()
         {
-            var change = room.Turns.EnterAsync("other", Stop);
+            var change = room.Encoding.OccupyAsync("other", Stop);
             var http = new DefaultHttpContext { Connection = { Id = "one" } };
             var call = room.ServeAsync(http, async _ => await newer.NextAsync(Stop));
-            room.Turns.Leave();
+            room.Encoding.Vacate();
             await change;
-            var waits = room.Turns.HasWaitingBesides("other");
-            room.Turns.Leave();
+            var waits = room.Encoding.HasWaitingBesides("other");
+            room.Encoding.Vacate();
             await call;
-            await room.Turns.EnterAsync("other", Stop);
+            await room.Encoding.OccupyAsync("other", Stop);
             return waits;
         }
     }
@@ -409,11 +409,11 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     [InlineData(false)]
     public async Task One_connection_has_only_a_few_single_calls_at_the_servers(bool isSaved)
     {
-        var upstream = new Upstream(_client, _options, _store, new(NullLogger.Instance)) { ReadTimeout = Wait.Bound };
-        var (room, answer) = (new CallRoom(1 << 30), new TaskCompletionSource<ViewId>());
+        var upstream = new Upstream(TestAdmission.Create(), _client, _options, _store, new(NullLogger.Instance)) { ReadTimeout = Wait.Bound };
+        var (room, answer) = (new CallRoom(TestAdmission.Create(), 1 << 30), new TaskCompletionSource<ViewId>());
         var asked = Channel.CreateUnbounded<string>();
-        FairPlaces? places = null;
-        var reads = Enumerable.Range(0, CallRoom.ReadsMax + 1).Select(_ => ReadAsync("busy")).ToList();
+        FairScheduler? places = null;
+        var reads = Enumerable.Range(0, WorkClass.AgentCall.Concurrency + 1).Select(_ => ReadAsync("busy")).ToList();
         Assert.True(places!.HasWaitingBesides(""));
 
         reads.Add(ReadAsync("other"));

@@ -41,7 +41,7 @@ public sealed class ServerGossipTests : IDisposable
         await using var client = Client(server);
         var places = server.Services.GetRequiredService<GossipService>().OfLists;
 
-        var list = await TakenPlaces.AssertWaitsAsync(places, Environment.ProcessorCount, async () =>
+        var list = await places.AssertQueuesAsync(async () =>
             await client.Members.ListAsync(Patience)
         );
 

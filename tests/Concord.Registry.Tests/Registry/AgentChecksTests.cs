@@ -31,7 +31,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
     private readonly RegistryCentre _centre = new(store: static time => new FullStore(time));
     private readonly AgentCheckIndex _board = new();
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly HealthProbes _probes = new(new([Loopback], []));
+    private readonly HealthProbes _probes = new(TestAdmission.Create(), new([Loopback], []));
     private readonly CheckRunner _runner;
     private int _looks;
     private Task _serving = Task.CompletedTask;
@@ -584,11 +584,11 @@ public sealed class AgentChecksTests : IAsyncDisposable
     {
         await RegisterAsync("a", "host-a");
         var instance = _centre.Find("web", "a")!;
-        _board.Set([instance, .. Enumerable.Range(0, RegistryPlaces.FewInstances).Select(Numbered)]);
-        var places = _centre.Store.Places.OfManyServices;
-        for (var i = 0; i < RegistryPlaces.Count; i++)
+        _board.Set([instance, .. Enumerable.Range(0, ListScheduler.FewInstances).Select(Numbered)]);
+        var places = _centre.Store.Lists.OfManyServices;
+        for (var i = 0; i < WorkClass.ServiceList.Concurrency; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
         using var stream = Watch("host-a");
@@ -601,7 +601,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         );
         Assert.Equal(StoreFailure.TooManyRequests, refusal.Failure);
 
-        places.Leave();
+        places.Vacate();
         Assert.Equal("a", Assert.Single((await stream.NextAsync()).Set).Id);
 
         RegistryInstance Numbered(int number) => instance with { Id = $"i{number}" };

@@ -20,11 +20,11 @@ public sealed class HandshakeStreamTests
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { SendBufferSize = 4096 };
         await socket.ConnectAsync(listener.LocalEndpoint, patience);
         using var target = await listener.AcceptSocketAsync(patience);
-        var turns = new FairPlaces(1);
+        var turns = TestAdmission.Scheduler(1);
         await using var stream = new HandshakeStream(socket, () => Task.CompletedTask, turns, "target");
         await target.SendAsync(new byte[1], patience);
         await stream.ReadExactlyAsync(new byte[1], patience);
-        var other = turns.EnterAsync("other", patience);
+        var other = turns.OccupyAsync("other", patience);
         Assert.False(other.IsCompleted);
 
         var writing = stream.WriteAsync(new byte[1 << 20], patience).AsTask();
@@ -68,7 +68,7 @@ public sealed class HandshakeStreamTests
         using var own = X509Certificate2.CreateFromPemFile(issued.File, issued.KeyFile);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        using var probes = new HealthProbes(new([IPNetwork.Parse("127.0.0.0/8")], []))
+        using var probes = new HealthProbes(TestAdmission.Create(), new([IPNetwork.Parse("127.0.0.0/8")], []))
         {
             Trusts = (_, shown, _, _) => own.Equals(shown),
         };
@@ -87,7 +87,7 @@ public sealed class HandshakeStreamTests
         byte[] answer = [.. first, .. Enumerable.Repeat(repeated, 50_000).SelectMany(static one => one)];
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        using var probes = new HealthProbes(new([IPNetwork.Parse("127.0.0.0/8")], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new([IPNetwork.Parse("127.0.0.0/8")], []));
         var checking = probes.RunAsync(new(kind, $"http://{listener.LocalEndpoint}", "", 1000, 60_000, 1, 1), patience);
         using var target = await listener.AcceptSocketAsync(patience);
 

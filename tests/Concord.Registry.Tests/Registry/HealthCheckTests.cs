@@ -57,7 +57,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     public async Task A_stored_check_with_too_long_a_URL_is_critical_and_is_not_sent()
     {
         Serve();
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
         var url = $"http://127.0.0.1:{Port}/".PadRight(HealthProbes.TargetCharactersMax + 1, 'a');
 
         var result = await probes.RunAsync(
@@ -76,7 +76,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     [Fact]
     public async Task A_check_of_a_name_that_is_too_long_to_resolve_is_critical()
     {
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
         var target = $"{string.Concat(Enumerable.Repeat("long.", 60))}invalid:1";
 
         var result = await probes.RunAsync(Spec(HealthCheckKind.Tcp, target), default);
@@ -88,7 +88,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     public async Task A_check_of_a_private_address_is_critical_and_says_which_flag_allows_it()
     {
         Serve();
-        using var probes = new HealthProbes(new CheckTargets([], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([], []));
         foreach (
             var check in (CheckSpec[])
                 [
@@ -122,7 +122,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     {
         _answer = answer;
         Serve();
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
 
         var result = await probes.RunAsync(Spec(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/health"), default);
 
@@ -138,7 +138,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
         var host = string.Join('.', Enumerable.Repeat("abcdefghi", 100));
         _answer = $"HTTP/1.1 302 Found\r\nLocation: http://{host}.invalid/\r\nContent-Length: 0\r\n\r\n";
         Serve();
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
 
         var result = await probes.RunAsync(Spec(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/"), default);
 
@@ -150,7 +150,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     {
         _answer = $"HTTP/1.1 302 Found\r\nLocation: /again\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
         Serve();
-        using var probes = new HealthProbes(new CheckTargets([Loopback], ["127.0.0.1"]));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], ["127.0.0.1"]));
 
         var result = await probes.RunAsync(Spec(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/"), default);
 
@@ -162,7 +162,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     public async Task No_answer_in_time_is_a_failure()
     {
         _listener.Start();
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
 
         var result = await probes.RunAsync(
             Spec(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/") with
@@ -191,7 +191,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
                 await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray());
             }
         });
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
         Assert.Equal(CheckState.Passing, (await probes.RunAsync(spec, default)).State);
 
         _listener.Stop();
@@ -212,7 +212,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
         using var answers = new ManualResetEventSlim();
         using var cancellation = new CancellationTokenSource();
         var hasAnswered = false;
-        using var probes = new HealthProbes(
+        using var probes = new HealthProbes(TestAdmission.Create(), 
             new([], [])
             {
                 Resolve = _ =>
@@ -246,7 +246,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     {
         _listener.Start();
         using var cancellation = new CancellationTokenSource();
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
         var spec = Spec(HealthCheckKind.Http, $"https://127.0.0.1:{Port}/") with { TimeoutMs = 600_000 };
         var check = probes.RunAsync(spec, cancellation.Token);
         using var connection = await _listener.AcceptSocketAsync();
@@ -265,7 +265,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     public async Task A_body_that_does_not_arrive_does_not_fail_the_check(int bytes)
     {
         _listener.Start();
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
         var spec = Spec(HealthCheckKind.Http, $"http://127.0.0.1:{Port}/") with { TimeoutMs = 600_000 };
         var check = probes.RunAsync(spec, default);
         using var connection = await _listener.AcceptSocketAsync();
@@ -329,7 +329,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     {
         Serve();
         await _centre.StartHubAsync();
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
         using var runner = new CheckRunner(
             _centre.Store,
             _centre.Signals,
@@ -369,7 +369,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
         _centre.Bare.KnowsNoLeader = true;
         Serve();
         await _centre.StartHubAsync();
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
         using var runner = new CheckRunner(
             _centre.Store,
             _centre.Signals,
@@ -400,7 +400,7 @@ public sealed class HealthCheckTests : IAsyncDisposable
     {
         Serve();
         await _centre.StartHubAsync();
-        using var probes = new HealthProbes(new CheckTargets([Loopback], []));
+        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([Loopback], []));
         using var runner = new CheckRunner(
             _centre.Store,
             _centre.Signals,

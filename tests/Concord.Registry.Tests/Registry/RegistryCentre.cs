@@ -23,7 +23,7 @@ internal sealed class RegistryCentre : IAsyncDisposable
     public RegistryCentre(ExpiryRules? rules = null, Func<TimeProvider, BareStore>? store = null)
     {
         Bare = store?.Invoke(Time) ?? new(Time);
-        Store = new(Bare);
+        Store = new(TestAdmission.Create(), Bare);
         Writer = new(Store, Time);
         Metrics = new(Store);
         Hub = new(Store, Time);

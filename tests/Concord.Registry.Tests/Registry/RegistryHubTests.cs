@@ -259,25 +259,6 @@ public sealed class RegistryHubTests : IAsyncDisposable
         Assert.Equal(tags[..^1], Assert.Single(page.Services).Tags);
     }
 
-    [Fact]
-    public async Task Views_that_take_too_long_end_only_for_their_address()
-    {
-        using var hub = new RegistryHub(_centre.Store, new SlowWork());
-        var memory = new MemoryBudget(1 << 20);
-        using RequestMemory greedy = new(memory, "here"),
-            modest = new(memory, "there");
-        var many = Enumerable
-            .Range(0, 300)
-            .Select(n => hub.Join(RegistryCentre.Query("orders", zone: $"z{n}"), new(), greedy))
-            .ToList();
-        var one = hub.Join(RegistryCentre.Query("orders"), new(), modest);
-        await _centre.RegisterAsync("orders", "a");
-
-        hub.Refresh(null, _centre.View.Revision);
-
-        Assert.Throws<StoreException>(many[^1].ThrowIfFailed);
-        Assert.Equal("a", Assert.Single(one.Published.View.Instances).Id);
-    }
 
     [Fact]
     public async Task The_differences_that_are_kept_take_no_more_than_their_view()
@@ -661,7 +642,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     public async Task Many_filtered_watches_do_not_block_a_watch_of_a_whole_service()
     {
         var parts = new List<InstancesSubscription>();
-        for (var tag = 0; tag < RegistryLimits.WatchedViews / 2; tag++)
+        for (var tag = 0; tag < (int)(MemoryPool.FilteredViews.Limit / MemoryPool.ViewEntryBytes) / 2; tag++)
         {
             parts.Add(await FollowAsync(RegistryCentre.Query("orders", tag: $"t{tag}")));
         }
@@ -690,7 +671,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         using RequestMemory greedy = new(memory, "here"),
             modest = new(memory, "there");
         var signal = new FollowerSignal();
-        var half = isWhole ? RegistryLimits.WatchedViews : RegistryLimits.WatchedViews / 2;
+        var half = isWhole ? (int)(MemoryPool.FilteredViews.Limit / MemoryPool.ViewEntryBytes) : (int)(MemoryPool.FilteredViews.Limit / MemoryPool.ViewEntryBytes) / 2;
         var entries = Enumerable.Range(0, half).Select(number => Join(number, greedy)).ToList();
         var taken = memory.Used;
 

@@ -28,9 +28,9 @@ public sealed class RegistryListTests : IAsyncDisposable
     [Fact]
     public async Task Lists_of_many_services_wait_for_a_place_and_lookups_do_not_wait_for_them()
     {
-        await _centre.FillAsync("large", RegistryPlaces.FewInstances + 1);
+        await _centre.FillAsync("large", ListScheduler.FewInstances + 1);
         await _centre.FillAsync("small", 3);
-        var places = await TakeAllAsync(_centre.Store.Places.OfManyServices);
+        var places = await TakeAllAsync(_centre.Store.Lists.OfManyServices);
 
         var following = FollowAsync("");
         Task[] lists =
@@ -43,7 +43,7 @@ public sealed class RegistryListTests : IAsyncDisposable
         await Reader.InstancesAsync(RegistryCentre.Query("large"), default).WaitAsync(Wait.Bound);
 
         Assert.DoesNotContain(lists, static one => one.IsCompleted);
-        places.Leave();
+        places.Vacate();
         await Task.WhenAll(lists).WaitAsync(Wait.Bound);
         (await following).Dispose();
     }
@@ -51,41 +51,41 @@ public sealed class RegistryListTests : IAsyncDisposable
     [Fact]
     public async Task Short_lists_take_turns_in_places_of_their_own()
     {
-        await _centre.FillAsync("medium", RegistryPlaces.InstancesWithoutPlace + 1);
-        await _centre.FillAsync("small", RegistryPlaces.InstancesWithoutPlace);
-        await TakeAllAsync(_centre.Store.Places.OfOneService);
-        var places = _centre.Store.Places.OfFewInstances;
+        await _centre.FillAsync("medium", ListScheduler.InstancesWithoutPermit + 1);
+        await _centre.FillAsync("small", ListScheduler.InstancesWithoutPermit);
+        await TakeAllAsync(_centre.Store.Lists.OfOneService);
+        var places = _centre.Store.Lists.OfFewInstances;
         for (var i = 0; i < Environment.ProcessorCount; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
         var list = Reader.InstancesAsync(RegistryCentre.Query("medium"), default);
         await Reader.InstancesAsync(RegistryCentre.Query("small"), default).WaitAsync(Wait.Bound);
 
         await Wait.UntilAsync(() => places.HasWaitingBesides("other"), "the list waits");
-        places.Leave();
+        places.Vacate();
         await list.WaitAsync(Wait.Bound);
     }
 
     [Fact]
     public async Task A_list_that_becomes_long_during_its_wait_takes_a_place_for_long_lists()
     {
-        await _centre.FillAsync("web", RegistryPlaces.InstancesWithoutPlace + 1);
-        var forLong = await TakeAllAsync(_centre.Store.Places.OfOneService);
-        var forShort = _centre.Store.Places.OfFewInstances;
+        await _centre.FillAsync("web", ListScheduler.InstancesWithoutPermit + 1);
+        var forLong = await TakeAllAsync(_centre.Store.Lists.OfOneService);
+        var forShort = _centre.Store.Lists.OfFewInstances;
         for (var i = 0; i < Environment.ProcessorCount; i++)
         {
-            await forShort.EnterAsync("other", default);
+            await forShort.OccupyAsync("other", default);
         }
 
         var list = Reader.InstancesAsync(RegistryCentre.Query("web"), default);
         await Wait.UntilAsync(() => forShort.HasWaitingBesides("other"), "the short list waits");
-        await _centre.FillAsync("web", RegistryPlaces.FewInstances + 1);
-        forShort.Leave();
+        await _centre.FillAsync("web", ListScheduler.FewInstances + 1);
+        forShort.Vacate();
 
         await Wait.UntilAsync(() => forLong.HasWaitingBesides("other"), "the long list waits");
-        forLong.Leave();
+        forLong.Vacate();
         await list.WaitAsync(Wait.Bound);
     }
 
@@ -94,26 +94,26 @@ public sealed class RegistryListTests : IAsyncDisposable
     {
         await _centre.RegisterAsync("small", "a");
         await _centre.RegisterAsync("small", "b");
-        var places = _centre.Store.Places.OfFewInstances;
+        var places = _centre.Store.Lists.OfFewInstances;
         for (var i = 0; i < Environment.ProcessorCount; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
         using var fresh = await FollowAsync("small").WaitAsync(Wait.Bound);
         var behind = FollowAsync("small", _centre.View.Revision - 1);
 
         Assert.False(behind.IsCompleted);
-        places.Leave();
+        places.Vacate();
         (await behind.WaitAsync(Wait.Bound)).Dispose();
     }
 
     [Fact]
     public async Task Only_a_follower_that_needs_the_history_of_a_followed_view_waits()
     {
-        await _centre.FillAsync("large", RegistryPlaces.FewInstances + 1);
+        await _centre.FillAsync("large", ListScheduler.FewInstances + 1);
         using var first = await FollowAsync("large");
-        var places = await TakeAllAsync(_centre.Store.Places.OfOneService);
+        var places = await TakeAllAsync(_centre.Store.Lists.OfOneService);
 
         var behind = FollowAsync("large", _centre.View.Revision - 1);
         using var fresh = await FollowAsync("large").WaitAsync(Wait.Bound);
@@ -121,14 +121,14 @@ public sealed class RegistryListTests : IAsyncDisposable
         using var small = await FollowAsync("small").WaitAsync(Wait.Bound);
 
         Assert.False(behind.IsCompleted);
-        places.Leave();
+        places.Vacate();
         (await behind.WaitAsync(Wait.Bound)).Dispose();
     }
 
     [Fact]
     public async Task A_follower_that_has_missed_many_versions_waits_for_a_place()
     {
-        await _centre.FillAsync("large", RegistryPlaces.FewInstances + 1);
+        await _centre.FillAsync("large", ListScheduler.FewInstances + 1);
         using var slow = await FollowAsync("large");
         await slow.NextAsync();
         for (var i = 0; i < 20; i++)
@@ -137,12 +137,12 @@ public sealed class RegistryListTests : IAsyncDisposable
             _centre.Hub.Refresh(null, _centre.View.Revision);
         }
 
-        var places = await TakeAllAsync(_centre.Store.Places.OfOneService);
+        var places = await TakeAllAsync(_centre.Store.Lists.OfOneService);
 
         var next = slow.NextAsync().AsTask();
 
         Assert.False(next.IsCompleted);
-        places.Leave();
+        places.Vacate();
         await next.WaitAsync(Wait.Bound);
         Assert.Equal(_centre.View.Revision, slow.Revision);
     }
@@ -151,15 +151,15 @@ public sealed class RegistryListTests : IAsyncDisposable
     public async Task The_maintenance_of_many_removed_instances_is_listed_in_a_place()
     {
         var puts = Enumerable
-            .Range(0, RegistryPlaces.FewInstances + 1)
+            .Range(0, ListScheduler.FewInstances + 1)
             .Select(static n => new PutOperation(RegistryKeys.Maintenance("gone", $"i{n}"), default));
         _centre.Bare.Apply(new WriteCommand(new TransactionOperation([], [.. puts], [])));
-        var places = await TakeAllAsync(_centre.Store.Places.OfManyServices);
+        var places = await TakeAllAsync(_centre.Store.Lists.OfManyServices);
 
         var list = Reader.ServicesAsync("", "", Page.All, default);
 
         await Wait.UntilAsync(() => places.HasWaitingBesides("other"), "the list waits");
-        places.Leave();
+        places.Vacate();
         await list.WaitAsync(Wait.Bound);
     }
 
@@ -167,7 +167,7 @@ public sealed class RegistryListTests : IAsyncDisposable
     public async Task Known_instances_go_beyond_the_quota_only_as_far_as_the_memory_allows()
     {
         var full = new FullStore(_centre.Time) { IsFull = true };
-        var store = new RegistryStore(full) { SizeBytesMax = full.View.SizeBytes }.For(null);
+        var store = new RegistryStore(TestAdmission.Create(), full) { SizeBytesMax = full.View.SizeBytes }.For(null);
 
         await store.GrantAsync(10, default, isForKnown: true);
 
@@ -273,7 +273,7 @@ public sealed class RegistryListTests : IAsyncDisposable
     [Fact]
     public async Task Checks_do_not_go_on_while_many_results_wait_for_the_store()
     {
-        var schedule = new CheckSchedule(_centre.Time, static _ => { });
+        var schedule = new CheckSchedule(TestAdmission.Create(), _centre.Time, static _ => { });
         var check = new CheckSpec(CheckKind.Tcp, "", "", 1000, 1000, 1, 1);
         var (stored, writing) = (new TaskCompletionSource(), 0);
         using var stop = new CancellationTokenSource();
@@ -312,7 +312,7 @@ public sealed class RegistryListTests : IAsyncDisposable
     public async Task Other_work_does_not_wait_for_all_checks_that_fail_at_once()
     {
         const int Count = 500;
-        var schedule = new CheckSchedule(_centre.Time, static _ => { });
+        var schedule = new CheckSchedule(TestAdmission.Create(), _centre.Time, static _ => { });
         var check = new CheckSpec(CheckKind.Tcp, "", "", 1000, 1000, 1, 1);
         var probed = 0;
 
@@ -344,11 +344,11 @@ public sealed class RegistryListTests : IAsyncDisposable
         }
     }
 
-    private static async Task<FairPlaces> TakeAllAsync(FairPlaces places)
+    private static async Task<FairScheduler> TakeAllAsync(FairScheduler places)
     {
-        for (var i = 0; i < RegistryPlaces.Count; i++)
+        for (var i = 0; i < WorkClass.ServiceList.Concurrency; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
         return places;

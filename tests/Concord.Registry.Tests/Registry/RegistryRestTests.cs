@@ -97,10 +97,10 @@ public sealed class RegistryRestTests(RestServer server) : IClassFixture<RestSer
         var cancellation = TestContext.Current.CancellationToken;
         await using var own = await AuthServer.StartAsync();
         using var http = new HttpClient { BaseAddress = new(own.Url) };
-        var places = own.Server.Services.GetRequiredService<RegistryStore>().Places.OfFewInstances;
+        var places = own.Server.Services.GetRequiredService<RegistryStore>().Lists.OfFewInstances;
         for (var i = 0; i < Environment.ProcessorCount; i++)
         {
-            await places.EnterAsync("other", cancellation);
+            await places.OccupyAsync("other", cancellation);
         }
 
         // The store has no such revision, so the poll needs no history and does not wait for a change.
@@ -108,7 +108,7 @@ public sealed class RegistryRestTests(RestServer server) : IClassFixture<RestSer
         await Wait.UntilAsync(() => places.HasWaitingBesides("other") || poll.IsCompleted, "the poll arrives");
 
         Assert.False(poll.IsCompleted);
-        places.Leave();
+        places.Vacate();
         await poll;
     }
 

@@ -268,12 +268,12 @@ public sealed class RegistryRoomTests : IAsyncDisposable
     [Fact]
     public async Task A_list_of_many_zones_waits_for_a_place()
     {
-        for (var i = 0; i <= RegistryPlaces.InstancesWithoutPlace; i++)
+        for (var i = 0; i <= ListScheduler.InstancesWithoutPermit; i++)
         {
             await _centre.Writer.MaintainZoneAsync($"z{i}", true, "", "", default);
         }
 
-        await TakenPlaces.AssertWaitsAsync(_centre.Store.Places.OfFewInstances, Environment.ProcessorCount, () =>
+        await _centre.Store.Lists.OfFewInstances.AssertQueuesAsync(() =>
             new RegistryReader(_centre.Store).ServicesAsync("", "", Page.All, default, withZones: true)
         );
     }

@@ -95,6 +95,21 @@ public sealed class MetricsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Work_classes_and_memory_pools_are_reported_by_name()
+    {
+        var metrics = await MetricsText.ReadAsync(Url, Patience);
+
+        // The request for the metrics holds a permit and memory itself.
+        Assert.Equal(1, metrics["concord_work_permits{class=\"metrics\"}"]);
+        Assert.Equal(1, metrics["concord_work_permits_max{class=\"metrics\"}"]);
+        Assert.Equal(0, metrics["concord_work_queue_length{class=\"metrics\"}"]);
+        Assert.Equal(0, metrics["concord_work_refused_total{class=\"metrics\"}"]);
+        Assert.InRange(metrics["concord_memory_budget_bytes{pool=\"metrics\"}"], 16 << 10, 1 << 20);
+        Assert.Equal(8 << 20, metrics["concord_memory_budget_max_bytes{pool=\"metrics\"}"]);
+        Assert.Equal(0, metrics["concord_memory_budget_refused_total{pool=\"metrics\"}"]);
+    }
+
+    [Fact]
     public async Task A_single_member_leads_and_says_so()
     {
         var metrics = await MetricsText.ReadAsync(Url, Patience);

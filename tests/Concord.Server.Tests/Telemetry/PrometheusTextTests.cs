@@ -1,3 +1,4 @@
+using Concord.Admission;
 using System.Diagnostics.Metrics;
 using Concord.Server.Telemetry;
 
@@ -7,6 +8,7 @@ public sealed class PrometheusTextTests : IDisposable
 {
     private readonly Meter _meter = new("test");
     private readonly PrometheusText _text;
+    private readonly AdmissionControl _admission = TestAdmission.Create();
 
     public PrometheusTextTests() => _text = new(_meter);
 
@@ -157,7 +159,7 @@ public sealed class PrometheusTextTests : IDisposable
 
     private async Task<string> ReadAsync(string address = "")
     {
-        using var text = await _text.ReadAsync(address, Patience);
+        using var text = await _text.ReadAsync(_admission, address, Patience);
         using var reader = new StreamReader(text);
         return await reader.ReadToEndAsync(Patience);
     }

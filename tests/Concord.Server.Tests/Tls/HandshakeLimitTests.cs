@@ -68,7 +68,7 @@ public sealed class HandshakeLimitTests
         await ReplicaGroup.UntilAsync(() => handshakes.Memory.Used == Handshakes.BytesEach);
         using var client = server.Client(authority, authority.Issue("usual"));
 
-        await TakenPlaces.AssertWaitsAsync(handshakes.Places, Handshakes.PlaceCount, () =>
+        await handshakes.Scheduler.AssertQueuesAsync(() =>
             client.GetStringAsync("/version", TlsServer.Patience)
         );
     }
@@ -190,9 +190,9 @@ public sealed class HandshakeLimitTests
     public async Task A_handshake_without_room_waits_and_does_not_hold_up_another_address()
     {
         var time = new FakeTimeProvider();
-        var handshakes = new Handshakes(
-            new MemoryBudget(2 * Handshakes.BytesEach),
-            new MemoryBudget(0),
+        var admission = TestAdmission.Create();
+admission.Budget(MemoryPool.Handshakes with { Limit = 2 * Handshakes.BytesEach });
+var handshakes = new Handshakes(admission,
             time,
             NullLogger<Handshakes>.Instance
         );
@@ -234,7 +234,7 @@ public sealed class HandshakeLimitTests
     {
         byte[] record = [23, 3, 3, 0, 1, 0];
         var sent = Enumerable.Repeat(record, 500).SelectMany(static one => one).ToArray();
-        var handshakes = new Handshakes(new(0), new(0), TimeProvider.System, NullLogger<Handshakes>.Instance);
+        var handshakes = new Handshakes(TestAdmission.Create(), TimeProvider.System, NullLogger<Handshakes>.Instance);
         await using var connection = new DefaultConnectionContext
         {
             Transport = new Silent(PipeReader.Create(new MemoryStream(sent)), PipeWriter.Create(Stream.Null)),

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using System.Net;
 using Concord.Server.WebConsole;
 using Concord.Tests.Auth;
@@ -28,7 +29,7 @@ public sealed class LiveStreamTests
             new SocketsHttpHandler { CookieContainer = visitor.Cookies, MaxResponseDrainSize = 0 }
         );
         var live = new Uri(visitor.Root, "live");
-        Assert.True(console.LivePlaces.TryTake("alice", 999));
+        Assert.True(console.LivePages.TryTake("alice", 999 * MemoryPool.LivePageBytes));
 
         using (var last = await http.GetAsync(live, HttpCompletionOption.ResponseHeadersRead, cancellation))
         {
@@ -39,7 +40,7 @@ public sealed class LiveStreamTests
             Assert.NotNull(ofOther);
         }
 
-        await Wait.UntilAsync(() => console.LivePlaces.Used == 999, "the closed page has given its place back");
+        await Wait.UntilAsync(() => console.LivePages.Used == 999 * MemoryPool.LivePageBytes, "the closed page has given its place back");
     }
 
     [Fact]

@@ -163,21 +163,21 @@ public sealed class ProviderTests : IAsyncLifetime
     [Fact]
     public async Task A_sign_in_asks_the_provider_before_the_waiting_ones_of_a_busy_address()
     {
-        var places = _server.Server.Services.ConsoleServer().ProviderPlaces;
+        var places = _server.Server.Services.ConsoleServer().SignIns;
         for (var i = 0; i < ProviderSettings.ConnectionsMax; i++)
         {
-            await places.EnterAsync("other", default);
+            await places.OccupyAsync("other", default);
         }
 
-        Task[] crowd = [.. Enumerable.Range(0, 100).Select(_ => places.EnterAsync("other", default))];
+        Task[] crowd = [.. Enumerable.Range(0, 100).Select(_ => places.OccupyAsync("other", default))];
         using var ann = new Visitor(_server.Server);
         var signIn = ann.OpenAsync(Continue);
         foreach (var step in (string[])["the sign-in begins", "the browser comes back"])
         {
             await Wait.UntilAsync(() => places.HasWaitingBesides("other") || signIn.IsCompleted, step);
             Assert.False(signIn.IsCompleted);
-            places.Leave();
-            places.Leave();
+            places.Vacate();
+            places.Vacate();
         }
 
         await signIn;

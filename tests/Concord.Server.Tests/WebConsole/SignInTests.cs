@@ -46,7 +46,7 @@ public sealed class SignInTests
         var places = server.Server.Services.ConsoleServer().Rendering;
         using (var others = new CancellationTokenSource())
         {
-            while (places.EnterAsync("others", others.Token).IsCompleted) { }
+            while (places.OccupyAsync("others", others.Token).IsCompleted) { }
 
             await others.CancelAsync();
         }
@@ -63,7 +63,7 @@ public sealed class SignInTests
         Assert.DoesNotContain(visitor.Cookies.GetAllCookies(), static one =>
             one.Name.Contains("session", StringComparison.Ordinal)
         );
-        places.Leave();
+        places.Vacate();
         await sent;
     }
 

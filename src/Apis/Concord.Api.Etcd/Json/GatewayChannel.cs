@@ -20,9 +20,10 @@ public sealed class GatewayChannel : IDisposable
 
     private readonly GrpcChannel _channel;
 
-    public GatewayChannel(InProcessListener listener, ServerOptions options)
+    public GatewayChannel(AdmissionControl admission, InProcessListener listener, ServerOptions options)
     {
-        RequestBytesMax = options.MessageBytesMax;
+        LargeTexts = admission.Scheduler(WorkClass.LargeJson);
+RequestBytesMax = options.MessageBytesMax;
         _channel = Open(
             options.MaxConcurrentStreams < AssumedStreams ? new ConnectionPerCall(listener) : CreateHandler(listener)
         );
@@ -38,7 +39,7 @@ public sealed class GatewayChannel : IDisposable
     /// A large value is in memory several times while it is converted to text. Client addresses take turns, because
     /// one of them may have many calls that it does not read.
     /// </summary>
-    public FairPlaces LargeTexts { get; } = new(ResourceLimits.LargeTexts(ProcessLimits.MemoryBytes));
+    public FairScheduler LargeTexts { get; }
 
     public CallInvoker Invoker => field ??= _channel.CreateCallInvoker();
 

@@ -38,7 +38,7 @@ public sealed class GatewayRange(GatewayChannel channel)
     /// <summary>The same while another address waits. Its range needs a turn for each large value.</summary>
     private static readonly TimeSpan SharedTurnMax = TimeSpan.FromMilliseconds(100);
 
-    private readonly FairPlaces _turns = channel.LargeTexts;
+    private readonly FairScheduler _scheduler = channel.LargeTexts;
 
     protected override async Task AnswerAsync(
         IGatewayExchange exchange,
@@ -95,9 +95,8 @@ public sealed class GatewayRange(GatewayChannel channel)
         CancellationToken cancellation
     )
     {
-        await _turns.EnterToWorkAsync(address, cancellation);
         Task writing;
-        try
+using (await _scheduler.AcquireAsync(address, cancellation))
         {
             writing = exchange.AnswerAsync(Text(start, chunk, any), chunk.Header is not null, cancellation);
             var waited = TimeSpan.Zero;
@@ -107,12 +106,9 @@ public sealed class GatewayRange(GatewayChannel channel)
                     .WaitAsync(SharedTurnMax, cancellation)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 waited += SharedTurnMax;
-            } while (!writing.IsCompleted && waited < TurnMax && !_turns.HasWaitingBesides(address));
+            } while (!writing.IsCompleted && waited < TurnMax && !_scheduler.HasWaitingBesides(address));
         }
-        finally
-        {
-            _turns.Leave();
-        }
+        
 
         await writing;
     }

@@ -23,8 +23,6 @@ public sealed class AccessRights
     /// <summary>True if the user has the root role, which also allows administration.</summary>
     public bool IsRoot { get; }
 
-    /// <summary>The check of the keys of one lease takes at most so many searches.</summary>
-    public int SearchesPerLease => IsRoot ? 0 : Math.Max(_read.Intervals, _plainWrite.Intervals);
 
     /// <summary>The permissions of the root role, and of all users while access control is off.</summary>
     public static AccessRights Everything { get; } = new(isRoot: true, RangeSet.All, RangeSet.All, RangeSet.All);

@@ -47,7 +47,6 @@ internal sealed class RangeSet
             [new([], null)],
         ]);
 
-    public int Intervals => _intervals;
 
     /// <summary>Makes a set from ranges. Empty ranges are ignored.</summary>
     public static RangeSet Of(IEnumerable<KeyRange> ranges) =>

@@ -98,7 +98,7 @@ public sealed class AgentChecks(
             // The stream keeps no message while it waits for the next change.
             async Task<bool> TellAsync()
             {
-                var news = await store.Places.RunAsync(
+                var news = await store.Lists.RunAsync(
                     store,
                     _ => instances.Count,
                     state => Counted(state, News(state, instances)),
@@ -113,7 +113,7 @@ public sealed class AgentChecks(
                 await output.WriteAsync(news, cancellation);
                 while (_due.Count > 0)
                 {
-                    news = await store.Places.RunAsync(
+                    news = await store.Lists.RunAsync(
                         store,
                         _ => Math.Min(_due.Count, PageInstances),
                         state => Counted(state, new() { Hidden = _hidden }),

@@ -39,7 +39,7 @@ public sealed class CheckRunner(
     private readonly RegistryLog _log = new(logger);
     private readonly RegistryWriter _desk = new(store, time);
     private readonly CheckOwnership _hosts = new(hosts, time, (node, user) => store.State().AgentsOf(node, user));
-    private readonly CheckSchedule _pace = new(time, new RegistryLog(logger).ChecksFailed);
+    private readonly CheckSchedule _pace = new(store.Admission, time, new RegistryLog(logger).ChecksFailed);
     private readonly Dictionary<
         (string Service, string Id),
         (AgentCheckEntry Entry, CancellationTokenSource Stop)

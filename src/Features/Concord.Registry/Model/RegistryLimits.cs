@@ -70,11 +70,6 @@ public static class RegistryLimits
     /// </summary>
     public const int InstancesPerStream = 1_000;
 
-    /// <summary>
-    /// The number of different views with a filter or a prefix that clients of one server can watch. They can also
-    /// watch twice as many whole services. Each view is resolved again after every change that may affect it.
-    /// </summary>
-    public const int WatchedViews = 10_000;
 
     /// <summary>
     /// A client renews after a third of this time. Below two seconds, one garbage collection of the client could be too

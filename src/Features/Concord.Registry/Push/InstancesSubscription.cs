@@ -96,8 +96,8 @@ public sealed class InstancesSubscription : IDisposable
         var known = knownRevision > 0 && !isAhead ? knownRevision : 0;
         return (isNewest || !isAhead) && hub.IsReadyFor(query, known)
                 ? new(hub, store, query, known, fingerprint, cancellation)
-            : known > 0 ? await store.Places.RunInPlaceAsync(store, state, query, Begin, cancellation)
-            : await store.Places.RunAsync(store, state, query, Begin, cancellation);
+            : known > 0 ? await store.Lists.RunQueuedAsync(store, state, query, Begin, cancellation)
+            : await store.Lists.RunAsync(store, state, query, Begin, cancellation);
 
         InstancesSubscription Begin(RegistryState present)
         {
@@ -206,7 +206,7 @@ public sealed class InstancesSubscription : IDisposable
         var published = _entry.Published;
         return Revision == 0 || published.Remembers(Revision)
             ? new((published.From(Revision, _hub.History), published.Revision))
-            : _store.Places.RunInPlaceAsync(_store, _store.State(), _entry.Query, ChangeFromHistory, _cancellation);
+            : _store.Lists.RunQueuedAsync(_store, _store.State(), _entry.Query, ChangeFromHistory, _cancellation);
     }
 
     private (ReadOnlyMemory<byte>? Message, long Revision) ChangeFromHistory(RegistryState present)

@@ -40,8 +40,6 @@ public sealed class RegistryHub : IDisposable
     private readonly Dictionary<InstanceQuery, InstancesEntry> _entries = [];
 
     // These count views instead of bytes. Addresses share them like the memory of calls.
-    private readonly MemoryBudget _wholeViews = new(2 * RegistryLimits.WatchedViews);
-    private readonly MemoryBudget _partialViews = new(RegistryLimits.WatchedViews);
 
     /// <summary>The followers of a view share one message. More threads would only wait until it is made.</summary>
     private readonly CompletionPump<FollowerSignal> _pump = new(
@@ -127,7 +125,7 @@ public sealed class RegistryHub : IDisposable
         if (IsBehind(entry, known))
         {
             // One attempt is enough, because the view is in the hub now and gets all later changes.
-            Refresh(entry, _store.State, new(Time));
+            Refresh(entry, _store.State);
         }
 
         return entry;
@@ -197,10 +195,9 @@ public sealed class RegistryHub : IDisposable
         }
 
         List<(InstanceQuery, Exception)> failed = [];
-        var time = new RefreshTime(Time);
         foreach (var entry in affected)
         {
-            if (Refresh(entry, () => state, time) is { } failure)
+            if (Refresh(entry, () => state) is { } failure)
             {
                 failed.Add((entry.Query, failure));
             }
@@ -300,7 +297,7 @@ public sealed class RegistryHub : IDisposable
                 {
                     Missed = HasChanged(query, ready.Revision) ? _rounds.Last().Revision : 0,
                 };
-                TakePlace(entry);
+                Charge(entry);
                 _entries.Add(query, entry);
             }
 
@@ -322,17 +319,18 @@ public sealed class RegistryHub : IDisposable
     /// There is one view for each whole service, but any number of partial views. Clients that follow many partial
     /// views must not keep others from following whole services.
     /// </summary>
-    private MemoryBudget PlacesFor(InstanceQuery query) => query.IsWholeService ? _wholeViews : _partialViews;
+    private MemoryBudget BudgetFor(InstanceQuery query) => _store.Admission.Budget(query.IsWholeService ? MemoryPool.ServiceViews : MemoryPool.FilteredViews);
 
-    private void TakePlace(InstancesEntry entry)
+    private void Charge(InstancesEntry entry)
     {
-        var places = PlacesFor(entry.Query);
-        if (!places.TryTake(entry.Memory?.Address ?? "", 1))
+        var budget = BudgetFor(entry.Query);
+        if (!budget.TryTake(entry.Memory?.Address ?? "", MemoryPool.ViewEntryBytes))
         {
             entry.End();
-            throw new RegistryException(
+var (used, limit) = (budget.Used / MemoryPool.ViewEntryBytes, budget.Limit / MemoryPool.ViewEntryBytes);
+throw new RegistryException(
                 RegistryErrorCode.TooMany,
-                $"{places.Used} of at most {places.Limit} different views of this kind are followed here. "
+                $"{used} of at most {limit} different views of this kind are followed here. "
                     + "A client address may follow only as many as stay free.",
                 "filter",
                 entry.Query.IsWholeService
@@ -346,7 +344,7 @@ public sealed class RegistryHub : IDisposable
     private void Remove(InstancesEntry entry)
     {
         _entries.Remove(entry.Query);
-        PlacesFor(entry.Query).Give(entry.Memory?.Address ?? "", 1);
+        BudgetFor(entry.Query).Give(entry.Memory?.Address ?? "", MemoryPool.ViewEntryBytes);
         entry.End();
     }
 
@@ -364,16 +362,12 @@ public sealed class RegistryHub : IDisposable
     /// Takes the lock only after the view is resolved. Each follower that comes or goes meanwhile would block a thread.
     /// </summary>
     /// <returns>Why the view could not be resolved.</returns>
-    private Exception? Refresh(InstancesEntry entry, Func<RegistryState> state, RefreshTime time)
+    private Exception? Refresh(InstancesEntry entry, Func<RegistryState> state)
     {
         try
         {
-            return time.TryRun(entry.Memory, () => Publish(entry, ResolvedInstances.Of(state(), entry.Query)))
-                ? null
-                : throw new StoreException(
-                    StoreFailure.TooManyRequests,
-                    "The views that one client address follows need too much memory or time."
-                );
+            Publish(entry, ResolvedInstances.Of(state(), entry.Query));
+return null;
         }
         catch (Exception e)
         {

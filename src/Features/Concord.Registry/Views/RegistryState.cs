@@ -145,7 +145,7 @@ public sealed class RegistryState(KeySpaceView store, RegistryRights rights, lon
     private List<RegistryInstance> Join(KeyRange instances, KeyRange beats, KeyRange maintenances)
     {
         var items = Range(instances);
-        if (items.Count > RegistryPlaces.InstancesWithoutPlace)
+        if (items.Count > ListScheduler.InstancesWithoutPermit)
         {
             // The instances of a long list share the reasons of their zones.
             _ = ZonesOut;

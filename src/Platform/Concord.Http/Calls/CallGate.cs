@@ -33,8 +33,7 @@ public sealed class CallGate(AdmissionControl admission, ILogger<CallGate> logge
 
     public MemoryBudget OfBatches { get; } = admission.Budget(MemoryPool.Batches);
 
-    /// <summary>Thousands of long or compressed requests in the thread pool would delay all other calls.</summary>
-    public FairPlaces OfParsing { get; } = new(Environment.ProcessorCount);
+    public FairScheduler OfParsing { get; } = admission.Scheduler(WorkClass.Parsing);
 
     /// <summary>The first middleware. It tells <see cref="HeldStreams"/> what the stream of a call keeps.</summary>
     public static RequestDelegate WeighStream(RequestDelegate next) =>

@@ -4,7 +4,6 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using Concord.Admission;
-using Concord.Store;
 using Concord.Transport.Streams;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -15,9 +14,7 @@ namespace Concord.Http.Calls;
 /// Limits the memory of TLS handshakes with clients. The TLS library takes it outside of the heap, as much as the
 /// client announces, and it keeps parts of a long handshake as long as the connection exists.
 /// </summary>
-/// <param name="memory">Counts the handshakes in progress. One address cannot keep the others out.</param>
-/// <param name="calls">Counts the certificates of a connection if they are unusually large.</param>
-public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProvider time, ILogger<Handshakes> logger)
+public sealed class Handshakes(AdmissionControl admission, TimeProvider time, ILogger<Handshakes> logger)
 {
     /// <summary>The memory of a handshake whose client announces the longest message, as measured.</summary>
     public const int BytesEach = 256 << 10;
@@ -44,34 +41,26 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
     private const int UsualCertificateBytes = 64 << 10;
 
     private readonly ConnectionsLog _log = new(logger);
-    private readonly PoolTurns _turns = new();
+    private readonly FairScheduler _input = admission.Scheduler(WorkClass.ConnectionInput);
+    private readonly MemoryBudget _requests = admission.Budget(MemoryPool.Requests);
 
-    public MemoryBudget Memory => memory;
+    public MemoryBudget Memory { get; } = admission.Budget(MemoryPool.Handshakes);
 
-    /// <summary>
-    /// Counts the handshakes beyond <see cref="SentMax"/>. They keep their first room while they wait, so they would
-    /// wait for each other in one limit.
-    /// </summary>
-    public MemoryBudget OfLong { get; } = new(memory.Limit);
+    /// <summary>Counts the handshakes beyond <see cref="SentMax"/>.</summary>
+    public MemoryBudget OfLong { get; } = admission.Budget(MemoryPool.LongHandshakes);
 
-    /// <summary>
-    /// The places in which the TLS library works on handshakes with client certificates. It checks each signature of a
-    /// chain before it knows whether the chain is trusted, and that can take a second. One processor stays free.
-    /// </summary>
-    public FairPlaces Places { get; } = new(PlaceCount);
-
-    public static int PlaceCount => Math.Max(1, Environment.ProcessorCount - 1);
+    public FairScheduler Scheduler { get; } = admission.Scheduler(WorkClass.InboundHandshake);
 
     /// <summary>The connection middleware before TLS.</summary>
     public async Task LimitAsync(ConnectionDelegate next, ConnectionContext connection, bool demandsCertificate)
     {
         var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         var most = demandsCertificate ? SentWithCertificatesMax : SentMax;
-        var records = new RecordsInTurns(connection.Transport, () => _turns.WaitAsync(address));
+        var records = new RecordsInTurns(connection.Transport, () => _input.YieldAsync(address, CancellationToken.None).AsTask());
         var handshake = new Handshake(records, address, most, this)
         {
             Closed = connection.ConnectionClosed,
-            Places = demandsCertificate ? Places : null,
+            Scheduler = demandsCertificate ? Scheduler : null,
         };
         connection.Transport = handshake;
         connection.Features.Set(handshake);
@@ -82,7 +71,7 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
         finally
         {
             End(connection);
-            handshake.Certificates?.End();
+            handshake.Certificates?.Dispose();
         }
     }
 
@@ -95,13 +84,13 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
         }
 
         var handshake = connection.Features.Get<Handshake>()!;
-        handshake.Certificates ??= new(calls, handshake.Address);
+        handshake.Certificates ??= _requests.Open(handshake.Address);
         if (handshake.Certificates.TryResize(bytes - UsualCertificateBytes))
         {
             return true;
         }
 
-        _log.CertificatesRefused(handshake.Address, bytes, calls.Used, calls.Limit);
+        _log.CertificatesRefused(handshake.Address, bytes, _requests.Used, _requests.Limit);
         return false;
     }
 
@@ -115,7 +104,7 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
             return;
         }
 
-        await TakeAsync(memory, BytesEach, handshake, cancellation).ConfigureAwait(false);
+        await TakeAsync(Memory, BytesEach, handshake, cancellation).ConfigureAwait(false);
         handshake.TimeLimit = time.CreateTimer(
             static connection => ((ConnectionContext)connection!).Abort(new("The handshake takes too long.")),
             connection,
@@ -126,7 +115,7 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
 
     /// <summary>Call this last before the TLS library begins. Its first bytes may have certificates.</summary>
     public static Task WaitForTurnAsync(ConnectionContext connection) =>
-        connection.Features.Get<Handshake>()!.EnterPlaceAsync();
+        connection.Features.Get<Handshake>()!.AcquirePermitAsync();
 
     /// <summary>The connection middleware after TLS.</summary>
     public Task ServeAsync(ConnectionDelegate next, ConnectionContext connection)
@@ -164,11 +153,11 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
     private void End(ConnectionContext connection)
     {
         var handshake = connection.Features.Get<Handshake>()!;
-        handshake.LeavePlace();
+        handshake.ReleasePermit();
         if (handshake.TimeLimit is { } timeLimit)
         {
             timeLimit.Dispose();
-            memory.Give(handshake.Address, BytesEach);
+            Memory.Give(handshake.Address, BytesEach);
         }
 
         if (handshake.IsLong)
@@ -190,7 +179,7 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
         private readonly PipeReader _input = inner.Input;
         private ReadOnlySequence<byte> _shown;
         private long _read;
-        private bool _hasPlace;
+        private Permit? _permit;
 
         public string Address => address;
 
@@ -200,7 +189,7 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
         public CancellationToken Closed { get; init; }
 
         /// <summary>Null if the client sends no certificate.</summary>
-        public FairPlaces? Places { get; init; }
+        public FairScheduler? Scheduler { get; init; }
 
         /// <summary>It counts in <see cref="OfLong"/>.</summary>
         public bool IsLong { get; set; }
@@ -208,7 +197,7 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
         public bool IsOver { get; set; }
 
         /// <summary>Null for usual certificates.</summary>
-        public ViewMemory? Certificates { get; set; }
+        public MemoryAccount? Certificates { get; set; }
 
         /// <summary>Null if the client cannot begin a second handshake.</summary>
         public Tls12Records? Records { get; set; } = new();
@@ -217,25 +206,17 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
 
         public PipeWriter Output => inner.Output;
 
-        /// <summary>The library does no work before the handshake has room, so no place is needed until then.</summary>
-        public async Task EnterPlaceAsync()
+        /// <summary>The library does no work before the handshake has its memory, so it needs no permit.</summary>
+        public async Task AcquirePermitAsync()
         {
-            if (Places is not null && TimeLimit is not null && !_hasPlace)
+            if (Scheduler is not null && TimeLimit is not null )
             {
-                await Places.EnterToWorkAsync(address, CancellationToken.None).ConfigureAwait(false);
-                _hasPlace = true;
+                _permit ??= await Scheduler.AcquireAsync(address, CancellationToken.None).ConfigureAwait(false);
             }
         }
 
         /// <summary>Call this before each wait. The writes of a handshake are too short to wait.</summary>
-        public void LeavePlace()
-        {
-            if (_hasPlace)
-            {
-                _hasPlace = false;
-                Places!.Leave();
-            }
-        }
+        public void ReleasePermit() => Interlocked.Exchange(ref _permit, null)?.Dispose();
 
         public override bool TryRead(out ReadResult result)
         {
@@ -299,7 +280,7 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
 
             if (_read >= SentMax && !IsLong)
             {
-                LeavePlace();
+                ReleasePermit();
                 await owner.TakeAsync(owner.OfLong, LongBytesEach, this, cancellation).ConfigureAwait(false);
                 IsLong = true;
             }
@@ -307,11 +288,11 @@ public sealed class Handshakes(MemoryBudget memory, MemoryBudget calls, TimeProv
             var read = _input.ReadAsync(cancellation);
             if (!read.IsCompleted)
             {
-                LeavePlace();
+                ReleasePermit();
             }
 
             var result = await read.ConfigureAwait(false);
-            await EnterPlaceAsync().ConfigureAwait(false);
+            await AcquirePermitAsync().ConfigureAwait(false);
             _shown = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, (IsLong ? most : SentMax) - _read));
             return new(_shown, result.IsCanceled, result.IsCompleted && _shown.Length == result.Buffer.Length);
         }

@@ -51,7 +51,7 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
     /// <summary>Within the process, those bytes count with the call.</summary>
     private ReadAhead? _ahead;
     private long _unreadBytes;
-    private FairPlaces? _turns;
+    private FairScheduler? _parsing;
 
     /// <summary>The address of the client.</summary>
     public string Address => address;
@@ -84,15 +84,15 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
         }
 
         Retained.Dispose();
-        _pipe?.LeavePlace();
+        _pipe?.ReleasePermit();
     }
 
     /// <summary>From now on the body is counted while it is read.</summary>
-    /// <param name="turns">The places in which long or compressed messages take turns.</param>
+    /// <param name="parsing">Schedules long or compressed messages.</param>
     /// <returns>If it is not null, dispose of it before the call ends.</returns>
-    public IAsyncDisposable? Count(HttpContext http, bool isGrpc, FairPlaces? turns = null)
+    public IAsyncDisposable? Count(HttpContext http, bool isGrpc, FairScheduler? parsing = null)
     {
-        _turns = turns;
+        _parsing = parsing;
         _streams = http.Features.Get<Bypass>()?.Streams;
         _stream = http.Features.Get<IHttp2StreamIdFeature>()?.StreamId ?? 0;
         var isSingle =
@@ -103,11 +103,11 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
         {
             _ahead = new(http, this);
             http.Request.Body = _ahead.Reader.AsStream();
-            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new(_ahead.Reader, this, isSingle, turns));
+            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new(_ahead.Reader, this, isSingle, parsing));
         }
         else if (isGrpc)
         {
-            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new(http.Request.BodyReader, this, isSingle, turns));
+            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new(http.Request.BodyReader, this, isSingle, parsing));
         }
         else if (http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true)
         {
@@ -127,16 +127,15 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
         TrySet(ref _request, messageBytes > LeanCall.SmallBytes ? messageBytes : 0);
 
     /// <summary>
-    /// Call this before a text is parsed. A few kilobytes of small objects take milliseconds, so addresses take turns.
-    /// The place is held only in the queue of the pool, because the parser may wait for its client afterwards.
+    /// Call this before a text is parsed. A few kilobytes of small objects take milliseconds.
+    /// The caller holds no permit, because the parser may wait for its client afterwards.
     /// </summary>
     /// <param name="countedBytes">The bytes that count for the text with its objects.</param>
     public async ValueTask WaitToParseAsync(long countedBytes, CancellationToken cancellation)
     {
-        if (countedBytes > LeanCall.SmallBytes && _turns is { } turns)
+        if (countedBytes > LeanCall.SmallBytes && _parsing is { } parsing)
         {
-            await turns.EnterToWorkAsync(address, cancellation).ConfigureAwait(false);
-            turns.Leave();
+            await parsing.YieldAsync(address, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -290,23 +289,23 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
 
     /// <summary>Counts messages that are read one by one. The bytes in the pipe are the bytes in memory.</summary>
     /// <param name="isSingle">The method takes one message.</param>
-    private sealed class CountedPipe(PipeReader inner, RequestMemory share, bool isSingle, FairPlaces? turns)
+    private sealed class CountedPipe(PipeReader inner, RequestMemory share, bool isSingle, FairScheduler? parsing)
         : PipeReader,
             IRequestBodyPipeFeature
     {
         /// <summary>Such a message has at most two thousand fields, which take less than a millisecond.</summary>
-        private const uint BytesWithoutTurn = 4 << 10;
+        private const uint BytesWithoutPermit = 4 << 10;
 
         private ReadOnlySequence<byte> _shown;
         private bool _hasWaitedForEnd;
-        private FairPlaces? _place;
+        private Permit? _permit;
 
         /// <summary>The bytes that the next read shows again.</summary>
         public long LeftBytes { get; private set; }
 
         public PipeReader Reader => this;
 
-        public void LeavePlace() => Interlocked.Exchange(ref _place, null)?.Leave();
+        public void ReleasePermit() => Interlocked.Exchange(ref _permit, null)?.Dispose();
 
         public override bool TryRead(out ReadResult result)
         {
@@ -316,9 +315,9 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
             }
 
             Hold(result);
-            if (NeedsTurn(result.Buffer))
+            if (NeedsPermit(result.Buffer))
             {
-                // Only an asynchronous read can wait for its turn.
+                // Only an asynchronous read can wait for a permit.
                 AdvanceTo(result.Buffer.Start);
                 result = default;
                 return false;
@@ -336,7 +335,7 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
             }
 
             var result = read.Result;
-            if (LacksEnd(result) || NeedsTurn(result.Buffer))
+            if (LacksEnd(result) || NeedsPermit(result.Buffer))
             {
                 return WaitAsync(new(result), cancellationToken);
             }
@@ -349,7 +348,7 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
 
         public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
         {
-            LeavePlace();
+            ReleasePermit();
 
             // The web server must not be told that less was examined than before.
             examined = _hasWaitedForEnd ? _shown.End : examined;
@@ -363,8 +362,8 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
 
         public override ValueTask CompleteAsync(Exception? exception = null) => inner.CompleteAsync(exception);
 
-        private static bool NeedsTurn(ReadOnlySequence<byte> buffer) =>
-            LeanCall.FirstMessage(buffer) is { IsCompressed: true } or { Length: > BytesWithoutTurn };
+        private static bool NeedsPermit(ReadOnlySequence<byte> buffer) =>
+            LeanCall.FirstMessage(buffer) is { IsCompressed: true } or { Length: > BytesWithoutPermit };
 
         /// <summary>
         /// The framework would parse a single message at once, and keep it until the client ends the request. It can
@@ -392,30 +391,29 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
                 Hold(result);
             }
 
-            if (turns is not null && NeedsTurn(result.Buffer))
+            if (parsing is not null && NeedsPermit(result.Buffer))
             {
                 // A compressed message can also take megabytes that do not count yet. The reader advances
-                // as soon as it has parsed the message, so no client can keep the place.
-                await turns.EnterToWorkAsync(share.Address, CancellationToken.None).ConfigureAwait(false);
-                KeepPlace(turns);
+                // as soon as it has parsed the message, so no client can keep the permit.
+                KeepPermit(await parsing.AcquireAsync(share.Address, CancellationToken.None).ConfigureAwait(false));
             }
 
             return result;
         }
 
         /// <summary>The call may have ended during the wait. Its bytes may belong to another call by now.</summary>
-        private void KeepPlace(FairPlaces place)
+        private void KeepPermit(Permit permit)
         {
             lock (share._lock)
             {
                 if (!share._isOver)
                 {
-                    _place = place;
+                    _permit = permit;
                     return;
                 }
             }
 
-            place.Leave();
+            permit.Dispose();
             throw new OperationCanceledException("The call has ended.");
         }
 

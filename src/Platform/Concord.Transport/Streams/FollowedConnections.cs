@@ -1,3 +1,4 @@
+using Concord.Admission;
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
@@ -11,7 +12,7 @@ namespace Concord.Transport.Streams;
 
 /// <summary>Shows all frames to <see cref="StreamRoom"/>, because Kestrel does not report its streams.</summary>
 /// <param name="reportClosed">Gets the client of each connection that the room closes.</param>
-public sealed class FollowedConnections(StreamRoom room, Action<EndPoint?> reportClosed)
+public sealed class FollowedConnections(AdmissionControl admission, StreamRoom room, Action<EndPoint?> reportClosed)
 {
     /// <summary>A client sends these bytes before its first frame.</summary>
     private const int PrefaceBytes = 24;
@@ -27,7 +28,7 @@ public sealed class FollowedConnections(StreamRoom room, Action<EndPoint?> repor
 
     /// <summary>Has one item for each stream that waits for a thread.</summary>
     private readonly Channel<bool> _starting = Channel.CreateBounded<bool>(StartingMax);
-    private readonly PoolTurns _turns = new();
+    private readonly FairScheduler _input = admission.Scheduler(WorkClass.ConnectionInput);
 
     /// <summary>The first middleware. It reports the headers of a call.</summary>
     public static async Task WeighAsync(HttpContext http, RequestDelegate next)
@@ -62,7 +63,7 @@ public sealed class FollowedConnections(StreamRoom room, Action<EndPoint?> repor
             );
             connection.Features.Set(streams);
             connection.Transport = new Transport(
-                new Reader(connection.Transport.Input, streams, _starting, _turns),
+                new Reader(connection.Transport.Input, streams, _starting, _input),
                 new Writer(connection.Transport.Output, streams)
             );
             await next(connection);
@@ -80,7 +81,7 @@ public sealed class FollowedConnections(StreamRoom room, Action<EndPoint?> repor
         PipeReader inner,
         StreamRoom.Connection streams,
         Channel<bool> starting,
-        PoolTurns turns
+        FairScheduler input
     ) : PipeReader
     {
         private readonly FrameScanner _frames = new(PrefaceBytes);
@@ -98,7 +99,7 @@ public sealed class FollowedConnections(StreamRoom room, Action<EndPoint?> repor
             {
                 if (++_frameCount % FramesPerTurn == 0)
                 {
-                    await turns.WaitAsync(streams.Address);
+                    await input.YieldAsync(streams.Address, CancellationToken.None);
                 }
 
                 if (frame.IsHeaders)
