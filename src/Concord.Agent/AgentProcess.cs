@@ -77,8 +77,9 @@ internal sealed class AgentProcess : IAsyncDisposable
                 provider.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Agent")
             ));
             var admission = new AdmissionControl(TimeProvider.System, CallRoom.Busy);
-services.AddSingleton(admission);
-services.AddSingleton(provider => new LongAnswers(admission, 
+            services.AddSingleton(admission);
+            services.AddSingleton(provider => new LongAnswers(
+                admission,
                 options.CallBytesMax,
                 provider.GetRequiredService<TimeProvider>()
             ));
@@ -106,7 +107,8 @@ services.AddSingleton(provider => new LongAnswers(admission,
                 var log = provider.GetRequiredService<AgentLog>();
                 return HeapGuard.OfProcess((alive, most) => log.HeapNearlyFull(calls.ResetBusiest(), alive, most));
             });
-            services.AddSingleton(provider => new FollowedConnections(admission, 
+            services.AddSingleton(provider => new FollowedConnections(
+                admission,
                 provider.GetRequiredService<StreamRoom>(),
                 provider.GetRequiredService<AgentLog>().TooManyStreams
             ));

@@ -1,8 +1,8 @@
-using Concord.Tests.Client;
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Concord.Admission;
 using Concord.Store;
+using Concord.Tests.Client;
 
 namespace Concord.Tests;
 

@@ -12,7 +12,6 @@ namespace Concord.Api.Etcd;
 /// <summary>The store for the services of etcd's API, with etcd's headers and errors.</summary>
 public sealed class EtcdStore(AdmissionControl admission, IStore store, EtcdLimits limits, PutCheck? checkPut = null)
 {
-
     /// <summary>The indexes into <see cref="_reads"/>.</summary>
     private const int Ranges = 0,
         Transactions = 1;
@@ -144,7 +143,6 @@ public sealed class EtcdStore(AdmissionControl admission, IStore store, EtcdLimi
         }
     }
 
-
     public static bool RequiresLeader(ServerCallContext context) => RequiresLeader(context.GetHttpContext());
 
     private static bool RequiresLeader(HttpContext http) =>
@@ -193,8 +191,8 @@ public sealed class EtcdStore(AdmissionControl admission, IStore store, EtcdLimi
     /// The first part of a proposal, for a caller that waits for the store itself. That caller must convert each
     /// <see cref="StoreException"/> and call <see cref="Succeeded"/>.
     /// </summary>
-    public ValueTask<CommandResult> BeginProposal(Command command, bool isBrief, CancellationToken cancellation)
-    => store.View.CheckAccess(command) != StoreError.None
+    public ValueTask<CommandResult> BeginProposal(Command command, bool isBrief, CancellationToken cancellation) =>
+        store.View.CheckAccess(command) != StoreError.None
             ? CheckAndSubmitAsync(command, isBrief, cancellation)
             : Submit(command, isBrief, cancellation);
 
@@ -220,16 +218,12 @@ public sealed class EtcdStore(AdmissionControl admission, IStore store, EtcdLimi
     )
     {
         var view = await ReadAsync(serializable: false, cancellation).ConfigureAwait(false);
-Require(view.CheckAccess(command));
+        Require(view.CheckAccess(command));
 
         return await Submit(command, isBrief, cancellation).ConfigureAwait(false);
     }
 
-    private ValueTask<CommandResult> Submit(
-        Command command,
-        bool isBrief,
-        CancellationToken cancellation
-    )
+    private ValueTask<CommandResult> Submit(Command command, bool isBrief, CancellationToken cancellation)
     {
         if (command is WriteCommand write)
         {
@@ -241,7 +235,11 @@ Require(view.CheckAccess(command));
             : store.ProposeAsync(command, isBrief, cancellation);
     }
 
-    private async ValueTask<CommandResult> ProposeQueuedAsync(WorkClass work, Command command, CancellationToken cancellation)
+    private async ValueTask<CommandResult> ProposeQueuedAsync(
+        WorkClass work,
+        Command command,
+        CancellationToken cancellation
+    )
     {
         var user = command.Caller?.User ?? "";
         using var permit = await admission.Scheduler(work).AcquireAsync(user, cancellation).ConfigureAwait(false);

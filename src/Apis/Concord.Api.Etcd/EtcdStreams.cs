@@ -12,7 +12,8 @@ namespace Concord.Api.Etcd;
 public sealed class EtcdStreams(AdmissionControl admission, LeaderMonitor leader, IHostApplicationLifetime lifetime)
 {
     /// <summary>Precedes a long step of a stream. The step holds no permit, because it waits for its client.</summary>
-    public Task YieldAsync(string address, CancellationToken cancellation) => admission.Scheduler(WorkClass.ShortWork).YieldAsync(address, cancellation).AsTask();
+    public Task YieldAsync(string address, CancellationToken cancellation) =>
+        admission.Scheduler(WorkClass.ShortWork).YieldAsync(address, cancellation).AsTask();
 
     /// <param name="serve">Serves the stream until the source is cancelled. It may cancel the source itself.</param>
     /// <exception cref="RpcException">The reason for the end, in the words of etcd.</exception>

@@ -9,7 +9,6 @@ namespace Concord.Api.Etcd;
 /// </summary>
 public static class KeptValues
 {
-
     public static bool AreIn(Command command) => command is WriteCommand write && AreIn(write.Operation);
 
     private static bool AreIn(Operation operation) =>

@@ -383,8 +383,6 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
         CancellationToken cancellation
     )
     {
-        
-
         await store
             .RequireAsync(view => view.CheckAccess(write.Caller, transaction), cancellation)
             .ConfigureAwait(false);

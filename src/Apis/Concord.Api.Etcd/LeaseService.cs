@@ -220,8 +220,6 @@ public sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease.L
     /// </summary>
     private async ValueTask RequireAsync(Caller? caller, LeaseId lease, Access access, CancellationToken cancellation)
     {
-        
-
         await store
             .RequireAsync(view => view.CheckLeaseAccess(caller, lease, access), cancellation)
             .ConfigureAwait(false);

@@ -33,7 +33,7 @@ public sealed class ListingWrites(AdmissionControl admission)
         // The frequent calls have no token of their own, so their wait ends with their request.
         var waiting = cancellation.CanBeCanceled || http is null ? cancellation : http.RequestAborted;
         var address = http is null ? "" : ForwardedClient.AddressOf(http);
-using var permit = await scheduler.AcquireAsync(address, waiting).ConfigureAwait(false);
-return await write().ConfigureAwait(false);
+        using var permit = await scheduler.AcquireAsync(address, waiting).ConfigureAwait(false);
+        return await write().ConfigureAwait(false);
     }
 }

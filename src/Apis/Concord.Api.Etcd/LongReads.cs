@@ -60,13 +60,12 @@ public sealed class LongReads(AdmissionControl admission)
         {
             using var permit = await AcquireAsync(Short, http, cancellation).ConfigureAwait(false);
 
-                // The ranges may have become long during the wait.
-                count = keys();
-                if (count <= FewKeys)
-                {
-                    return work();
-                }
-            
+            // The ranges may have become long during the wait.
+            count = keys();
+            if (count <= FewKeys)
+            {
+                return work();
+            }
         }
 
         return await RunAsync(count > FewKeys, http, work, cancellation).ConfigureAwait(false);
@@ -85,7 +84,6 @@ public sealed class LongReads(AdmissionControl admission)
             // Spilled history has become unreadable during the work.
             throw EtcdErrors.From(error);
         }
-        
     }
 
     /// <summary>Runs work with a permit if it is long, and at once otherwise.</summary>
@@ -97,11 +95,14 @@ public sealed class LongReads(AdmissionControl admission)
     {
         using var permit = await AcquireAsync(Long, http, cancellation).ConfigureAwait(false);
         return await write().ConfigureAwait(false);
-        
     }
 
     /// <summary>The frequent calls have no token of their own, so their wait ends with their request.</summary>
-    private static ValueTask<Permit> AcquireAsync(FairScheduler scheduler, HttpContext? http, CancellationToken cancellation) =>
+    private static ValueTask<Permit> AcquireAsync(
+        FairScheduler scheduler,
+        HttpContext? http,
+        CancellationToken cancellation
+    ) =>
         http is null
             ? scheduler.AcquireAsync("", cancellation)
             : scheduler.AcquireAsync(

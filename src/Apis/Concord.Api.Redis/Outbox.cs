@@ -14,7 +14,8 @@ public sealed class Outbox(
     PipeReader input,
     PipeWriter output,
     TimeProvider time,
-    FairScheduler scheduler, MemoryAccount? memory = null
+    FairScheduler scheduler,
+    MemoryAccount? memory = null
 )
 {
     /// <summary>
@@ -149,12 +150,10 @@ public sealed class Outbox(
 
     private async ValueTask GiveWayAsync()
     {
-        
-
         // A flush does not wait for a fast client, so it does not end the turn.
         await FlushIfFullAsync().ConfigureAwait(false);
         await scheduler.YieldAsync(memory?.Client ?? "", CancellationToken.None).ConfigureAwait(false);
-BeginTurn();
+        BeginTurn();
     }
 
     /// <exception cref="TimeoutException">The client does not read.</exception>
@@ -190,8 +189,6 @@ BeginTurn();
             throw new InsufficientMemoryException();
         }
 
-        
-            return await flush.WaitAsync(TakingMax, time).ConfigureAwait(false);
-        
+        return await flush.WaitAsync(TakingMax, time).ConfigureAwait(false);
     }
 }

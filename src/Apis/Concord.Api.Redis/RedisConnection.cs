@@ -67,7 +67,8 @@ public sealed class RedisConnection : IDisposable
             _input,
             connection.Transport.Output,
             redisPort.Time,
-            redisPort.Input, redisPort.Memory.Open(address)
+            redisPort.Input,
+            redisPort.Memory.Open(address)
         );
         var caller = new RedisCaller(
             redisPort.Callers,

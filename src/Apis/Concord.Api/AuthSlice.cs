@@ -1,5 +1,5 @@
-using Concord.Admission;
 using Concord.AccessControl;
+using Concord.Admission;
 using Concord.Settings;
 using Concord.Store;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -19,7 +19,12 @@ public static class AuthSlice
             provider.GetRequiredService<TimeProvider>()
         ));
         services.AddSingleton(provider =>
-            Issuer(provider.GetRequiredService<AdmissionControl>(), options, provider.GetRequiredService<IStore>(), provider.GetRequiredService<TimeProvider>())
+            Issuer(
+                provider.GetRequiredService<AdmissionControl>(),
+                options,
+                provider.GetRequiredService<IStore>(),
+                provider.GetRequiredService<TimeProvider>()
+            )
         );
         services.AddSingleton(provider => new CallerAuthenticator(
             provider.GetRequiredService<IStore>(),
@@ -46,7 +51,12 @@ public static class AuthSlice
             return http => gate.InvokeAsync(http, next);
         });
 
-    private static TokenIssuer Issuer(AdmissionControl admission, ServerOptions options, IStore store, TimeProvider time)
+    private static TokenIssuer Issuer(
+        AdmissionControl admission,
+        ServerOptions options,
+        IStore store,
+        TimeProvider time
+    )
     {
         var option = AuthTokenOption.Parse(options.AuthToken);
         return option.IsSimple

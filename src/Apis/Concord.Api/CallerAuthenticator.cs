@@ -206,8 +206,11 @@ public sealed class CallerAuthenticator(
         string token,
         string address,
         CancellationToken cancellation
-    ) { using var permit = await issuer.Signing!.AcquireAsync(address, cancellation).ConfigureAwait(false);
-return await issuer.RecogniseAsync(store.View.Auth, token).ConfigureAwait(false); }
+    )
+    {
+        using var permit = await issuer.Signing!.AcquireAsync(address, cancellation).ConfigureAwait(false);
+        return await issuer.RecogniseAsync(store.View.Auth, token).ConfigureAwait(false);
+    }
 
     private async ValueTask<(Caller?, AuthRefusal)> ByPasswordAsync(
         string encoded,

@@ -82,9 +82,9 @@ internal sealed class AnswerStore
     public AnswerStore(AdmissionControl admission, AgentOptions options, AgentLog log, LongAnswers? longAnswers = null)
     {
         _reading = admission.Scheduler(WorkClass.AgentCacheRead);
-_readingLong = admission.Scheduler(WorkClass.AgentCacheLongRead);
-Parsing = admission.Scheduler(WorkClass.AgentCacheParse);
-_longAnswers = longAnswers;
+        _readingLong = admission.Scheduler(WorkClass.AgentCacheLongRead);
+        Parsing = admission.Scheduler(WorkClass.AgentCacheParse);
+        _longAnswers = longAnswers;
         _folder = Path.GetFullPath(Path.Combine(options.DataDir, "answers"));
         _log = log;
         CreateFolder();
@@ -246,13 +246,12 @@ _longAnswers = longAnswers;
             // A newer answer may replace this one during the wait, so the call must not keep its bytes.
             found = default;
             using var permit = await Parsing.AcquireAsync(path, cancellation);
-                using var places = await EnterAsync(Find(path).Waiting?.Length ?? 0, cancellation);
-                found = Find(path);
-                if (found.Waiting is not null)
-                {
-                    return parser.ParseFrom(found.Waiting);
-                }
-            
+            using var places = await EnterAsync(Find(path).Waiting?.Length ?? 0, cancellation);
+            found = Find(path);
+            if (found.Waiting is not null)
+            {
+                return parser.ParseFrom(found.Waiting);
+            }
         }
 
         if (!found.IsOnDisk)
@@ -292,7 +291,9 @@ _longAnswers = longAnswers;
         async Task<T?> RecallInTimeAsync()
         {
             using var timeLimit = new CancellationTokenSource();
-            timeLimit.CancelAfter(_isSlow && Volatile.Read(ref _reads) >= _reading.Class.Concurrency ? TimeSpan.Zero : SoonMax);
+            timeLimit.CancelAfter(
+                _isSlow && Volatile.Read(ref _reads) >= _reading.Class.Concurrency ? TimeSpan.Zero : SoonMax
+            );
             try
             {
                 return await RecallAsync(kind, question, parser, timeLimit.Token);

@@ -1,5 +1,5 @@
-using Concord.Admission;
 using System.Threading.Channels;
+using Concord.Admission;
 using Concord.Checks;
 using Concord.Client;
 using Concord.Protocol.V1;
@@ -13,7 +13,8 @@ namespace Concord.Agent.Checks;
 /// </summary>
 /// <param name="look">Runs one check.</param>
 /// <param name="send">Reports to the servers.</param>
-internal sealed class HostChecker(AdmissionControl admission, 
+internal sealed class HostChecker(
+    AdmissionControl admission,
     Func<AssignedCheck, CheckSpec, CancellationToken, Task<ProbeResult>> look,
     Func<ReportCheckRequest, CancellationToken, Task<ReportCheckResponse>> send,
     TimeProvider time,

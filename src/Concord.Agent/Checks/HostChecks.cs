@@ -55,7 +55,8 @@ internal sealed class HostChecks : BackgroundService
         _beyond;
     private string _refusal = "";
 
-    public HostChecks(AdmissionControl admission, 
+    public HostChecks(
+        AdmissionControl admission,
         AgentOptions options,
         Upstream upstream,
         AgentGossip gossip,
@@ -71,7 +72,8 @@ internal sealed class HostChecks : BackgroundService
         _time = time;
         _log = log;
         _servers = new(upstream.Invoker);
-        _ownHost = new(admission, 
+        _ownHost = new(
+            admission,
             new(
                 options.CheckPrivateTargets,
                 options.CheckRedirectHosts,
@@ -79,7 +81,8 @@ internal sealed class HostChecks : BackgroundService
                 new OwnAddresses(time).Contains
             )
         );
-        _elsewhere = new(admission, 
+        _elsewhere = new(
+            admission,
             new(
                 options.CheckPrivateTargets,
                 options.CheckRedirectHosts,
@@ -89,7 +92,8 @@ internal sealed class HostChecks : BackgroundService
         );
 
         // Which addresses a check may use depends on who registered the instance.
-        _checker = new(admission, 
+        _checker = new(
+            admission,
             (one, check, stop) =>
                 (seen.Allows(one.Service, one.Id, one.Generation, check) ? _ownHost : _elsewhere).RunAsync(check, stop),
             SendAsync,

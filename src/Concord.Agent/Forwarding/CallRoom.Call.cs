@@ -85,8 +85,8 @@ internal sealed partial class CallRoom
         /// <summary>Precedes a long step. Thousands of them in the thread pool would delay all other calls.</summary>
         /// <remarks>The permit is released when the caller waits again, so a slow process cannot keep it.</remarks>
         /// <param name="isUrgent">See <see cref="LongAnswers.IsUrgent"/>.</param>
-        public Task BeginStepAsync(bool isUrgent, CancellationToken cancellation)
-        => room.Encoding.BeginStepAsync(_connection, isUrgent, cancellation);
+        public Task BeginStepAsync(bool isUrgent, CancellationToken cancellation) =>
+            room.Encoding.BeginStepAsync(_connection, isUrgent, cancellation);
 
         public bool TryHoldRequest(long bytes) => TrySet(ref _requestBytes, Math.Max(_requestBytes, bytes));
 

@@ -27,7 +27,6 @@ internal sealed partial class CallRoom(AdmissionControl admission, long bytesMax
     /// <summary>A request is collected, parsed into strings, and encoded several times.</summary>
     internal const int RequestCopies = 8;
 
-
     /// <summary>A process that has left an answer unread for this time gives way to others that have no room.</summary>
     internal static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(3);
 
@@ -109,8 +108,6 @@ internal sealed partial class CallRoom(AdmissionControl admission, long bytesMax
             {
                 _budget.Give(Connections, ConnectionBytes);
             }
-
-            
         };
 
     public async Task ServeAsync(HttpContext http, RequestDelegate next)
@@ -274,13 +271,15 @@ internal sealed partial class CallRoom(AdmissionControl admission, long bytesMax
         {
             _ofConnection.Remove(connection);
         }
-        else if (!_ofConnection.ContainsKey(connection)) { _ofConnection.Add(connection, new(admission));
+        else if (!_ofConnection.ContainsKey(connection))
+        {
+            _ofConnection.Add(connection, new(admission));
         }
     }
 
     /// <summary>The calls of one connection. Guarded by the lock.</summary>
-    private sealed class Share(AdmissionControl admission) {
-
+    private sealed class Share(AdmissionControl admission)
+    {
         public Outlet? Outlet { get; set; }
 
         public LinkedList<Call> Calls { get; } = [];

@@ -167,7 +167,7 @@ internal sealed class LongAnswers(AdmissionControl admission, long callBytesMax,
     {
         var count = (int)Math.Min(_placeCount, 1 + (bytes / MessageBytesPerPlace));
         using var permit = await _next.AcquireAsync(group, isUrgent, cancellation);
-return await _places.AcquireAsync(count, cancellation);
+        return await _places.AcquireAsync(count, cancellation);
     }
 
     /// <summary>

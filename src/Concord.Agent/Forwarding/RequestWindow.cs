@@ -86,7 +86,7 @@ internal sealed class RequestWindow
         private void Release()
         {
             _permit?.Dispose();
-all._bytes -= _bytes;
+            all._bytes -= _bytes;
             _answered?.SetResult();
             (_bytes, _answered, _permit) = (0, null, null);
         }

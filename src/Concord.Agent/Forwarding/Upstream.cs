@@ -9,9 +9,14 @@ using Grpc.Core;
 namespace Concord.Agent.Forwarding;
 
 /// <summary>Passes calls on to the servers, and answers from memory while they are unreachable.</summary>
-internal sealed class Upstream(AdmissionControl admission, ConcordClient client, AgentOptions options, AnswerStore store, AgentLog log)
+internal sealed class Upstream(
+    AdmissionControl admission,
+    ConcordClient client,
+    AgentOptions options,
+    AnswerStore store,
+    AgentLog log
+)
 {
-
     /// <summary>After this time, the agent stops waiting for a fresh answer and uses the remembered one.</summary>
     public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -136,7 +141,7 @@ internal sealed class Upstream(AdmissionControl admission, ConcordClient client,
         finally
         {
             permits.Shared.Dispose();
-permits.Own?.Dispose();
+            permits.Own?.Dispose();
         }
 
         // The permits are free again, so a hanging disk stops no reads when the servers are back.
@@ -222,14 +227,19 @@ permits.Own?.Dispose();
             )
         );
 
-    private async Task<(Permit? Own, Permit Shared)?> TryAcquireAsync(FairScheduler? ofConnection, ServerCallContext context)
+    private async Task<(Permit? Own, Permit Shared)?> TryAcquireAsync(
+        FairScheduler? ofConnection,
+        ServerCallContext context
+    )
     {
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         timeLimit.CancelAfter(ReadTimeout);
         try
         {
             var own = ofConnection is null ? null : await ofConnection.AcquireAsync(context.Peer, timeLimit.Token);
-try { return (own, await _reading.AcquireAsync(context.Peer, timeLimit.Token));
+            try
+            {
+                return (own, await _reading.AcquireAsync(context.Peer, timeLimit.Token));
             }
             catch (OperationCanceledException)
             {
@@ -237,7 +247,9 @@ try { return (own, await _reading.AcquireAsync(context.Peer, timeLimit.Token));
                 throw;
             }
         }
-        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested) { return null;
+        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
+        {
+            return null;
         }
     }
 

@@ -48,7 +48,13 @@ internal sealed class GatewayLimits
     /// <summary>When a shortage last closed more than half of the connections.</summary>
     private long? _mostClosedAt;
 
-    public GatewayLimits(AdmissionControl admission, Capacity capacity, InstanceSockets instances, TimeProvider time, ILogger<GatewayLimits> log)
+    public GatewayLimits(
+        AdmissionControl admission,
+        Capacity capacity,
+        InstanceSockets instances,
+        TimeProvider time,
+        ILogger<GatewayLimits> log
+    )
     {
         (_instances, _time, _log) = (instances, time, log);
         _input = admission.Scheduler(WorkClass.ConnectionInput);
@@ -104,7 +110,9 @@ internal sealed class GatewayLimits
             if (takesTurns)
             {
                 var address = connection.Features.Get<ConnectionSlot>()?.Address ?? "";
-                connection.Transport = new RecordsInTurns(connection.Transport, () => _input.YieldAsync(address, CancellationToken.None).AsTask());
+                connection.Transport = new RecordsInTurns(connection.Transport, () =>
+                    _input.YieldAsync(address, CancellationToken.None).AsTask()
+                );
             }
 
             try

@@ -1,7 +1,7 @@
-using Concord.Admission;
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using Concord.Admission;
 
 namespace Concord.Gateway.Admission;
 

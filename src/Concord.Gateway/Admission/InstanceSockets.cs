@@ -29,7 +29,6 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
     private volatile Task _pause = Task.CompletedTask;
     private int _count;
 
-
     public TlsNames Names { get; } = new();
 
     public NameLookups Lookups { get; init; } = new(Dns.GetHostAddresses);

@@ -1,5 +1,5 @@
-using Concord.Admission;
 using System.Diagnostics.Metrics;
+using Concord.Admission;
 using Concord.Client.Balancing;
 using Concord.Client.Registry;
 using Concord.Gateway.Backends;

@@ -136,7 +136,7 @@ internal sealed class MetricsPage : IDisposable
                 break;
             case Kind.ObservedSum:
                 var total = name.EndsWith("_total", StringComparison.Ordinal) ? name : name + "_total";
-_factory.CreateCounter(total, help, names).WithLabels(values).IncTo(value);
+                _factory.CreateCounter(total, help, names).WithLabels(values).IncTo(value);
                 break;
             case Kind.Change:
                 _factory.CreateGauge(name, help, names).WithLabels(values).Inc(value);

@@ -48,7 +48,9 @@ internal static class Slices
         services.AddSingleton<CallGate>();
         services.AddSingleton(GuardHeap);
         services.AddHostedService(static all => all.GetRequiredService<HeapGuard>());
-        services.AddSingleton(all => new Handshakes(admission, TimeProvider.System,
+        services.AddSingleton(all => new Handshakes(
+            admission,
+            TimeProvider.System,
             all.GetRequiredService<ILogger<Handshakes>>()
         ));
         services.AddSingleton<RequestCounter>(CallGate.CountRequest);

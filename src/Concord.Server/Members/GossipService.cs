@@ -18,8 +18,12 @@ namespace Concord.Server.Members;
 /// <summary>
 /// The Gossip service of concord.v1. If this server does not gossip, each call says how to switch it on.
 /// </summary>
-internal sealed class GossipService(AdmissionControl admission, IServiceProvider services, IStore store, IHostApplicationLifetime lifetime)
-    : Protocol.V1.Gossip.GossipBase
+internal sealed class GossipService(
+    AdmissionControl admission,
+    IServiceProvider services,
+    IStore store,
+    IHostApplicationLifetime lifetime
+) : Protocol.V1.Gossip.GossipBase
 {
     /// <summary>
     /// The number of events that wait for a slow reader. It loses older events, as the protocol says.

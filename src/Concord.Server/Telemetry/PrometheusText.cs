@@ -47,20 +47,26 @@ internal sealed class PrometheusText : IDisposable
     }
 
     /// <summary>The text has ten to a hundred kilobytes.</summary>
-    public async Task<MemoryStream> ReadAsync(AdmissionControl admission, string address, CancellationToken cancellation)
+    public async Task<MemoryStream> ReadAsync(
+        AdmissionControl admission,
+        string address,
+        CancellationToken cancellation
+    )
     {
         var text = new MemoryStream();
-        using var permit = await admission.Scheduler(WorkClass.Metrics).AcquireAsync(address, cancellation).ConfigureAwait(false);
-            _listener.RecordObservableInstruments();
-            lock (_families)
-            {
-                _families.ForEach(static family => family.EndReading());
-            }
+        using var permit = await admission
+            .Scheduler(WorkClass.Metrics)
+            .AcquireAsync(address, cancellation)
+            .ConfigureAwait(false);
+        _listener.RecordObservableInstruments();
+        lock (_families)
+        {
+            _families.ForEach(static family => family.EndReading());
+        }
 
-            await _registry
-                .Value.CollectAndExportAsTextAsync(text, ExpositionFormat.PrometheusText, cancellation)
-                .ConfigureAwait(false);
-        
+        await _registry
+            .Value.CollectAndExportAsTextAsync(text, ExpositionFormat.PrometheusText, cancellation)
+            .ConfigureAwait(false);
 
         text.Position = 0;
         return text;

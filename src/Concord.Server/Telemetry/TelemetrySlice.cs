@@ -75,7 +75,10 @@ internal static class TelemetrySlice
         routes.Add(
             metrics =>
                 metrics
-                    .Map("/metrics", HealthEndpoints.Get(context => AnswerMetricsAsync(context, admission, telemetry.Text)))
+                    .Map(
+                        "/metrics",
+                        HealthEndpoints.Get(context => AnswerMetricsAsync(context, admission, telemetry.Text))
+                    )
                     .WithMetadata(OperatorPort.Served),
             "metrics"
         );
@@ -93,7 +96,11 @@ internal static class TelemetrySlice
         }
     }
 
-    private static async Task AnswerMetricsAsync(HttpContext context, AdmissionControl admission, PrometheusText metrics)
+    private static async Task AnswerMetricsAsync(
+        HttpContext context,
+        AdmissionControl admission,
+        PrometheusText metrics
+    )
     {
         using var text = await metrics.ReadAsync(admission, ForwardedClient.AddressOf(context), context.RequestAborted);
         context.Response.ContentType = PrometheusText.ContentType;

@@ -21,7 +21,8 @@ using Microsoft.AspNetCore.DataProtection.Repositories;
 namespace Concord.Server.WebConsole;
 
 /// <summary>Connects the console with its server.</summary>
-internal sealed class ConsoleServer(AdmissionControl admission, 
+internal sealed class ConsoleServer(
+    AdmissionControl admission,
     IStore store,
     GatewayChannel channel,
     CallerAuthenticator callers,
@@ -145,13 +146,13 @@ internal sealed class ConsoleServer(AdmissionControl admission,
         }
     }
 
-    public async Task<IDisposable> TakeProviderPlaceAsync(HttpContext http, CancellationToken cancellation)
-    => await SignIns.AcquireAsync(ForwardedClient.AddressOf(http), cancellation);
+    public async Task<IDisposable> TakeProviderPlaceAsync(HttpContext http, CancellationToken cancellation) =>
+        await SignIns.AcquireAsync(ForwardedClient.AddressOf(http), cancellation);
 
     public IDisposable? TakeLivePlace(HttpContext http, string? user)
     {
         var account = LivePages.Open(user ?? ForwardedClient.AddressOf(http));
-return account.TryGrow(MemoryPool.LivePageBytes) ? account : null;
+        return account.TryGrow(MemoryPool.LivePageBytes) ? account : null;
     }
 
     public IAsyncEnumerable<bool> ChangesAsync(CancellationToken cancellation) => news.FollowAsync(cancellation);
@@ -160,5 +161,4 @@ return account.TryGrow(MemoryPool.LivePageBytes) ? account : null;
         store.View.Auth is { IsEnabled: true } auth
             ? [.. auth.Users.Values.Where(static user => user.IsRoot).Select(static user => user.Name)]
             : [];
-
 }

@@ -18,9 +18,9 @@ public sealed class ListScheduler(AdmissionControl admission)
 
     public FairScheduler OfOneService => admission.Scheduler(WorkClass.ServiceList);
 
-public FairScheduler OfManyServices => admission.Scheduler(WorkClass.RegistryList);
+    public FairScheduler OfManyServices => admission.Scheduler(WorkClass.RegistryList);
 
-public FairScheduler OfFewInstances => admission.Scheduler(WorkClass.ShortWork);
+    public FairScheduler OfFewInstances => admission.Scheduler(WorkClass.ShortWork);
 
     /// <summary>Runs work that reads the instances of a query.</summary>
     /// <param name="state">The state that the call has read. The work gets a newer one if it had to wait.</param>
@@ -64,7 +64,9 @@ public FairScheduler OfFewInstances => admission.Scheduler(WorkClass.ShortWork);
     )
     {
         var state = store.State();
-        return Choose(state) is { } scheduler ? QueueAsync(scheduler, Choose, store, work, cancellation) : new(work(state));
+        return Choose(state) is { } scheduler
+            ? QueueAsync(scheduler, Choose, store, work, cancellation)
+            : new(work(state));
 
         FairScheduler? Choose(RegistryState present) => SchedulerFor(count(present), isOneService: false);
     }
@@ -93,13 +95,12 @@ public FairScheduler OfFewInstances => admission.Scheduler(WorkClass.ShortWork);
         {
             var entered = scheduler;
             using var permit = await entered.AcquireAsync(store.Call?.Address ?? "", cancellation);
-                var state = store.State();
-                scheduler = entered == OfFewInstances ? choose(state) ?? entered : entered;
-                if (scheduler == entered)
-                {
-                    return work(state);
-                }
-            
+            var state = store.State();
+            scheduler = entered == OfFewInstances ? choose(state) ?? entered : entered;
+            if (scheduler == entered)
+            {
+                return work(state);
+            }
         }
     }
 }

@@ -1,6 +1,6 @@
-using Concord.Admission;
 using System.Globalization;
 using System.Security.Cryptography;
+using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;

@@ -7,8 +7,7 @@ namespace Concord.Checks;
 /// The connections of one check. The check ends only when none of them uses a socket or a thread any more. So the limit
 /// of concurrent checks also limits those. An HTTP handler alone would go on connecting after its request has ended.
 /// </summary>
-internal sealed class CheckConnections(AdmissionControl admission, CheckTargets targets)
-    : IAsyncDisposable
+internal sealed class CheckConnections(AdmissionControl admission, CheckTargets targets) : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _ending = new();
@@ -30,7 +29,12 @@ internal sealed class CheckConnections(AdmissionControl admission, CheckTargets 
 
     /// <summary>Connects for an HTTP handler, which must call <see cref="EndHandshake"/> before it uses HTTP.</summary>
     public async ValueTask<Stream> OpenAsync(string host, int port) =>
-        _newest = new(await ConnectAsync(host, port).ConfigureAwait(false), () => AdmitLongAsync(host), admission.Scheduler(WorkClass.OutboundHandshake), host);
+        _newest = new(
+            await ConnectAsync(host, port).ConfigureAwait(false),
+            () => AdmitLongAsync(host),
+            admission.Scheduler(WorkClass.OutboundHandshake),
+            host
+        );
 
     public void EndHandshake() => _newest?.EndHandshake();
 
@@ -75,7 +79,10 @@ internal sealed class CheckConnections(AdmissionControl admission, CheckTargets 
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isOver, this);
-            return _longPermit ??= admission.Scheduler(WorkClass.LongHandshake).AcquireAsync(host, _ending.Token).AsTask();
+            return _longPermit ??= admission
+                .Scheduler(WorkClass.LongHandshake)
+                .AcquireAsync(host, _ending.Token)
+                .AsTask();
         }
     }
 }

@@ -9,9 +9,6 @@ namespace Concord.Checks;
 /// <param name="fault">Gets the exception of a check that failed because of a bug. The checks continue.</param>
 public sealed class CheckSchedule(AdmissionControl admission, TimeProvider time, Action<Exception> fault)
 {
-
-
-
     /// <summary>A check is slow if its last run took longer than this.</summary>
     private static readonly TimeSpan QuickRun = TimeSpan.FromSeconds(1);
 
@@ -19,7 +16,9 @@ public sealed class CheckSchedule(AdmissionControl admission, TimeProvider time,
     private static readonly TimeSpan QuickTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, (FairScheduler Scheduler, int Instances)> _services = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (FairScheduler Scheduler, int Instances)> _services = new(
+        StringComparer.Ordinal
+    );
 
     /// <summary>Repeats the check of one instance until it is cancelled.</summary>
     /// <param name="service">The service of the instance. Services take turns, so a service whose instances do not
@@ -51,7 +50,9 @@ public sealed class CheckSchedule(AdmissionControl admission, TimeProvider time,
                 {
                     var isSlow = lastRun > QuickRun || check.TimeoutMs > QuickTimeout.TotalMilliseconds;
                     using var servicePermit = await ofService.AcquireAsync(service, stop);
-                    using var slowPermit = isSlow ? await admission.Scheduler(WorkClass.SlowCheck).AcquireAsync(service, stop) : null;
+                    using var slowPermit = isSlow
+                        ? await admission.Scheduler(WorkClass.SlowCheck).AcquireAsync(service, stop)
+                        : null;
                     lastRun = await CheckAsync(service, probe, take, stop);
                 }
                 catch (Exception error)
@@ -64,7 +65,6 @@ public sealed class CheckSchedule(AdmissionControl admission, TimeProvider time,
 
                     fault(error);
                 }
-                
 
                 await Task.Delay(interval * (0.9 + (Random.Shared.NextDouble() / 5)), time, stop);
             }
@@ -84,7 +84,9 @@ public sealed class CheckSchedule(AdmissionControl admission, TimeProvider time,
     {
         lock (_lock)
         {
-            var (scheduler, instances) = _services.Remove(service, out var known) ? known : (admission.Partition(WorkClass.ServiceCheck), 0);
+            var (scheduler, instances) = _services.Remove(service, out var known)
+                ? known
+                : (admission.Partition(WorkClass.ServiceCheck), 0);
             if (instances + added > 0)
             {
                 _services.Add(service, (scheduler, instances + added));
@@ -93,7 +95,6 @@ public sealed class CheckSchedule(AdmissionControl admission, TimeProvider time,
             return scheduler;
         }
     }
-
 
     /// <summary>Returns how long the probe took.</summary>
     private async Task<TimeSpan> CheckAsync(
@@ -104,11 +105,10 @@ public sealed class CheckSchedule(AdmissionControl admission, TimeProvider time,
     )
     {
         using var permit = await admission.Scheduler(WorkClass.HealthCheck).AcquireAsync(service, stop);
-            var began = time.GetTimestamp();
-            var result = await probe(stop);
-            var took = time.GetElapsedTime(began);
-            await take(result, stop);
-            return took;
-        
+        var began = time.GetTimestamp();
+        var result = await probe(stop);
+        var took = time.GetElapsedTime(began);
+        await take(result, stop);
+        return took;
     }
 }

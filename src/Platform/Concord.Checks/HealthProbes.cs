@@ -30,8 +30,6 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
 
     private volatile bool _isDisposed;
 
-
-
     /// <summary>Null: the authorities of the system decide. Tests replace it.</summary>
     internal RemoteCertificateValidationCallback? Trusts { get; init; }
 

@@ -380,12 +380,8 @@ public sealed class AuthServiceTests
             );
             var places = server.Server.Services.GetRequiredService<TokenIssuer>().Signing!;
 
-            var root = await places.AssertQueuesAsync(async () =>
-                await server.AsAsync("root")
-            );
-            await places.AssertQueuesAsync(() =>
-                server.Kv(root).RangeAsync(new() { Key = Bytes("a") }).ResponseAsync
-            );
+            var root = await places.AssertQueuesAsync(async () => await server.AsAsync("root"));
+            await places.AssertQueuesAsync(() => server.Kv(root).RangeAsync(new() { Key = Bytes("a") }).ResponseAsync);
         }
         finally
         {

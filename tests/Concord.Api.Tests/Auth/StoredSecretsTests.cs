@@ -1,5 +1,5 @@
-using Concord.Admission;
 using System.Text;
+using Concord.Admission;
 using Concord.Api.Etcd;
 using Concord.Connectors;
 using Concord.Protocol.Etcd;

@@ -34,7 +34,10 @@ public sealed class CoordinationTests(EtcdServer server) : IClassFixture<EtcdSer
             await server.PutAsync($"lock/many/{i}", "");
         }
 
-        var queue = new LeaseQueue(new(TestAdmission.Create(), replica, new(new()) { KeysReadMax = 100 }), Bytes("lock/many").Memory);
+        var queue = new LeaseQueue(
+            new(TestAdmission.Create(), replica, new(new()) { KeysReadMax = 100 }),
+            Bytes("lock/many").Memory
+        );
         var error = await Assert.ThrowsAsync<RpcException>(() => queue.RequireShortAsync(null, default).AsTask());
         Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
     }

@@ -138,7 +138,10 @@ public sealed class GatewayChannelTests
             Value = Google.Protobuf.ByteString.CopyFrom(new byte[GatewayRange.LargeBytes]),
         };
         await server.Kv(channel.Invoker).PutAsync(put, cancellationToken: ending.Token);
-        var crowd = Enumerable.Range(0, 100).Select(_ => channel.LargeTexts.OccupyAsync("crowd", ending.Token)).ToList();
+        var crowd = Enumerable
+            .Range(0, 100)
+            .Select(_ => channel.LargeTexts.OccupyAsync("crowd", ending.Token))
+            .ToList();
         using var http = new HttpClient();
         using var body = new StringContent("""{"key":"YQ=="}""", Encoding.UTF8, "application/json");
 

@@ -43,7 +43,11 @@ public sealed class GrownRangeTests
             RangeEnd = EtcdServer.Bytes("a0"),
             Limit = limit,
         };
-        var answer = await new KvService(new(TestAdmission.Create(), growing, new(new()))).RangeAsync(range, null, default);
+        var answer = await new KvService(new(TestAdmission.Create(), growing, new(new()))).RangeAsync(
+            range,
+            null,
+            default
+        );
         var buffer = new PooledBytes();
 
         GrpcFrames.WriteMessage<RangeAnswer, RangeAnswerWriter>(buffer, answer, (int)RangeAnswerWriter.Size(answer));

@@ -91,7 +91,10 @@ public sealed class ListingWriteTests
         using var store = new BareStore(TimeProvider.System);
         var admission = new AdmissionControl(TimeProvider.System, StoreException.Overloaded);
         admission.Budget(MemoryPool.Requests with { Limit = 1 << 20 });
-        var kv = new KvService(new(TestAdmission.Create(), store, new(new())), new(admission, NullLogger<CallGate>.Instance));
+        var kv = new KvService(
+            new(TestAdmission.Create(), store, new(new())),
+            new(admission, NullLogger<CallGate>.Instance)
+        );
         var put = new PutRequest { Key = EtcdServer.Bytes("a"), Value = ByteString.CopyFrom(new byte[600_000]) };
         var read = new RequestOp
         {

@@ -95,7 +95,8 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
     [Fact]
     public async Task A_transaction_that_reads_too_much_is_refused_with_the_way_out()
     {
-        var store = new EtcdStore(TestAdmission.Create(), 
+        var store = new EtcdStore(
+            TestAdmission.Create(),
             server.Services.GetRequiredService<LocalReplica>(),
             new(new()) { AnswerBytesMax = 100_000 }
         );
@@ -198,7 +199,8 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
     [Fact]
     public async Task An_answer_that_new_keys_make_far_too_large_is_not_made()
     {
-        var store = new EtcdStore(TestAdmission.Create(), 
+        var store = new EtcdStore(
+            TestAdmission.Create(),
             server.Services.GetRequiredService<LocalReplica>(),
             new(new()) { AnswerBytesMax = 10_000 }
         );
@@ -234,7 +236,8 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
     [Fact]
     public async Task A_delete_that_returns_too_much_is_refused_and_deletes_nothing()
     {
-        var store = new EtcdStore(TestAdmission.Create(), 
+        var store = new EtcdStore(
+            TestAdmission.Create(),
             server.Services.GetRequiredService<LocalReplica>(),
             new(new()) { AnswerBytesMax = 100_000 }
         );
@@ -273,7 +276,11 @@ public sealed class LongAnswerTests(LongAnswerTests.FilledServer server) : IClas
     )
     {
         var replica = server.Services.GetRequiredService<LocalReplica>();
-        var store = new EtcdStore(TestAdmission.Create(), replica, new(new()) { AnswerBytesMax = 2_000_000, KeysReadMax = 1000 });
+        var store = new EtcdStore(
+            TestAdmission.Create(),
+            replica,
+            new(new()) { AnswerBytesMax = 2_000_000, KeysReadMax = 1000 }
+        );
         var (from, to) = (EtcdServer.Bytes("long/"), EtcdServer.Bytes("long0"));
         var put = new RequestOp
         {

@@ -40,7 +40,6 @@ public sealed class PermissionCheckTests
 
         var caller = new Caller("alice", slow.View.Auth.Revision);
         var (store, before) = (new EtcdStore(TestAdmission.Create(), slow, new(new())), slow.Proposed);
-        
 
         // The key space would refuse this write too, but it must not reach the log.
         var denied = new WriteCommand(new PutOperation(Key(1), default)) { Caller = caller };
@@ -61,10 +60,13 @@ public sealed class PermissionCheckTests
                 )
         );
         var alice = await server.AsAsync("alice");
-        
-await Store().LongReads.Short.AssertQueuesAsync(() => server.Auth(alice).RoleGetAsync(new() { Role = "r" }).ResponseAsync);
 
-EtcdStore Store() => server.Server.Services.GetRequiredService<EtcdStore>();
+        await Store()
+            .LongReads.Short.AssertQueuesAsync(() =>
+                server.Auth(alice).RoleGetAsync(new() { Role = "r" }).ResponseAsync
+            );
+
+        EtcdStore Store() => server.Server.Services.GetRequiredService<EtcdStore>();
     }
 
     private static byte[] Key(int number) => Encoding.UTF8.GetBytes($"k/{number}");

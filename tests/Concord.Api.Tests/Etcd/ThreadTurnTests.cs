@@ -64,21 +64,20 @@ public sealed class ThreadTurnTests
         }
     }
 
-
     [Fact]
     public async Task A_Redis_client_that_takes_each_long_answer_at_once_gives_way_too()
     {
         var pipe = new Pipe(new(pauseWriterThreshold: 0));
         var scheduler = TestAdmission.Scheduler(1);
-var outbox = new Outbox(pipe.Reader, pipe.Writer, _time, scheduler);
+        var outbox = new Outbox(pipe.Reader, pipe.Writer, _time, scheduler);
 
         using var busy = scheduler.TryAcquire("other")!;
-Assert.True(AnswerAsync().IsCompletedSuccessfully);
+        Assert.True(AnswerAsync().IsCompletedSuccessfully);
         _time.Advance(TimeSpan.FromSeconds(1));
         var answering = AnswerAsync();
-Assert.Equal((1, 0), (scheduler.QueueLength, pipe.Writer.UnflushedBytes));
-busy.Dispose();
-await answering;
+        Assert.Equal((1, 0), (scheduler.QueueLength, pipe.Writer.UnflushedBytes));
+        busy.Dispose();
+        await answering;
 
         Task AnswerAsync()
         {

@@ -1,5 +1,5 @@
-using Concord.Admission;
 using System.Globalization;
+using Concord.Admission;
 using Concord.Api.Etcd;
 using Concord.Protocol.Etcd;
 using Concord.Tests.Client;

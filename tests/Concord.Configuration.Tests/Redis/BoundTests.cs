@@ -227,7 +227,13 @@ public sealed class BoundTests
     public async Task Messages_count_until_they_are_written_and_a_client_without_room_for_them_is_disconnected()
     {
         var (pipe, memory) = (new Pipe(new(pauseWriterThreshold: 0)), new MemoryBudget(150_000));
-        var outbox = new Outbox(pipe.Reader, pipe.Writer, TimeProvider.System, TestAdmission.Scheduler(1), memory.Open("here"));
+        var outbox = new Outbox(
+            pipe.Reader,
+            pipe.Writer,
+            TimeProvider.System,
+            TestAdmission.Scheduler(1),
+            memory.Open("here")
+        );
         Notice[] notices = [.. Enumerable.Repeat(new Notice.Message([1], [2]), 1000)];
 
         outbox.Post(notices);
@@ -245,7 +251,13 @@ public sealed class BoundTests
     public async Task Answers_count_until_they_are_read_and_a_client_without_room_for_them_is_refused()
     {
         var (pipe, memory) = (new Pipe(), new MemoryBudget(1_000_000));
-        var outbox = new Outbox(pipe.Reader, pipe.Writer, new FakeTimeProvider(), TestAdmission.Scheduler(1), memory.Open("here"));
+        var outbox = new Outbox(
+            pipe.Reader,
+            pipe.Writer,
+            new FakeTimeProvider(),
+            TestAdmission.Scheduler(1),
+            memory.Open("here")
+        );
         var reply = new Concord.Resp.ReplyWriter(pipe.Writer, isVersion3: true);
 
         reply.Encoded(new byte[500_000]);

@@ -493,7 +493,7 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
             && line.Contains("status=\"2xx\"", StringComparison.Ordinal)
         );
         Assert.Contains("concord_work_refused_total{class=\"connection_input\"} 0", lines);
-Assert.Contains(lines, line =>
+        Assert.Contains(lines, line =>
             line.StartsWith("concord_gateway_instances{", StringComparison.Ordinal)
             && line.Contains("state=\"healthy\"", StringComparison.Ordinal)
         );

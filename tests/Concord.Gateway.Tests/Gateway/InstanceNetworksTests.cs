@@ -31,7 +31,9 @@ public sealed class InstanceNetworksTests
         using var instance = new TcpListener(IPAddress.Loopback, 0);
         instance.Start();
         using var handler = new SocketsHttpHandler { UseProxy = false };
-        new InstanceSockets(TestAdmission.Create(), 10) { Networks = new([IPNetwork.Parse("10.0.0.0/8")]) }.Serve(handler);
+        new InstanceSockets(TestAdmission.Create(), 10) { Networks = new([IPNetwork.Parse("10.0.0.0/8")]) }.Serve(
+            handler
+        );
         using var http = new HttpClient(handler);
 
         var error = await Assert.ThrowsAsync<HttpRequestException>(() =>

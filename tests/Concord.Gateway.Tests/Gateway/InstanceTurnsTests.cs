@@ -18,12 +18,15 @@ public sealed class InstanceTurnsTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var turns = new Turns();
-var admission = new AdmissionControl(TimeProvider.System, static message => new IOException(message)) { Workers = turns };
-await using var stream = await ConnectAsync(new(admission, 10), listener);
+        var admission = new AdmissionControl(TimeProvider.System, static message => new IOException(message))
+        {
+            Workers = turns,
+        };
+        await using var stream = await ConnectAsync(new(admission, 10), listener);
         using var instance = await listener.AcceptSocketAsync(Cancellation);
 
         const int Reads = 100;
-        var (sent, received) = ( new byte[1000], new byte[1000]);
+        var (sent, received) = (new byte[1000], new byte[1000]);
         for (var i = 0; i < Reads; i++)
         {
             Array.Fill(sent, (byte)i);
@@ -40,8 +43,18 @@ await using var stream = await ConnectAsync(new(admission, 10), listener);
     [Fact]
     public async Task Reads_wait_for_the_guard_of_a_full_heap_and_then_for_the_closed_connections()
     {
-        var (time, heap, sockets) = (new FakeTimeProvider(), new Heap(), new InstanceSockets(TestAdmission.Create(), 10));
-        var limits = new GatewayLimits(TestAdmission.Create(), Capacity.Of(1 << 30, null), sockets, time, NullLogger<GatewayLimits>.Instance);
+        var (time, heap, sockets) = (
+            new FakeTimeProvider(),
+            new Heap(),
+            new InstanceSockets(TestAdmission.Create(), 10)
+        );
+        var limits = new GatewayLimits(
+            TestAdmission.Create(),
+            Capacity.Of(1 << 30, null),
+            sockets,
+            time,
+            NullLogger<GatewayLimits>.Instance
+        );
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         await using var stream = await ConnectAsync(sockets, listener);

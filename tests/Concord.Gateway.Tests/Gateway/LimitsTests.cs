@@ -179,7 +179,13 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
     public async Task A_handshake_waits_until_another_one_has_ended()
     {
         var time = new FakeTimeProvider();
-        var limits = new GatewayLimits(TestAdmission.Create(), Small, new(TestAdmission.Create(), 1), time, NullLogger<GatewayLimits>.Instance);
+        var limits = new GatewayLimits(
+            TestAdmission.Create(),
+            Small,
+            new(TestAdmission.Create(), 1),
+            time,
+            NullLogger<GatewayLimits>.Instance
+        );
         await using var first = new DefaultConnectionContext();
         await using var second = new DefaultConnectionContext();
         await limits.BeginHandshakeAsync(first, Patience);
@@ -269,7 +275,11 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
     public async Task At_the_limit_an_instance_with_HTTP_2_keeps_one_connection_for_each_open_request(int requests)
     {
         await using var backend = await TestBackend.StartAsync("a");
-        var (sockets, streams, owned) = (new InstanceSockets(TestAdmission.Create(), 3), new List<NetworkStream>(), new List<IDisposable?>());
+        var (sockets, streams, owned) = (
+            new InstanceSockets(TestAdmission.Create(), 3),
+            new List<NetworkStream>(),
+            new List<IDisposable?>()
+        );
         for (var i = 0; i < 3; i++)
         {
             using var message = new HttpRequestMessage(HttpMethod.Get, new Uri(server.Url, "/livez"))

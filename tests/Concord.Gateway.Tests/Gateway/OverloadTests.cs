@@ -1,9 +1,9 @@
-using Concord.Tests.Client;
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using Concord.Admission;
 using Concord.Gateway.Admission;
+using Concord.Tests.Client;
 using Concord.Transport.Streams;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -14,9 +14,10 @@ namespace Concord.Tests.Gateway;
 public sealed class OverloadTests
 {
     private readonly FakeTimeProvider _time = new();
-private readonly ManualWorkers _workers = new();
+    private readonly ManualWorkers _workers = new();
 
-private AdmissionControl Admission => field ??= new(_time, static message => new IOException(message)) { Workers = _workers };
+    private AdmissionControl Admission =>
+        field ??= new(_time, static message => new IOException(message)) { Workers = _workers };
 
     [Fact]
     public void The_memory_of_the_process_is_measured()
@@ -51,7 +52,13 @@ private AdmissionControl Admission => field ??= new(_time, static message => new
     [InlineData(0, 90)]
     public void Other_users_stay_while_closed_connections_can_free_their_memory(int seconds, int percent)
     {
-        var limits = new GatewayLimits(Admission, Capacity.Of(1 << 30, null), new(Admission, 1), _time, NullLogger<GatewayLimits>.Instance);
+        var limits = new GatewayLimits(
+            Admission,
+            Capacity.Of(1 << 30, null),
+            new(Admission, 1),
+            _time,
+            NullLogger<GatewayLimits>.Instance
+        );
         foreach (var address in (int[])[1, 1, 1, 2])
         {
             limits.Connections.TryAdmit(new Work(new IPEndPoint(address, 1), static () => { }));
@@ -77,7 +84,13 @@ private AdmissionControl Admission => field ??= new(_time, static message => new
     [Fact]
     public Task Only_a_few_new_connections_wait_in_the_thread_pool()
     {
-        var limits = new GatewayLimits(Admission, Capacity.Of(1 << 30, null), new(Admission, 1), _time, NullLogger<GatewayLimits>.Instance);
+        var limits = new GatewayLimits(
+            Admission,
+            Capacity.Of(1 << 30, null),
+            new(Admission, 1),
+            _time,
+            NullLogger<GatewayLimits>.Instance
+        );
         return AssertTakeTurnsAsync(limits.BeginInTurn(static _ => Task.CompletedTask));
     }
 
@@ -97,7 +110,13 @@ private AdmissionControl Admission => field ??= new(_time, static message => new
     public Task Only_a_few_connections_with_many_TLS_records_wait_in_the_thread_pool()
     {
         // Five zeros are an empty record.
-        var limits = new GatewayLimits(Admission, Capacity.Of(1 << 30, null), new(Admission, 1), _time, NullLogger<GatewayLimits>.Instance);
+        var limits = new GatewayLimits(
+            Admission,
+            Capacity.Of(1 << 30, null),
+            new(Admission, 1),
+            _time,
+            NullLogger<GatewayLimits>.Instance
+        );
         return AssertTakeTurnsAsync(
             limits.BeforeTls(static connection => connection.Transport.Input.CopyToAsync(Stream.Null), takesTurns: true)
         );
@@ -109,7 +128,16 @@ private AdmissionControl Admission => field ??= new(_time, static message => new
         var all = Task.WhenAll(Enumerable.Range(0, 3 * permits).Select(_ => ServeAsync()));
 
         Assert.Equal(permits, _workers.Backlog);
-        await Task.Run(() => SpinWait.SpinUntil(() => { while (_workers.RunNext()) { } return all.IsCompleted; }, Wait.Bound));
+        await Task.Run(() =>
+            SpinWait.SpinUntil(
+                () =>
+                {
+                    while (_workers.RunNext()) { }
+                    return all.IsCompleted;
+                },
+                Wait.Bound
+            )
+        );
         await all;
 
         async Task ServeAsync()
@@ -125,5 +153,4 @@ private AdmissionControl Admission => field ??= new(_time, static message => new
     }
 
     private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
-
 }

@@ -93,7 +93,13 @@ public sealed class AgentAccessTests : IAsyncLifetime
     {
         await using var client = _server.Client("alice", "alice");
         var store = _folder.OpenStore(Options("alice"));
-        var upstream = new Upstream(TestAdmission.Create(), client, Options("alice"), store, new(NullLogger<AgentLog>.Instance));
+        var upstream = new Upstream(
+            TestAdmission.Create(),
+            client,
+            Options("alice"),
+            store,
+            new(NullLogger<AgentLog>.Instance)
+        );
         store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
         var refusal = new ConcordServerException(
             StatusCode.InvalidArgument,

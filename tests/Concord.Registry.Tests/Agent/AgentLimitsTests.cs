@@ -169,8 +169,9 @@ public sealed class AgentLimitsTests
         async Task<Stream> BeginAsync(string connection)
         {
             var body = answers.Wrap(new MemoryStream([0, 1, 0, 0, 0]));
-            await new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = connection } }, _ =>
-                body.ReadExactlyAsync(new byte[5], Stop).AsTask()
+            await new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(
+                new DefaultHttpContext { Connection = { Id = connection } },
+                _ => body.ReadExactlyAsync(new byte[5], Stop).AsTask()
             );
             return body;
         }
@@ -255,15 +256,18 @@ public sealed class AgentLimitsTests
 
     [Fact]
     public Task A_stream_does_not_receive_a_message_that_it_has_no_room_for() =>
-        new CallRoom(TestAdmission.Create(), 2 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
-        {
-            using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
-            CallRoom.Current!.PassesMessages = true;
-            await answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
+        new CallRoom(TestAdmission.Create(), 2 << 20).ServeAsync(
+            new DefaultHttpContext { Connection = { Id = "one" } },
+            async _ =>
+            {
+                using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
+                CallRoom.Current!.PassesMessages = true;
+                await answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
 
-            var longer = answers.Wrap(new MemoryStream([0, 0, 8, 0, 0]));
-            await Assert.ThrowsAsync<RpcException>(async () => await longer.ReadExactlyAsync(new byte[5], Stop));
-        });
+                var longer = answers.Wrap(new MemoryStream([0, 0, 8, 0, 0]));
+                await Assert.ThrowsAsync<RpcException>(async () => await longer.ReadExactlyAsync(new byte[5], Stop));
+            }
+        );
 
     [Fact]
     public void A_view_of_instances_counts_the_tags_of_its_services()
@@ -479,7 +483,11 @@ public sealed class AgentLimitsTests
     public async Task Only_calls_that_do_not_read_give_way_to_a_process_without_room()
     {
         var (time, reported) = (new FakeTimeProvider(), new TaskCompletionSource<int>());
-        var room = new CallRoom(TestAdmission.Create(), 1 << 20) { Time = time, ReportStalled = count => reported.SetResult(count) };
+        var room = new CallRoom(TestAdmission.Create(), 1 << 20)
+        {
+            Time = time,
+            ReportStalled = count => reported.SetResult(count),
+        };
         List<string> reset = [];
         _ = Hold("frozen", 400 << 10).WaitForProcessAsync(new TaskCompletionSource().Task, 0);
         await Hold("reading", 200 << 10).WaitForProcessAsync(Task.CompletedTask, 0);
@@ -530,7 +538,10 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task An_open_connection_leaves_less_room_for_calls()
     {
-        var (room, closing) = (new CallRoom(TestAdmission.Create(), 2 * CallRoom.CallBytes), new TaskCompletionSource());
+        var (room, closing) = (
+            new CallRoom(TestAdmission.Create(), 2 * CallRoom.CallBytes),
+            new TaskCompletionSource()
+        );
         var call = new CallRoom.Call(room, new DefaultHttpContext { Connection = { Id = "one" } });
 
         var connection = room.CountConnection(_ => closing.Task)(null!);

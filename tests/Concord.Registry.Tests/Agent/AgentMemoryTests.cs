@@ -136,7 +136,10 @@ public sealed class AgentMemoryTests : IDisposable
         var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.MessageBytesPerPlace) };
         _folder.Save(Options(), "ConfigView", view, saved);
         using var answers = new LongAnswers(TestAdmission.Create(), 0, TimeProvider.System);
-        var store = new AnswerStore(TestAdmission.Create(), Options(), new(NullLogger.Instance), answers) { SoonMax = Wait.Bound };
+        var store = new AnswerStore(TestAdmission.Create(), Options(), new(NullLogger.Instance), answers)
+        {
+            SoonMax = Wait.Bound,
+        };
         Task<EffectiveConfiguration?> first,
             second;
 

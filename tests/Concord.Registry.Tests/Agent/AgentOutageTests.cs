@@ -148,7 +148,11 @@ public sealed class AgentOutageTests : IDisposable
         store.SoonMax = Wait.Bound;
         store.Remember("Watch", filter, saved);
         await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
-        using var watches = new SharedWatches(new(TestAdmission.Create(), client, options, store, log), store, TimeProvider.System);
+        using var watches = new SharedWatches(
+            new(TestAdmission.Create(), client, options, store, log),
+            store,
+            TimeProvider.System
+        );
 
         using var reader = watches.Open(filter, saved.Revision, saved.View);
 
@@ -175,7 +179,11 @@ public sealed class AgentOutageTests : IDisposable
             .ToList();
         filters.ForEach(filter => store.Remember("Watch", filter, saved));
         await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
-        using var watches = new SharedWatches(new(TestAdmission.Create(), client, options, store, log), store, TimeProvider.System);
+        using var watches = new SharedWatches(
+            new(TestAdmission.Create(), client, options, store, log),
+            store,
+            TimeProvider.System
+        );
         var readers = filters.ConvertAll(filter => watches.Open(filter));
         await Task.WhenAll(readers.Select(reader => reader.NextAsync(patience.Token)));
 
@@ -197,7 +205,11 @@ public sealed class AgentOutageTests : IDisposable
         var (options, log) = (Options(TestClients.Dead()), new AgentLog(NullLogger.Instance));
         var store = _folder.OpenStore(options);
         await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
-        using var watches = new SharedWatches(new(TestAdmission.Create(), client, options, store, log), store, TimeProvider.System);
+        using var watches = new SharedWatches(
+            new(TestAdmission.Create(), client, options, store, log),
+            store,
+            TimeProvider.System
+        );
         using var reader = new SharedWatches.Reader(watches, new(new()) { HasView = true }, 0, 0);
         var instances = Enumerable.Range(0, changed).Select(static i => new ServiceInstance { Id = $"i{i}" });
 
@@ -231,7 +243,13 @@ public sealed class AgentOutageTests : IDisposable
     {
         var (options, log) = (Options(TestClients.Dead()), new AgentLog(NullLogger.Instance));
         await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = options.Endpoints });
-        var upstream = new Upstream(TestAdmission.Create(), client, options, new(TestAdmission.Create(), options, log), log);
+        var upstream = new Upstream(
+            TestAdmission.Create(),
+            client,
+            options,
+            new(TestAdmission.Create(), options, log),
+            log
+        );
 
         Assert.True(upstream.ProbeTimeout > EndpointProbe.Silence + client.Options.ConnectTimeout);
         upstream.Away("no server answers");
@@ -246,7 +264,13 @@ public sealed class AgentOutageTests : IDisposable
         await using var client = new ConcordClient(
             new ConcordClientOptions { Endpoints = [TestClients.Dead(), server.Endpoint], SpreadOverEndpoints = false }
         );
-        var upstream = new Upstream(TestAdmission.Create(), client, options, new(TestAdmission.Create(), options, log), log);
+        var upstream = new Upstream(
+            TestAdmission.Create(),
+            client,
+            options,
+            new(TestAdmission.Create(), options, log),
+            log
+        );
 
         await upstream.LeaveSilentServerAsync(TestContext.Current.CancellationToken);
 

@@ -37,7 +37,12 @@ public sealed class CheckTargetRuleTests : IDisposable
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var check = new CheckSpec(CheckKind.Tcp, listener.LocalEndpoint.ToString()!, "", 1000, 5000, 2, 3);
-        using (var probes = new HealthProbes(TestAdmission.Create(), new([], [], "remedy", new OwnAddresses(TimeProvider.System).Contains)))
+        using (
+            var probes = new HealthProbes(
+                TestAdmission.Create(),
+                new([], [], "remedy", new OwnAddresses(TimeProvider.System).Contains)
+            )
+        )
         {
             Assert.Equal(ProbeResult.Passing, await probes.RunAsync(check, default));
             Assert.EndsWith(

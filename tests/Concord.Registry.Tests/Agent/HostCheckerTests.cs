@@ -211,7 +211,8 @@ public sealed class HostCheckerTests : IAsyncDisposable
     public async Task Services_whose_checks_hang_leave_places_for_others(int services, int timeoutMs)
     {
         var hanging = new TaskCompletionSource<ProbeResult>();
-        using var checker = new HostChecker(TestAdmission.Create(), 
+        using var checker = new HostChecker(
+            TestAdmission.Create(),
             (one, check, stop) => one.Service != "other" ? hanging.Task.WaitAsync(stop) : LookAsync(one, check, stop),
             SendAsync,
             _time,

@@ -57,7 +57,10 @@ public sealed class SharedWatchesTests : IAsyncDisposable
             }
         );
         _store = _folder.OpenStore(_options);
-        _upstream = new(TestAdmission.Create(), _client, _options with { CallBytesMax = 0 }, _store, log) { ReadTimeout = Wait.Bound };
+        _upstream = new(TestAdmission.Create(), _client, _options with { CallBytesMax = 0 }, _store, log)
+        {
+            ReadTimeout = Wait.Bound,
+        };
         _watches = new(_upstream, _store, new FakeTimeProvider()) { LastIdleBytesMax = 20 << 20 };
     }
 
@@ -74,11 +77,14 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
     [Fact]
     public Task A_watch_does_not_run_as_the_call_of_its_first_follower() =>
-        new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
-        {
-            using var reader = _watches.Open(new());
-            Assert.Null(await _caller.Task.WaitAsync(Stop));
-        });
+        new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(
+            new DefaultHttpContext { Connection = { Id = "one" } },
+            async _ =>
+            {
+                using var reader = _watches.Open(new());
+                Assert.Null(await _caller.Task.WaitAsync(Stop));
+            }
+        );
 
     [Fact]
     public async Task A_message_that_waits_for_a_place_counts_for_a_present_follower()
@@ -155,15 +161,21 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
         Task WriteAsync<T>(T message, bool isKept)
             where T : class, IMessage<T> =>
-            new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, async _ =>
-            {
-                var (whole, answers) = (message.Clone(), new Messages<T>());
-                var writing = new CountedAnswers.Writer<T>(answers, CallRoom.Current!, false).WriteAsync(message, Stop);
+            new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(
+                new DefaultHttpContext { Connection = { Id = "one" } },
+                async _ =>
+                {
+                    var (whole, answers) = (message.Clone(), new Messages<T>());
+                    var writing = new CountedAnswers.Writer<T>(answers, CallRoom.Current!, false).WriteAsync(
+                        message,
+                        Stop
+                    );
 
-                Assert.Equal(isKept, message.CalculateSize() > 0);
-                Assert.Equal(whole, await answers.NextAsync(Stop));
-                await writing;
-            });
+                    Assert.Equal(isKept, message.CalculateSize() > 0);
+                    Assert.Equal(whole, await answers.NextAsync(Stop));
+                    await writing;
+                }
+            );
     }
 
     [Fact]
@@ -409,7 +421,10 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     [InlineData(false)]
     public async Task One_connection_has_only_a_few_single_calls_at_the_servers(bool isSaved)
     {
-        var upstream = new Upstream(TestAdmission.Create(), _client, _options, _store, new(NullLogger.Instance)) { ReadTimeout = Wait.Bound };
+        var upstream = new Upstream(TestAdmission.Create(), _client, _options, _store, new(NullLogger.Instance))
+        {
+            ReadTimeout = Wait.Bound,
+        };
         var (room, answer) = (new CallRoom(TestAdmission.Create(), 1 << 30), new TaskCompletionSource<ViewId>());
         var asked = Channel.CreateUnbounded<string>();
         FairScheduler? places = null;

@@ -41,9 +41,7 @@ public sealed class ServerGossipTests : IDisposable
         await using var client = Client(server);
         var places = server.Services.GetRequiredService<GossipService>().OfLists;
 
-        var list = await places.AssertQueuesAsync(async () =>
-            await client.Members.ListAsync(Patience)
-        );
+        var list = await places.AssertQueuesAsync(async () => await client.Members.ListAsync(Patience));
 
         Assert.Single(list.Members);
     }

@@ -1,10 +1,10 @@
-using Concord.Admission;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Concord.Admission;
 using Concord.Checks;
 using Concord.Registry.Model;
 using Concord.Tests.Client;
@@ -29,7 +29,10 @@ namespace Concord.Tests.Registry;
 /// </summary>
 public sealed class GrpcCheckTests : IAsyncDisposable
 {
-    private readonly HealthProbes _probes = new(TestAdmission.Create(), new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []));
+    private readonly HealthProbes _probes = new(
+        TestAdmission.Create(),
+        new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], [])
+    );
     private readonly HealthServiceImpl _health = new();
     private readonly TestAuthority _authority = new();
     private WebApplication? _app;
@@ -122,9 +125,9 @@ public sealed class GrpcCheckTests : IAsyncDisposable
     public async Task A_check_needs_a_place_for_a_long_certificate_and_returns_it()
     {
         var admission = TestAdmission.With(WorkClass.LongHandshake, 1);
-var scheduler = admission.Scheduler(WorkClass.LongHandshake);
-await scheduler.OccupyAsync("other", default);
-using var probes = new HealthProbes(admission, new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []));
+        var scheduler = admission.Scheduler(WorkClass.LongHandshake);
+        await scheduler.OccupyAsync("other", default);
+        using var probes = new HealthProbes(admission, new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []));
         await ServeAsync(_authority.Issue("target", extension: new(new Oid("1.2.3.4"), new byte[20_000], false)));
         var check = Check(HealthCheckKind.Http, "");
 
@@ -140,12 +143,12 @@ using var probes = new HealthProbes(admission, new CheckTargets([IPNetwork.Parse
     public async Task The_handshake_of_a_check_waits_for_its_turn()
     {
         var admission = TestAdmission.Create();
-using var probes = new HealthProbes(admission, new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []));
+        using var probes = new HealthProbes(admission, new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []));
         await ServeAsync(_authority.Issue("target"));
 
-        var result = await admission.Scheduler(WorkClass.OutboundHandshake).AssertQueuesAsync(() =>
-            probes.RunAsync(Check(HealthCheckKind.Http, ""), default)
-        );
+        var result = await admission
+            .Scheduler(WorkClass.OutboundHandshake)
+            .AssertQueuesAsync(() => probes.RunAsync(Check(HealthCheckKind.Http, ""), default));
 
         Assert.Contains("certificate", result.Reason, StringComparison.Ordinal);
     }
@@ -154,7 +157,8 @@ using var probes = new HealthProbes(admission, new CheckTargets([IPNetwork.Parse
     public async Task A_check_keeps_no_session_so_the_next_one_gets_the_certificate_again()
     {
         // .NET keeps sessions only for names. In TLS 1.2, it does so before it checks the certificate.
-        using var probes = new HealthProbes(TestAdmission.Create(), 
+        using var probes = new HealthProbes(
+            TestAdmission.Create(),
             new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []) { Resolve = static _ => [IPAddress.Loopback] }
         );
         var certificate = _authority.Issue("target", extension: new(new Oid("1.2.3.4"), new byte[20_000], false));
@@ -162,10 +166,10 @@ using var probes = new HealthProbes(admission, new CheckTargets([IPNetwork.Parse
         var check = Check(HealthCheckKind.Http, "") with { Target = $"https://{Guid.NewGuid():N}.test:{Url.Port}/" };
         Assert.Contains("certificate", (await probes.RunAsync(check, default)).Reason, StringComparison.Ordinal);
 
-        using var withoutPlaces = new HealthProbes(TestAdmission.With(WorkClass.LongHandshake, 0), 
+        using var withoutPlaces = new HealthProbes(
+            TestAdmission.With(WorkClass.LongHandshake, 0),
             new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []) { Resolve = static _ => [IPAddress.Loopback] }
-        )
-        ;
+        );
         var second = await withoutPlaces.RunAsync(check with { TimeoutMs = 1000 }, default);
 
         Assert.Equal(ProbeResult.Critical("no answer within 1000 ms"), second);

@@ -212,7 +212,8 @@ public sealed class HealthCheckTests : IAsyncDisposable
         using var answers = new ManualResetEventSlim();
         using var cancellation = new CancellationTokenSource();
         var hasAnswered = false;
-        using var probes = new HealthProbes(TestAdmission.Create(), 
+        using var probes = new HealthProbes(
+            TestAdmission.Create(),
             new([], [])
             {
                 Resolve = _ =>

@@ -259,7 +259,6 @@ public sealed class RegistryHubTests : IAsyncDisposable
         Assert.Equal(tags[..^1], Assert.Single(page.Services).Tags);
     }
 
-
     [Fact]
     public async Task The_differences_that_are_kept_take_no_more_than_their_view()
     {
@@ -671,7 +670,9 @@ public sealed class RegistryHubTests : IAsyncDisposable
         using RequestMemory greedy = new(memory, "here"),
             modest = new(memory, "there");
         var signal = new FollowerSignal();
-        var half = isWhole ? (int)(MemoryPool.FilteredViews.Limit / MemoryPool.ViewEntryBytes) : (int)(MemoryPool.FilteredViews.Limit / MemoryPool.ViewEntryBytes) / 2;
+        var half = isWhole
+            ? (int)(MemoryPool.FilteredViews.Limit / MemoryPool.ViewEntryBytes)
+            : (int)(MemoryPool.FilteredViews.Limit / MemoryPool.ViewEntryBytes) / 2;
         var entries = Enumerable.Range(0, half).Select(number => Join(number, greedy)).ToList();
         var taken = memory.Used;
 

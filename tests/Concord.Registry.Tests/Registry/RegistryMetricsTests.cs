@@ -71,7 +71,10 @@ public sealed class RegistryMetricsTests : IAsyncDisposable
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         await _centre.StartHubAsync();
-        using var probes = new HealthProbes(TestAdmission.Create(), new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []));
+        using var probes = new HealthProbes(
+            TestAdmission.Create(),
+            new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], [])
+        );
         using var runner = new CheckRunner(
             _centre.Store,
             _centre.Signals,

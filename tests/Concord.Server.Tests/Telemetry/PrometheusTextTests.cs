@@ -1,5 +1,5 @@
-using Concord.Admission;
 using System.Diagnostics.Metrics;
+using Concord.Admission;
 using Concord.Server.Telemetry;
 
 namespace Concord.Tests.Telemetry;

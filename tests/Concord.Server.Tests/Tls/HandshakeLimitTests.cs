@@ -68,9 +68,7 @@ public sealed class HandshakeLimitTests
         await ReplicaGroup.UntilAsync(() => handshakes.Memory.Used == Handshakes.BytesEach);
         using var client = server.Client(authority, authority.Issue("usual"));
 
-        await handshakes.Scheduler.AssertQueuesAsync(() =>
-            client.GetStringAsync("/version", TlsServer.Patience)
-        );
+        await handshakes.Scheduler.AssertQueuesAsync(() => client.GetStringAsync("/version", TlsServer.Patience));
     }
 
     [Fact]
@@ -191,11 +189,8 @@ public sealed class HandshakeLimitTests
     {
         var time = new FakeTimeProvider();
         var admission = TestAdmission.Create();
-admission.Budget(MemoryPool.Handshakes with { Limit = 2 * Handshakes.BytesEach });
-var handshakes = new Handshakes(admission,
-            time,
-            NullLogger<Handshakes>.Instance
-        );
+        admission.Budget(MemoryPool.Handshakes with { Limit = 2 * Handshakes.BytesEach });
+        var handshakes = new Handshakes(admission, time, NullLogger<Handshakes>.Instance);
         var (answered, begun) = (new TaskCompletionSource(), 0);
 
         Task[] connections = [ShakeAsync("10.0.0.1"), ShakeAsync("10.0.0.1")];

@@ -1,5 +1,5 @@
-using Concord.Admission;
 using System.Net;
+using Concord.Admission;
 using Concord.Server.WebConsole;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
@@ -40,7 +40,10 @@ public sealed class LiveStreamTests
             Assert.NotNull(ofOther);
         }
 
-        await Wait.UntilAsync(() => console.LivePages.Used == 999 * MemoryPool.LivePageBytes, "the closed page has given its place back");
+        await Wait.UntilAsync(
+            () => console.LivePages.Used == 999 * MemoryPool.LivePageBytes,
+            "the closed page has given its place back"
+        );
     }
 
     [Fact]

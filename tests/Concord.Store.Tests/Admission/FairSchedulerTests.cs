@@ -24,7 +24,9 @@ public sealed class FairSchedulerTests
     [InlineData("abcdXYZ", "XaYbZcd")]
     public async Task Clients_are_served_round_robin_and_urgent_ones_get_every_second_permit(string sent, string served)
     {
-        var waiting = sent.ToDictionary(name => _scheduler.AcquireAsync($"{name}", char.IsUpper(name), default).AsTask());
+        var waiting = sent.ToDictionary(name =>
+            _scheduler.AcquireAsync($"{name}", char.IsUpper(name), default).AsTask()
+        );
         var order = "";
 
         while (_workers.RunNext())

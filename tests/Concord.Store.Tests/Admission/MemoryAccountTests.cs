@@ -10,7 +10,9 @@ public sealed class MemoryAccountTests
     [Fact]
     public void The_accounts_of_a_client_have_one_share()
     {
-        using MemoryAccount first = _budget.Open("a"), second = _budget.Open("a"), other = _budget.Open("b");
+        using MemoryAccount first = _budget.Open("a"),
+            second = _budget.Open("a"),
+            other = _budget.Open("b");
         Assert.True(first.TryGrow(50));
 
         Assert.False(second.TryGrow(1));

@@ -23,7 +23,7 @@ public sealed class GatewayChannel : IDisposable
     public GatewayChannel(AdmissionControl admission, InProcessListener listener, ServerOptions options)
     {
         LargeTexts = admission.Scheduler(WorkClass.LargeJson);
-RequestBytesMax = options.MessageBytesMax;
+        RequestBytesMax = options.MessageBytesMax;
         _channel = Open(
             options.MaxConcurrentStreams < AssumedStreams ? new ConnectionPerCall(listener) : CreateHandler(listener)
         );

@@ -96,7 +96,7 @@ public sealed class GatewayRange(GatewayChannel channel)
     )
     {
         Task writing;
-using (await _scheduler.AcquireAsync(address, cancellation))
+        using (await _scheduler.AcquireAsync(address, cancellation))
         {
             writing = exchange.AnswerAsync(Text(start, chunk, any), chunk.Header is not null, cancellation);
             var waited = TimeSpan.Zero;
@@ -108,7 +108,6 @@ using (await _scheduler.AcquireAsync(address, cancellation))
                 waited += SharedTurnMax;
             } while (!writing.IsCompleted && waited < TurnMax && !_scheduler.HasWaitingBesides(address));
         }
-        
 
         await writing;
     }

@@ -22,7 +22,8 @@ public static class RegistrySlice
     public static IServiceCollection AddRegistry(this IServiceCollection services, ServerOptions options)
     {
         services.TryAddSingleton(TimeProvider.System);
-        services.TryAddSingleton(provider => new RegistryStore(provider.GetRequiredService<AdmissionControl>(), 
+        services.TryAddSingleton(provider => new RegistryStore(
+            provider.GetRequiredService<AdmissionControl>(),
             provider.GetRequiredService<IStore>(),
             provider.GetService<OtherGossip>()
         )

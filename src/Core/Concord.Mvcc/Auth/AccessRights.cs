@@ -23,7 +23,6 @@ public sealed class AccessRights
     /// <summary>True if the user has the root role, which also allows administration.</summary>
     public bool IsRoot { get; }
 
-
     /// <summary>The permissions of the root role, and of all users while access control is off.</summary>
     public static AccessRights Everything { get; } = new(isRoot: true, RangeSet.All, RangeSet.All, RangeSet.All);
 

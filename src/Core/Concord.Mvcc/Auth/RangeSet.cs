@@ -47,7 +47,6 @@ internal sealed class RangeSet
             [new([], null)],
         ]);
 
-
     /// <summary>Makes a set from ranges. Empty ranges are ignored.</summary>
     public static RangeSet Of(IEnumerable<KeyRange> ranges) =>
         new(Merge([.. ranges.Where(static range => !range.IsEmpty).Select(Interval.Of)]));

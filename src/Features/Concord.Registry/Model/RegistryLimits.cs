@@ -70,7 +70,6 @@ public static class RegistryLimits
     /// </summary>
     public const int InstancesPerStream = 1_000;
 
-
     /// <summary>
     /// A client renews after a third of this time. Below two seconds, one garbage collection of the client could be too
     /// long.

@@ -319,7 +319,8 @@ public sealed class RegistryHub : IDisposable
     /// There is one view for each whole service, but any number of partial views. Clients that follow many partial
     /// views must not keep others from following whole services.
     /// </summary>
-    private MemoryBudget BudgetFor(InstanceQuery query) => _store.Admission.Budget(query.IsWholeService ? MemoryPool.ServiceViews : MemoryPool.FilteredViews);
+    private MemoryBudget BudgetFor(InstanceQuery query) =>
+        _store.Admission.Budget(query.IsWholeService ? MemoryPool.ServiceViews : MemoryPool.FilteredViews);
 
     private void Charge(InstancesEntry entry)
     {
@@ -327,8 +328,8 @@ public sealed class RegistryHub : IDisposable
         if (!budget.TryTake(entry.Memory?.Address ?? "", MemoryPool.ViewEntryBytes))
         {
             entry.End();
-var (used, limit) = (budget.Used / MemoryPool.ViewEntryBytes, budget.Limit / MemoryPool.ViewEntryBytes);
-throw new RegistryException(
+            var (used, limit) = (budget.Used / MemoryPool.ViewEntryBytes, budget.Limit / MemoryPool.ViewEntryBytes);
+            throw new RegistryException(
                 RegistryErrorCode.TooMany,
                 $"{used} of at most {limit} different views of this kind are followed here. "
                     + "A client address may follow only as many as stay free.",
@@ -367,7 +368,7 @@ throw new RegistryException(
         try
         {
             Publish(entry, ResolvedInstances.Of(state(), entry.Query));
-return null;
+            return null;
         }
         catch (Exception e)
         {

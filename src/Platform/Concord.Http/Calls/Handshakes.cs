@@ -56,7 +56,9 @@ public sealed class Handshakes(AdmissionControl admission, TimeProvider time, IL
     {
         var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         var most = demandsCertificate ? SentWithCertificatesMax : SentMax;
-        var records = new RecordsInTurns(connection.Transport, () => _input.YieldAsync(address, CancellationToken.None).AsTask());
+        var records = new RecordsInTurns(connection.Transport, () =>
+            _input.YieldAsync(address, CancellationToken.None).AsTask()
+        );
         var handshake = new Handshake(records, address, most, this)
         {
             Closed = connection.ConnectionClosed,
@@ -209,7 +211,7 @@ public sealed class Handshakes(AdmissionControl admission, TimeProvider time, IL
         /// <summary>The library does no work before the handshake has its memory, so it needs no permit.</summary>
         public async Task AcquirePermitAsync()
         {
-            if (Scheduler is not null && TimeLimit is not null )
+            if (Scheduler is not null && TimeLimit is not null)
             {
                 _permit ??= await Scheduler.AcquireAsync(address, CancellationToken.None).ConfigureAwait(false);
             }
