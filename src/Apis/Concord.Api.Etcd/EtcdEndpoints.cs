@@ -36,16 +36,56 @@ public static class EtcdEndpoints
     /// <summary>gRPC answers "unimplemented" for services and methods that are not listed here.</summary>
     public static void MapEtcdApi(this LazyRoutes routes)
     {
-        routes.AddGrpc(MapKv, KvFastPath.Service);
-        routes.AddGrpc<WatchService>("etcdserverpb.Watch");
-        routes.AddGrpc<LeaseService>(KvFastPath.Leases);
-        routes.AddGrpc<ClusterService>("etcdserverpb.Cluster");
-        routes.AddGrpc<MaintenanceService>("etcdserverpb.Maintenance");
-        routes.AddGrpc<AuthService>("etcdserverpb.Auth");
-        routes.AddGrpc<LockService>("v3lockpb.Lock");
-        routes.AddGrpc<ElectionService>("v3electionpb.Election");
+        // Requests for keys and users are checked again in the view or the command that serves them.
+        var user = EndpointPolicy.User with { HandlesRevocation = true };
+        var root = EndpointPolicy.Root with { HandlesRevocation = true };
+        routes.AddGrpc([KvFastPath.Service], MapKv, method => method switch
+            {
+                "Range" or "RangeStream" or "Put" or "DeleteRange" or "Txn" => user,
+                "Compact" => root,
+                _ => null,
+            });
+        routes.AddGrpc<AuthService>("etcdserverpb.Auth", method => method switch
+            {
+                "Authenticate" => EndpointPolicy.Open,
+                "UserGet" or "RoleGet" => user,
+                "AuthEnable" or "AuthDisable" or "AuthStatus" => root,
+                "UserAdd" or "UserList" or "UserDelete" or "UserChangePassword" => root,
+                "UserGrantRole" or "UserRevokeRole" => root,
+                "RoleAdd" or "RoleList" or "RoleDelete" or "RoleGrantPermission" or "RoleRevokePermission" => root,
+                _ => null,
+            });
+
+        // As in etcd, anybody may open the stream, and each watch in it is checked.
+        routes.AddGrpc<WatchService>("etcdserverpb.Watch", static method =>
+            method == "Watch" ? EndpointPolicy.Open with { IsServedWhileJoining = false } : null
+        );
+        routes.AddGrpc<LeaseService>(KvFastPath.Leases, static method => method switch
+            {
+                "LeaseGrant" or "LeaseRevoke" or "LeaseKeepAlive" => EndpointPolicy.User,
+                "LeaseTimeToLive" or "LeaseLeases" => EndpointPolicy.User,
+                _ => null,
+            });
+        routes.AddGrpc<ClusterService>("etcdserverpb.Cluster", static method => method switch
+            {
+                "MemberList" => EndpointPolicy.MemberStatus,
+                "MemberAdd" or "MemberRemove" or "MemberUpdate" or "MemberPromote" => EndpointPolicy.Root,
+                _ => null,
+            });
+        routes.AddGrpc<MaintenanceService>("etcdserverpb.Maintenance", static method => method switch
+            {
+                "Status" or "Alarm" => EndpointPolicy.MemberStatus,
+                "Defragment" or "Hash" or "HashKV" or "Snapshot" or "MoveLeader" or "Downgrade" => EndpointPolicy.Root,
+                _ => null,
+            });
+        routes.AddGrpc<LockService>("v3lockpb.Lock", EndpointPolicy.User);
+        routes.AddGrpc<ElectionService>("v3electionpb.Election", EndpointPolicy.User);
     }
 
-    private static void MapKv(IEndpointRouteBuilder routes) =>
-        routes.MapGrpcService<KvService>().Add(routes.ServiceProvider.GetRequiredService<KvFastPath>().Replace);
+    private static GrpcServiceEndpointConventionBuilder MapKv(IEndpointRouteBuilder routes)
+    {
+        var service = routes.MapGrpcService<KvService>();
+        service.Add(routes.ServiceProvider.GetRequiredService<KvFastPath>().Replace);
+        return service;
+    }
 }

@@ -1,5 +1,5 @@
-using Concord.Http.Errors;
 using Concord.Resp;
+using Concord.Store;
 
 namespace Concord.Api.Redis;
 

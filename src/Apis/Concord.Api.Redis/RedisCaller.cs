@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Store;
 
 namespace Concord.Api.Redis;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using Concord.Admission;
 using Concord.Http.Calls;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Resp;

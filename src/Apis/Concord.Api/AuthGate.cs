@@ -1,15 +1,17 @@
 using Concord.AccessControl;
-using Concord.Http;
-using Concord.Http.Errors;
+using Concord.Api.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Store;
 
 namespace Concord.Api;
 
+/// <summary>Serves a request that has passed the gate. The caller is null if it was not identified.</summary>
+public delegate Task CallerDelegate(HttpContext http, Caller? caller);
+
 /// <summary>
-/// Checks every request on the client port: who sends it, and whether it may reach its service. The services check the
-/// rights on single keys.
+/// Identifies the caller of each request, and checks the access level of the <see cref="EndpointPolicy"/>. The features
+/// check the permissions on the data.
 /// </summary>
 public sealed class AuthGate(IStore store, NewMember newMember, CallerAuthenticator callers, OpenCalls calls)
 {
@@ -19,13 +21,11 @@ public sealed class AuthGate(IStore store, NewMember newMember, CallerAuthentica
     /// </summary>
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(1);
 
-    public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
-        newMember.IsBehind && Guards.NeedsPresentRights(http.Request.Path)
-            ? JoinAsync(http, next)
-            : PassAsync(http, next);
+    public Task InvokeAsync(HttpContext http, CallerDelegate next) =>
+        newMember.IsBehind && !http.Policy().IsServedWhileJoining ? JoinAsync(http, next) : PassAsync(http, next);
 
     /// <summary>A new member does not know the present users yet. See <see cref="NewMember"/>.</summary>
-    private async Task JoinAsync(HttpContext http, RequestDelegate next)
+    private async Task JoinAsync(HttpContext http, CallerDelegate next)
     {
         try
         {
@@ -35,7 +35,7 @@ public sealed class AuthGate(IStore store, NewMember newMember, CallerAuthentica
         {
             if (newMember.IsBehind)
             {
-                await AuthRefusalAnswer.WriteAsync(http, AuthRefusal.Unavailable).ConfigureAwait(false);
+                await RefuseAsync(http, AuthRefusal.Unavailable).ConfigureAwait(false);
                 return;
             }
         }
@@ -45,19 +45,19 @@ public sealed class AuthGate(IStore store, NewMember newMember, CallerAuthentica
         await PassAsync(http, next).ConfigureAwait(false);
     }
 
-    private Task PassAsync(HttpContext http, RequestDelegate next)
+    private Task PassAsync(HttpContext http, CallerDelegate next)
     {
-        var guard = Guards.Of(http.Request.Path);
-        return store.View.Auth.IsEnabled ? CheckAsync(http, next, guard)
-            : guard == Guard.Root ? CatchUpAsync(http, next)
-            : RunAsync(http, next, null, guard);
+        var access = http.Policy().Access;
+        return store.View.Auth.IsEnabled ? CheckAsync(http, next, access)
+            : access == AccessLevel.Root ? CatchUpAsync(http, next)
+            : RunAsync(http, next, null, access);
     }
 
     /// <summary>
     /// Access control is off, as far as this member knows. Calls about keys are checked again when they are applied.
     /// Some administrative calls are checked only here, so this member reads the newest state first.
     /// </summary>
-    private async Task CatchUpAsync(HttpContext http, RequestDelegate next)
+    private async Task CatchUpAsync(HttpContext http, CallerDelegate next)
     {
         // A founder that starts late knows nothing about the users, but it can already change the keys of gossip.
         var status = store.Status;
@@ -70,7 +70,7 @@ public sealed class AuthGate(IStore store, NewMember newMember, CallerAuthentica
             {
                 if ((await store.ReadAsync(timeLimit.Token).ConfigureAwait(false)).Auth.IsEnabled)
                 {
-                    await CheckAsync(http, next, Guard.Root).ConfigureAwait(false);
+                    await CheckAsync(http, next, AccessLevel.Root).ConfigureAwait(false);
                     return;
                 }
             }
@@ -82,50 +82,48 @@ public sealed class AuthGate(IStore store, NewMember newMember, CallerAuthentica
                 // There is no majority. See CatchUpMax.
                 if (isNew)
                 {
-                    await AuthRefusalAnswer.WriteAsync(http, AuthRefusal.Unavailable).ConfigureAwait(false);
+                    await RefuseAsync(http, AuthRefusal.Unavailable).ConfigureAwait(false);
                     return;
                 }
             }
         }
 
-        await RunAsync(http, next, null, Guard.Root).ConfigureAwait(false);
+        await RunAsync(http, next, null, AccessLevel.Root).ConfigureAwait(false);
     }
 
-    private async Task CheckAsync(HttpContext http, RequestDelegate next, Guard guard)
+    private async Task CheckAsync(HttpContext http, CallerDelegate next, AccessLevel access)
     {
         Caller? caller = null;
-        if (guard != Guard.Open)
+        if (access != AccessLevel.Open)
         {
             (caller, var refusal) = await callers.IdentifyAsync(http).ConfigureAwait(false);
             refusal = caller is null
                 ? refusal
-                : await EvaluateAsync(caller, guard, http.RequestAborted).ConfigureAwait(false);
+                : await EvaluateAsync(caller, access, http.RequestAborted).ConfigureAwait(false);
             if (refusal != AuthRefusal.None)
             {
-                await AuthRefusalAnswer.WriteAsync(http, refusal).ConfigureAwait(false);
+                await RefuseAsync(http, refusal).ConfigureAwait(false);
                 return;
             }
-
-            http.Features.Set(new CallerFeature(caller!));
         }
 
-        await RunAsync(http, next, caller, guard).ConfigureAwait(false);
+        await RunAsync(http, next, caller, access).ConfigureAwait(false);
     }
 
     /// <summary>Runs a call, and ends it when its caller loses the right to it.</summary>
-    private Task RunAsync(HttpContext http, RequestDelegate next, Caller? caller, Guard guard) =>
-        guard == Guard.Open || Guards.LooksAfterItself(http.Request.Path)
-            ? next(http)
-            : RunGuardedAsync(http, next, caller, guard);
+    private Task RunAsync(HttpContext http, CallerDelegate next, Caller? caller, AccessLevel access) =>
+        access == AccessLevel.Open || http.Policy().HandlesRevocation
+            ? next(http, caller)
+            : RunRevocableAsync(http, next, caller, access);
 
-    private async Task RunGuardedAsync(HttpContext http, RequestDelegate next, Caller? caller, Guard guard)
+    private async Task RunRevocableAsync(HttpContext http, CallerDelegate next, Caller? caller, AccessLevel access)
     {
         AuthRefusal refusal;
-        using (var call = calls.Add(http, caller, guard))
+        using (var call = calls.Add(http, caller, access))
         {
             try
             {
-                await next(http).ConfigureAwait(false);
+                await next(http, caller).ConfigureAwait(false);
             }
             catch (Exception) when (call.Refusal != AuthRefusal.None)
             {
@@ -137,23 +135,27 @@ public sealed class AuthGate(IStore store, NewMember newMember, CallerAuthentica
 
         if (refusal != AuthRefusal.None)
         {
-            await AuthRefusalAnswer.EndAsync(http, refusal).ConfigureAwait(false);
+            await http.Policy().Errors.RevokeAsync(http, ApiError.Of(refusal)).ConfigureAwait(false);
         }
     }
 
     /// <summary>
     /// This member may not have received a new right yet. So a call is refused only after a read of the newest state.
     /// </summary>
-    private async ValueTask<AuthRefusal> EvaluateAsync(Caller caller, Guard guard, CancellationToken cancellation)
+    private async ValueTask<AuthRefusal> EvaluateAsync(
+        Caller caller,
+        AccessLevel access,
+        CancellationToken cancellation
+    )
     {
-        if (Evaluate(store.View.Auth, caller, guard) == AuthRefusal.None)
+        if (Evaluate(store.View.Auth, caller, access) == AuthRefusal.None)
         {
             return AuthRefusal.None;
         }
 
         try
         {
-            return Evaluate((await store.ReadAsync(cancellation).ConfigureAwait(false)).Auth, caller, guard);
+            return Evaluate((await store.ReadAsync(cancellation).ConfigureAwait(false)).Auth, caller, access);
         }
         catch (StoreException)
         {
@@ -161,11 +163,14 @@ public sealed class AuthGate(IStore store, NewMember newMember, CallerAuthentica
         }
     }
 
-    public static AuthRefusal Evaluate(AuthState state, Caller? caller, Guard guard)
+    private static Task RefuseAsync(HttpContext http, AuthRefusal refusal) =>
+        http.Policy().Errors.RefuseAsync(http, ApiError.Of(refusal));
+
+    public static AuthRefusal Evaluate(AuthState state, Caller? caller, AccessLevel access)
     {
         var error = state.Identify(caller, out var rights);
         return error != StoreError.None ? AuthRefusals.Of(error)
-            : guard == Guard.Root && !rights!.IsRoot ? AuthRefusal.PermissionDenied
+            : access == AccessLevel.Root && !rights!.IsRoot ? AuthRefusal.PermissionDenied
             : AuthRefusal.None;
     }
 }

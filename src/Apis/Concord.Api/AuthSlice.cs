@@ -43,14 +43,6 @@ public static class AuthSlice
         return services;
     }
 
-    /// <summary>Call this before adding anything that answers requests.</summary>
-    public static void UseAuthGate(this WebApplication app) =>
-        app.Use(next =>
-        {
-            var gate = app.Services.GetRequiredService<AuthGate>();
-            return http => gate.InvokeAsync(http, next);
-        });
-
     private static TokenIssuer Issuer(
         AdmissionControl admission,
         ServerOptions options,

@@ -1,8 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Concord.AccessControl;
 using Concord.Admission;
-using Concord.Http.Errors;
 using Concord.Http.InProcess;
 using Concord.Http.Tls;
 using Concord.Mvcc.Auth;
@@ -28,20 +26,6 @@ public sealed class CallerAuthenticator(
     bool trustsCertificates
 )
 {
-    /// <summary>
-    /// The clients of etcd send the token in this header. It may also come as <c>authorization</c>, with or without
-    /// "Bearer".
-    /// </summary>
-    private const string TokenHeader = Protocol.Etcd.EtcdHeaders.Token;
-
-    private const string Basic = "Basic ";
-    private const string Bearer = "Bearer ";
-
-    /// <summary>
-    /// No valid token or pair of name and password is longer. Longer ones are refused without a check.
-    /// </summary>
-    private const int CredentialsCharactersMax = 8 * 1024;
-
     /// <summary>The caller, or why there is none. Used only while access control is on.</summary>
     public ValueTask<(Caller? Caller, AuthRefusal Refusal)> IdentifyAsync(HttpContext http)
     {
@@ -50,24 +34,19 @@ public sealed class CallerAuthenticator(
             return BySessionAsync(session, http.RequestAborted);
         }
 
-        var text = HeaderOf(http);
-        if (text.Length > CredentialsCharactersMax)
+        return http.Policy().Credentials(http.Request) switch
         {
-            return new((null, AuthRefusal.InvalidToken));
-        }
-
-        if (text.Length > 0)
-        {
-            return TokenIn(text) is { } token
-                ? ByTokenAsync(tokens, token, http, http.RequestAborted)
-                : ByPasswordAsync(text[Basic.Length..], ForwardedClient.AddressOf(http), http.RequestAborted);
-        }
-
-        return new(
-            ByCommonName(ForwardedClient.CommonNameOf(http)) is { } caller
-                ? (caller, default)
-                : (null, AuthRefusal.UserEmpty)
-        );
+            RequestCredentials.Token token => ByTokenAsync(tokens, token.Text, http, http.RequestAborted),
+            RequestCredentials.Password password => ByPasswordAsync(
+                password.User,
+                password.Text,
+                ForwardedClient.AddressOf(http),
+                http.RequestAborted
+            ),
+            RequestCredentials.Malformed malformed => new((null, malformed.Refusal)),
+            null when ByCommonName(ForwardedClient.CommonNameOf(http)) is { } caller => new((caller, AuthRefusal.None)),
+            _ => new((null, AuthRefusal.UserEmpty)),
+        };
     }
 
     /// <summary>
@@ -75,13 +54,10 @@ public sealed class CallerAuthenticator(
     /// because the check of a password may have to wait.
     /// </summary>
     public Credentials? CredentialsOf(HttpContext http) =>
-        HeaderOf(http) switch
+        RequestCredentials.FromHeaders(http.Request) switch
         {
-            "" when trustsCertificates => new(null, ForwardedClient.CommonNameOf(http)),
-            { Length: > 0 and <= CredentialsCharactersMax } text when TokenIn(text) is { } token => new(
-                TokenId.Of(token),
-                ""
-            ),
+            null when trustsCertificates => new(null, ForwardedClient.CommonNameOf(http)),
+            RequestCredentials.Token token => new(TokenId.Of(token.Text), ""),
             _ => null,
         };
 
@@ -92,7 +68,7 @@ public sealed class CallerAuthenticator(
     public Caller? Recall(AuthState state, Credentials credentials) =>
         (credentials.Token is { } token ? tokens.Recall(state, token) : ByCommonName(credentials.CommonName))
             is { } caller
-        && AuthGate.Evaluate(state, caller, Guard.User) == AuthRefusal.None
+        && AuthGate.Evaluate(state, caller, AccessLevel.User) == AuthRefusal.None
             ? caller
             : null;
 
@@ -106,24 +82,6 @@ public sealed class CallerAuthenticator(
     /// <summary>If there is no such user, the call is refused later, like that of a user without rights.</summary>
     private Caller? ByCommonName(string name) =>
         trustsCertificates && name.Length > 0 ? new Caller(name, store.View.Auth.Revision) : null;
-
-    private static string HeaderOf(HttpContext http) =>
-        http.Request.Headers.TryGetValue(TokenHeader, out var token) ? Single(token)
-        : http.Request.Headers.TryGetValue("authorization", out var authorization) ? Single(authorization)
-        : "";
-
-    /// <summary>Null if the header has a password.</summary>
-    private static string? TokenIn(string header) =>
-        header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase) ? null
-        : header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? header[Bearer.Length..].Trim()
-        : header;
-
-    /// <summary>
-    /// python3-etcd3 sends its token twice over TLS: with the credentials of the connection, and with those of the
-    /// call. etcd uses the first one.
-    /// </summary>
-    private static string Single(Microsoft.Extensions.Primitives.StringValues values) =>
-        values.Count > 0 ? values[0] ?? "" : "";
 
     /// <summary>Signs a user in. The returned state has every change that was acknowledged before the call.</summary>
     /// <param name="address">The address that sent the password.</param>
@@ -155,7 +113,7 @@ public sealed class CallerAuthenticator(
     )
     {
         var (caller, refusal) =
-            session.Length > CredentialsCharactersMax
+            session.Length > RequestCredentials.CharactersMax
                 ? (null, AuthRefusal.InvalidToken)
                 : await ByTokenAsync(sessions.Tokens, session, null, cancellation).ConfigureAwait(false);
         return caller is not null && sessions.IsOver(session, caller)
@@ -210,28 +168,6 @@ public sealed class CallerAuthenticator(
     {
         using var permit = await issuer.Signing!.AcquireAsync(address, cancellation).ConfigureAwait(false);
         return await issuer.RecogniseAsync(store.View.Auth, token).ConfigureAwait(false);
-    }
-
-    private async ValueTask<(Caller?, AuthRefusal)> ByPasswordAsync(
-        string encoded,
-        string address,
-        CancellationToken cancellation
-    )
-    {
-        string pair;
-        try
-        {
-            pair = Encoding.UTF8.GetString(Convert.FromBase64String(encoded.Trim()));
-        }
-        catch (FormatException)
-        {
-            return (null, AuthRefusal.WrongPassword);
-        }
-
-        var (user, password) = pair.IndexOf(':') is >= 0 and var colon
-            ? (pair[..colon], pair[(colon + 1)..])
-            : (pair, "");
-        return await ByPasswordAsync(user, password, address, cancellation).ConfigureAwait(false);
     }
 
     /// <param name="address">The address that sent the password.</param>

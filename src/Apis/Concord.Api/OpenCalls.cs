@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Concord.Http.Errors;
 using Concord.Mvcc.Auth;
 using Concord.Store;
 
@@ -18,9 +17,9 @@ public sealed class OpenCalls(IStore store) : BackgroundService
     private readonly ConcurrentDictionary<OpenCall, byte> _calls = new();
 
     /// <summary>Dispose of the result when the call has ended.</summary>
-    public OpenCall Add(HttpContext http, Caller? caller, Guard guard)
+    public OpenCall Add(HttpContext http, Caller? caller, AccessLevel access)
     {
-        var call = new OpenCall(http, caller, guard, this);
+        var call = new OpenCall(http, caller, access, this);
         _calls.TryAdd(call, 0);
 
         // Rights may have changed after the check of the gate and before the call was in the list.
@@ -54,13 +53,13 @@ public sealed class OpenCall : IDisposable
     private readonly CancellationToken _aborted;
     private readonly CancellationTokenSource _ending;
     private readonly Caller? _caller;
-    private readonly Guard _guard;
+    private readonly AccessLevel _access;
     private readonly OpenCalls _all;
     private bool _isOver;
 
-    public OpenCall(HttpContext http, Caller? caller, Guard guard, OpenCalls all)
+    public OpenCall(HttpContext http, Caller? caller, AccessLevel access, OpenCalls all)
     {
-        (_http, _caller, _guard, _all) = (http, caller, guard, all);
+        (_http, _caller, _access, _all) = (http, caller, access, all);
         _aborted = http.RequestAborted;
         _ending = CancellationTokenSource.CreateLinkedTokenSource(_aborted);
         http.RequestAborted = _ending.Token;
@@ -71,7 +70,7 @@ public sealed class OpenCall : IDisposable
 
     public void Evaluate(AuthState state)
     {
-        var refusal = AuthGate.Evaluate(state, _caller, _guard);
+        var refusal = AuthGate.Evaluate(state, _caller, _access);
         lock (_lock)
         {
             if (refusal != AuthRefusal.None && !_isOver && Refusal == AuthRefusal.None)

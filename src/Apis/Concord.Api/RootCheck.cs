@@ -28,7 +28,7 @@ public static class RootCheck
     /// <exception cref="RpcException">The caller does not have the role root in this state.</exception>
     public static void RequireRoot(this KeySpaceView view, ServerCallContext context)
     {
-        var refusal = AuthGate.Evaluate(view.Auth, context.GetHttpContext().Caller(), Guard.Root);
+        var refusal = AuthGate.Evaluate(view.Auth, context.GetHttpContext().Caller(), AccessLevel.Root);
         if (refusal != AuthRefusal.None)
         {
             throw EtcdErrors.From(refusal);

@@ -27,7 +27,12 @@ internal static class AdministrationSlice
     }
 
     public static void MapAdministration(this LazyRoutes routes) =>
-        routes.AddGrpc<AdministrationService>("concord.v1.Cluster");
+        routes.AddGrpc<AdministrationService>("concord.v1.Cluster", static method => method switch
+            {
+                "ListMembers" => EndpointPolicy.MemberStatus,
+                "Reconfigure" or "SaveSnapshot" => EndpointPolicy.Root,
+                _ => null,
+            });
 
     private static MemberLag Lag(IStore store) => new(() => store.Status.AppliedIndex);
 

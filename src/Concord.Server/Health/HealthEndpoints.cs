@@ -32,13 +32,14 @@ internal sealed class HealthEndpoints(
     private delegate Task<string?> Check(CancellationToken cancellation);
 
     /// <summary>The first segments of all paths that <see cref="Map"/> adds.</summary>
-    public static string[] Segments => ["health", Livez, Readyz, "version"];
+    public static string[] Segments => ["health", Livez, Readyz];
 
-    /// <summary>Everything but the version is served on the port for metrics too.</summary>
+    public static void MapVersion(IEndpointRouteBuilder routes) => routes.Map("/version", Get(AnswerVersionAsync));
+
     public static void Map(IEndpointRouteBuilder routes)
     {
         var endpoints = routes.ServiceProvider.GetRequiredService<HealthEndpoints>();
-        routes.Map("/health", Get(endpoints.AnswerHealthAsync)).WithMetadata(OperatorPort.Served);
+        routes.Map("/health", Get(endpoints.AnswerHealthAsync));
         endpoints.MapChecks(routes, Livez, [("serializable_read", endpoints.ReadLocallyAsync)]);
         endpoints.MapChecks(
             routes,
@@ -50,7 +51,6 @@ internal sealed class HealthEndpoints(
                 ("serializable_read", endpoints.ReadLocallyAsync),
             ]
         );
-        routes.Map("/version", Get(AnswerVersionAsync));
     }
 
     /// <summary>Answers only GET. A HEAD request would cost a check and report nothing.</summary>
@@ -84,21 +84,17 @@ internal sealed class HealthEndpoints(
 
     private void MapChecks(IEndpointRouteBuilder routes, string type, (string Name, Check Check)[] checks)
     {
-        routes
-            .Map(
-                $"/{type}",
-                Get(context =>
-                {
-                    var excluded = context.Request.Query["exclude"];
-                    return AnswerChecksAsync(context, type, checks.Where(check => !excluded.Contains(check.Name)));
-                })
-            )
-            .WithMetadata(OperatorPort.Served);
+        routes.Map(
+            $"/{type}",
+            Get(context =>
+            {
+                var excluded = context.Request.Query["exclude"];
+                return AnswerChecksAsync(context, type, checks.Where(check => !excluded.Contains(check.Name)));
+            })
+        );
         foreach (var check in checks)
         {
-            routes
-                .Map($"/{type}/{check.Name}", Get(context => AnswerChecksAsync(context, type, [check])))
-                .WithMetadata(OperatorPort.Served);
+            routes.Map($"/{type}/{check.Name}", Get(context => AnswerChecksAsync(context, type, [check])));
         }
     }
 

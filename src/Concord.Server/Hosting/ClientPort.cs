@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Admission;
+using Concord.Api;
 using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Http.Http2;
@@ -40,7 +41,14 @@ internal static class ClientPort
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <param name="tls">The TLS settings for an https address. Otherwise it is not used.</param>
-    public static void Listen(KestrelServerOptions kestrel, Uri url, TlsPort? tls, ClientTraffic traffic)
+    /// <param name="listener">Null for the routes of the client port itself.</param>
+    public static void Listen(
+        KestrelServerOptions kestrel,
+        Uri url,
+        TlsPort? tls,
+        ClientTraffic traffic,
+        ProtocolListener? listener = null
+    )
     {
         if (url.Host == "localhost")
         {
@@ -53,6 +61,18 @@ internal static class ClientPort
 
         void Configure(ListenOptions listen)
         {
+            if (listener is not null)
+            {
+                listen.Use(listener.Mark);
+            }
+
+            if (listener is { IsPlainHttp1: true })
+            {
+                listen.Protocols = HttpProtocols.Http1;
+                listen.Use(static next => connection => ServeHttp1Async(next, connection));
+                return;
+            }
+
             var hasTls = url.Scheme == "https";
             if (hasTls)
             {

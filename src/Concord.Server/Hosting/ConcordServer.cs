@@ -1,4 +1,5 @@
 using Concord.Admission;
+using Concord.Api;
 using Concord.Api.Redis;
 using Concord.Http;
 using Concord.Http.InProcess;
@@ -54,6 +55,7 @@ internal sealed class ConcordServer : IAsyncDisposable
     private readonly string? _temporaryDirectory;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _announced;
+    private readonly Dictionary<string, Uri[]> _listenerUrls = [];
 
     /// <summary>The data directory. It is a temporary one unless the options name one.</summary>
     public string DataDirectory => _temporaryDirectory ?? Options.DataDir;
@@ -83,7 +85,13 @@ internal sealed class ConcordServer : IAsyncDisposable
                     new UriBuilder(real) { Scheme = asked.Scheme }.Uri
                 ),
         ];
-        MetricsUrls = bound[(clients + redis)..];
+        var others = bound[(clients + redis)..];
+        foreach (var listener in app.Services.GetServices<ProtocolListener>())
+        {
+            _listenerUrls.Add(listener.Name, others[..listener.Urls.Count]);
+            others = others[listener.Urls.Count..];
+        }
+
         var advertised = options.AdvertiseClientUrls.Count > 0 ? options.AdvertiseClientUrls : ClientUrls;
         string[] urls = [.. advertised.Select(url => url.GetLeftPart(UriPartial.Authority))];
         var told = app.Services.GetService<ServerGossip>()?.AnnounceAsync(urls) ?? Task.CompletedTask;
@@ -108,7 +116,10 @@ internal sealed class ConcordServer : IAsyncDisposable
     public IReadOnlyList<Uri> RedisUrls { get; }
 
     /// <summary>The addresses that serve only metrics and health.</summary>
-    public IReadOnlyList<Uri> MetricsUrls { get; }
+    public IReadOnlyList<Uri> MetricsUrls => UrlsOf(TelemetrySlice.ListenerName);
+
+    /// <summary>The addresses of a <see cref="ProtocolListener"/>, with their real port numbers.</summary>
+    public IReadOnlyList<Uri> UrlsOf(string listener) => _listenerUrls[listener];
 
     /// <summary>Recovers the data, binds the addresses and serves.</summary>
     /// <param name="logging">
@@ -120,8 +131,16 @@ internal sealed class ConcordServer : IAsyncDisposable
     /// <exception cref="ExposureException">An address would be open to others, and the options forbid that.</exception>
     /// <exception cref="StorageDamagedException">See <see cref="LocalReplica.StartAsync"/>, which lists the others
     /// too.</exception>
-    public static async Task<ConcordServer> StartAsync(
+    public static Task<ConcordServer> StartAsync(
         ServerOptions options,
+        ILoggerFactory? logging = null,
+        CancellationToken cancellation = default
+    ) => StartWithAsync(options, addServices: null, logging, cancellation);
+
+    /// <summary>As <see cref="StartAsync"/>, with services that a test adds or replaces.</summary>
+    internal static async Task<ConcordServer> StartWithAsync(
+        ServerOptions options,
+        Action<IServiceCollection>? addServices,
         ILoggerFactory? logging = null,
         CancellationToken cancellation = default
     )
@@ -153,6 +172,7 @@ internal sealed class ConcordServer : IAsyncDisposable
                 provider.GetRequiredService<LocalReplica>()
             );
             builder.Services.AddSingleton<ICluster>(static provider => provider.GetRequiredService<LocalReplica>());
+            addServices?.Invoke(builder.Services);
             var app = builder.Build();
             Slices.Map(app);
             replica = await loading;
@@ -447,9 +467,12 @@ internal sealed class ConcordServer : IAsyncDisposable
             RedisSlice.Listen(kestrel, url, tls);
         }
 
-        foreach (var url in options.ListenMetricsUrls)
+        foreach (var listener in kestrel.ApplicationServices.GetServices<ProtocolListener>())
         {
-            OperatorPort.Listen(kestrel, url);
+            foreach (var url in listener.Urls)
+            {
+                ClientPort.Listen(kestrel, url, tls, telemetry.Traffic, listener);
+            }
         }
 
         kestrel.Listen(InProcessEndPoint.Instance, InProcessListener.Configure);

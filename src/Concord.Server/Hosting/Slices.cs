@@ -2,6 +2,7 @@ using Concord.Admission;
 using Concord.Api;
 using Concord.Api.Etcd;
 using Concord.Api.Etcd.Json;
+using Concord.Api.Native;
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Regions;
 using Concord.Api.Native.Registry;
@@ -12,7 +13,6 @@ using Concord.Http.Grpc;
 using Concord.Mirrors;
 using Concord.Server.Administration;
 using Concord.Server.Health;
-using Concord.Server.Hosting.Web;
 using Concord.Server.Members;
 using Concord.Server.Telemetry;
 using Concord.Server.WebConsole;
@@ -46,6 +46,7 @@ internal static class Slices
         services.AddSingleton(admission);
         services.AddSingleton(admission.Budget(MemoryPool.Requests));
         services.AddSingleton<CallGate>();
+        services.AddSingleton<AdmissionMiddleware>();
         services.AddSingleton(GuardHeap);
         services.AddHostedService(static all => all.GetRequiredService<HeapGuard>());
         services.AddSingleton(all => new Handshakes(
@@ -58,6 +59,7 @@ internal static class Slices
         services.AddAdministration();
         services.AddEtcdApi();
         services.AddGateway();
+        services.AddNativeApi();
         services.AddConfigs();
         services.AddRedis(options);
         services.AddHostedService<MirrorKeeper>();
@@ -79,36 +81,26 @@ internal static class Slices
     /// </summary>
     public static void Map(WebApplication app)
     {
-        app.Use(CallGate.WeighStream);
-        app.Use(next => app.Services.GetRequiredService<KvFastPath>().Answer(next));
-        var calls = app.Services.GetRequiredService<CallGate>();
-        app.Use(HeaderLists.Shorten);
-        app.Use(calls.WeighHttp1);
-        var refusals = new WebRefusals(app.Services.GetRequiredService<ServerTelemetry>().Meter);
-        app.Use(new WebGate(app.Services.GetRequiredService<ServerOptions>(), calls, refusals).Guard);
-        app.Use(GatewayEndpoints.TakeOldPaths);
         var routes = app.Services.GetRequiredService<LazyRoutes>();
-        ((IEndpointRouteBuilder)app).DataSources.Add(routes);
-        app.Use(routes.Match);
-        app.UseRouting();
-
-        // This comes before the access control, because the port for metrics has no users.
-        app.Use(OperatorPort.Guard);
-        app.Use(ConsoleSlice.Lead);
-        app.Use(calls.Guard);
-        app.UseAuthGate();
+        RequestPipeline.Build(app, routes);
         routes.AddGrpc(
+            ["grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection"],
             static grpc => grpc.MapGrpcReflectionService(),
-            "grpc.reflection.v1.ServerReflection",
-            "grpc.reflection.v1alpha.ServerReflection"
+            static _ => EndpointPolicy.Open,
+            unknown: EndpointPolicy.Open
         );
-        routes.AddGrpc(static grpc => grpc.MapGrpcHealthChecksService(), "grpc.health.v1.Health");
+        routes.AddGrpc(
+            ["grpc.health.v1.Health"],
+            static grpc => grpc.MapGrpcHealthChecksService(),
+            static method => method is "Check" or "Watch" ? EndpointPolicy.Open : EndpointPolicy.Root
+        );
         routes.MapAdministration();
         routes.MapRegions();
         routes.MapEtcdApi();
-        app.MapGateway(routes);
+        routes.MapGateway();
         routes.MapGossip();
         routes.MapRegistry();
+        routes.MapRest();
         routes.MapConsole();
         app.MapConfigs(routes);
     }

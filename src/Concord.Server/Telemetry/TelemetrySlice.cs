@@ -19,6 +19,8 @@ namespace Concord.Server.Telemetry;
 /// <summary>Registers the services for monitoring. Needs the replica and the configuration centre.</summary>
 internal static class TelemetrySlice
 {
+    public const string ListenerName = "metrics";
+
     public static IServiceCollection AddTelemetry(
         this IServiceCollection services,
         ServerTelemetry telemetry,
@@ -29,6 +31,16 @@ internal static class TelemetrySlice
         services.AddSingleton(_ => new HealthCounts(telemetry.Meter));
         services.AddSingleton<ReplicaHealthCheck>();
         services.AddSingleton<HealthEndpoints>();
+
+        // These addresses can be open to a network that must not reach the data. They never check a password.
+        services.AddSingleton(
+            new ProtocolListener(ListenerName, options.ListenMetricsUrls, EndpointPolicy.Open, routes =>
+                MapMonitoring(routes, telemetry, MemoryPool.OperatorHealth, MemoryPool.OperatorMetrics)
+            )
+            {
+                IsPlainHttp1 = true,
+            }
+        );
         if (OtlpExport.IsWanted(options))
         {
             OtlpExport.Add(services, options);
@@ -71,17 +83,8 @@ internal static class TelemetrySlice
         // The counts of probes are reported before the first probe.
         _ = services.GetRequiredService<HealthCounts>();
         var routes = services.GetRequiredService<LazyRoutes>();
-        routes.Add(HealthEndpoints.Map, HealthEndpoints.Segments);
-        routes.Add(
-            metrics =>
-                metrics
-                    .Map(
-                        "/metrics",
-                        HealthEndpoints.Get(context => AnswerMetricsAsync(context, admission, telemetry.Text))
-                    )
-                    .WithMetadata(OperatorPort.Served),
-            "metrics"
-        );
+        MapMonitoring(routes, telemetry, MemoryPool.Health, MemoryPool.Metrics);
+        routes.Add(EndpointPolicy.Open, HealthEndpoints.MapVersion, "version");
 
         var isExtensive = options.Metrics == ServerOptions.ExtensiveMetrics;
 
@@ -96,12 +99,28 @@ internal static class TelemetrySlice
         }
     }
 
-    private static async Task AnswerMetricsAsync(
-        HttpContext context,
-        AdmissionControl admission,
-        PrometheusText metrics
+    /// <summary>Probes and metrics have their own budgets, because they are needed most under overload.</summary>
+    private static void MapMonitoring(
+        LazyRoutes routes,
+        ServerTelemetry telemetry,
+        MemoryPool health,
+        MemoryPool metrics
     )
     {
+        routes.Add(EndpointPolicy.Open with { Memory = health }, HealthEndpoints.Map, HealthEndpoints.Segments);
+        routes.Add(
+            EndpointPolicy.Open with
+            {
+                Memory = metrics,
+            },
+            group => group.Map("/metrics", HealthEndpoints.Get(http => AnswerMetricsAsync(http, telemetry.Text))),
+            "metrics"
+        );
+    }
+
+    private static async Task AnswerMetricsAsync(HttpContext context, PrometheusText metrics)
+    {
+        var admission = context.RequestServices.GetRequiredService<AdmissionControl>();
         using var text = await metrics.ReadAsync(admission, ForwardedClient.AddressOf(context), context.RequestAborted);
         context.Response.ContentType = PrometheusText.ContentType;
         context.Response.ContentLength = text.Length;

@@ -14,12 +14,19 @@ internal static class ConsoleSlice
     public static ConsoleServer ConsoleServer(this IServiceProvider services) =>
         (ConsoleServer)services.GetRequiredService<LateServer>().Value;
 
+    /// <summary>The pages are open. They call the API as the signed-in user, and the gate checks those calls.</summary>
     public static void MapConsole(this LazyRoutes routes) =>
-        routes.Add(static pages =>
-            pages.MapConsole(
-                pages.ServiceProvider.ConsoleServer,
-                pages.ServiceProvider.GetRequiredService<ILoggerFactory>()
-            )
+        routes.Add(
+            EndpointPolicy.Open with
+            {
+                AcceptsForms = true,
+            },
+            static pages =>
+                pages.MapConsole(
+                    pages.ServiceProvider.ConsoleServer,
+                    pages.ServiceProvider.GetRequiredService<ILoggerFactory>()
+                ),
+            Root[1..]
         );
 
     /// <summary>

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Concord.Admission;
-using Concord.Http.Errors;
 using Concord.Mvcc.Auth;
+using Concord.Store;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 

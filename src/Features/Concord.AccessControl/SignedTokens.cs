@@ -4,8 +4,8 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using Concord.Admission;
-using Concord.Http.Errors;
 using Concord.Mvcc.Auth;
+using Concord.Store;
 
 namespace Concord.AccessControl;
 

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Concord.Admission;
-using Concord.Http.Errors;
 using Concord.Mvcc.Auth;
+using Concord.Store;
 
 namespace Concord.AccessControl;
 

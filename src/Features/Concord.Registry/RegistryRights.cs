@@ -1,9 +1,9 @@
 using System.Text;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Registry.Model;
 using Concord.Registry.Records;
+using Concord.Store;
 
 namespace Concord.Registry;
 
@@ -71,7 +71,7 @@ public sealed class RegistryRights(AccessRights rights, string user)
     /// <summary>For rejected credentials, and for refusals that concern no single key.</summary>
     public static RegistryException Refused(StoreError error)
     {
-        var (_, message, remedy) = AuthRefusalAnswer.Words(AuthRefusals.Of(error));
+        var (_, message, remedy) = AuthRefusals.Of(error).Describe();
         return new(
             error == StoreError.PermissionDenied
                 ? RegistryErrorCode.PermissionDenied

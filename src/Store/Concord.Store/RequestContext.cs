@@ -17,8 +17,8 @@ public sealed class RequestContext(AdmissionControl admission) : IDisposable
     /// <summary>A person waits for a web page, which shows this server's state at once if there is no leader.</summary>
     public bool IsForPage { get; init; }
 
-    /// <summary>Cancelled when the client has gone.</summary>
-    public CancellationToken Cancellation { get; init; }
+    /// <summary>Cancelled when the client has gone. A protocol with deadlines sets it before any work.</summary>
+    public CancellationToken Cancellation { get; set; }
 
     /// <summary>
     /// For large lists. The transport owns the account, and empties it when it has charged the response. Null if the

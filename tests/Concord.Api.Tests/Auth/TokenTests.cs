@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Concord.AccessControl;
-using Concord.Http.Errors;
 using Concord.Mvcc.Auth;
+using Concord.Store;
 using Concord.Tests.Mvcc.Access;
 using Microsoft.Extensions.Time.Testing;
 

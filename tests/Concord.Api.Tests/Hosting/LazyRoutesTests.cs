@@ -1,4 +1,5 @@
 using Concord.Api;
+using Concord.Api.Etcd;
 using Concord.Tests.Etcd;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -19,6 +20,7 @@ public sealed class LazyRoutesTests(EtcdServer server) : IClassFixture<EtcdServe
         foreach (var name in (string[])["a", "b", "c"])
         {
             routes.Add(
+                EndpointPolicy.Root,
                 group =>
                 {
                     mapped.Add(name);
@@ -48,11 +50,12 @@ public sealed class LazyRoutesTests(EtcdServer server) : IClassFixture<EtcdServe
     {
         var routes = new LazyRoutes(server.Services);
         routes.Add(
+            EndpointPolicy.Root,
             static group =>
             {
                 group.MapPost("/a/call", Answer);
                 group.MapPost("/a/twice", Answer);
-                group.MapGet("/a/twice", Answer);
+                group.Map("/a/twice", Answer);
                 group.MapPost("/a/{name}", Answer);
             },
             "a"
@@ -66,7 +69,11 @@ public sealed class LazyRoutesTests(EtcdServer server) : IClassFixture<EtcdServe
     {
         var routes = new LazyRoutes(server.Services);
         var attempts = 0;
-        routes.Add(group => group.Map(attempts++ == 0 ? throw new InsufficientMemoryException() : "/a", Answer), "a");
+        routes.Add(
+            EndpointPolicy.Root,
+            group => group.Map(attempts++ == 0 ? throw new InsufficientMemoryException() : "/a", Answer),
+            "a"
+        );
 
         Assert.Throws<InsufficientMemoryException>(() => Find(routes.Match, "GET", "/a"));
         Assert.NotNull(Find(routes.Match, "GET", "/a"));
@@ -74,12 +81,12 @@ public sealed class LazyRoutesTests(EtcdServer server) : IClassFixture<EtcdServe
 
     /// <summary>A wrong name of a service would not fail any call. Its first call would only map all groups.</summary>
     [Fact]
-    public void No_method_of_gRPC_and_no_probe_needs_the_router()
+    public void No_method_of_gRPC_or_its_gateway_and_no_probe_needs_the_router()
     {
         var methods = OfServer.GrpcMethods.Select(static method => method.FullName).ToList();
 
         Assert.Contains("/etcdserverpb.Watch/Watch", methods);
-        Assert.All(methods, path => Assert.NotNull(Find(OfServer.Match, "POST", path)));
+        Assert.All([.. methods, "/v3/kv/range"], path => Assert.NotNull(Find(OfServer.Match, "POST", path)));
         Assert.All(["/health", "/livez", "/readyz", "/readyz/non_learner", "/version", "/metrics"], path =>
             Assert.NotNull(Find(OfServer.Match, "GET", path))
         );
@@ -104,6 +111,18 @@ public sealed class LazyRoutesTests(EtcdServer server) : IClassFixture<EtcdServe
         Assert.All(found, one =>
             Assert.Same(Find(_ => router, one.method, one.path), Find(OfServer.Match, one.method, one.path))
         );
+    }
+
+    [Fact]
+    public async Task A_method_without_a_policy_needs_root_even_if_unknown_methods_do_not()
+    {
+        var routes = new LazyRoutes(server.Services, EndpointPolicy.Open);
+        routes.AddGrpc<LockService>("v3lockpb.Lock", static _ => null, unknown: EndpointPolicy.User);
+        var http = new DefaultHttpContext { Request = { Path = "/v3lockpb.Lock/Unlock" } };
+
+        await routes.SelectPolicy(Answer)(http);
+
+        Assert.Same(EndpointPolicy.Root, http.Features.Get<EndpointPolicy>());
     }
 
     private static Task Answer(HttpContext http) => Task.CompletedTask;

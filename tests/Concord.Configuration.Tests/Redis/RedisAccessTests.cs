@@ -6,7 +6,7 @@ using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
 using Concord.Client.Users;
-using Concord.Http.Errors;
+using Concord.Store;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Concord.Tests.Tls;

@@ -258,12 +258,9 @@ public sealed class RegistryListTests : IAsyncDisposable
     [Fact]
     public async Task Long_messages_without_room_are_refused_before_they_are_copied()
     {
-        await _centre.FillAsync("orders", 2_000);
-        var list = RegistryMessages.Instances(_centre.Resolve(RegistryCentre.Query("orders")));
         using var call = new RequestMemory(new(40_000), "here");
         var pipe = new Pipe();
 
-        Assert.Throws<StoreException>(() => RegistryAnswers.Counted(list, call));
         await Assert.ThrowsAsync<StoreException>(() =>
             RegistryAnswers.WriteAsync(pipe.Writer, new byte[1_000_000], call, default).AsTask()
         );

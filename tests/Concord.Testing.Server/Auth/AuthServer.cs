@@ -5,6 +5,7 @@ using Concord.Settings;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Tests.Auth;
@@ -20,7 +21,10 @@ internal sealed class AuthServer : IAsyncDisposable
 
     public string Url => Server.ClientUrls[0].GetLeftPart(UriPartial.Authority);
 
-    public static async Task<AuthServer> StartAsync(Func<ServerOptions, ServerOptions>? configure = null)
+    public static async Task<AuthServer> StartAsync(
+        Func<ServerOptions, ServerOptions>? configure = null,
+        Action<IServiceCollection>? addServices = null
+    )
     {
         // The cheapest hash, because the cost of hashing is not tested here.
         var options = new ServerOptions
@@ -29,13 +33,16 @@ internal sealed class AuthServer : IAsyncDisposable
             LogLevel = LogLevel.Error,
             BcryptCost = 4,
         };
-        return new(await ConcordServer.StartAsync(configure?.Invoke(options) ?? options));
+        return new(await ConcordServer.StartWithAsync(configure?.Invoke(options) ?? options, addServices));
     }
 
     /// <summary>Has root (password "root") and alice ("alice") with the role r. Access control is on.</summary>
-    public static async Task<AuthServer> EnabledAsync(Func<ServerOptions, ServerOptions>? configure = null)
+    public static async Task<AuthServer> EnabledAsync(
+        Func<ServerOptions, ServerOptions>? configure = null,
+        Action<IServiceCollection>? addServices = null
+    )
     {
-        var server = await StartAsync(configure);
+        var server = await StartAsync(configure, addServices);
         var auth = server.Auth(server.Anonymous);
         await auth.UserAddAsync(new() { Name = "root", Password = "root" });
         await auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });

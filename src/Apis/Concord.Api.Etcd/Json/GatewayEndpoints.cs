@@ -31,11 +31,8 @@ public static class GatewayEndpoints
             return next(http);
         };
 
-    public static void MapGateway(this WebApplication app, LazyRoutes routes)
-    {
-        app.UseWebSockets();
-        routes.Add(MapMethods);
-    }
+    /// <summary>The routes are open, because the gate checks the gRPC call that each of them makes.</summary>
+    public static void MapGateway(this LazyRoutes routes) => routes.Add(EndpointPolicy.Open, MapMethods, "v3");
 
     private static void MapMethods(IEndpointRouteBuilder routes)
     {

@@ -1,5 +1,7 @@
+using Concord.Admission;
 using Concord.Api.Native.Configs.Rest;
 using Concord.Api.Native.Configs.Rpc;
+using Concord.Api.Native.Rpc;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Storage;
 using Concord.Store;
@@ -19,25 +21,38 @@ public static class ConfigsSlice
         services.AddSingleton<ConfigHub>();
         services.AddSingleton<FleetInstances>();
         services.AddHostedService<ConfigStoreFollower>();
-        services.AddSingleton<ConfigErrorInterceptor>();
+
         services
             .AddGrpc()
             .AddServiceOptions<ConfigsService>(static options =>
             {
-                options.Interceptors.Add<ConfigErrorInterceptor>();
+                options.Interceptors.Add<NativeInterceptor>();
                 options.Interceptors.Add<ConfigCallLimiter>();
             });
         services.AddSingleton<ConfigsService>();
-        return services.AddConfigsRest();
+        return services.ConfigureHttpJsonOptions(static json =>
+            json.SerializerOptions.TypeInfoResolverChain.Insert(0, RestJson.Default)
+        );
     }
 
     public static void MapConfigs(this WebApplication app, LazyRoutes routes)
     {
-        routes.AddGrpc<ConfigsService>("concord.v1.Configs");
-        routes.Add(ConfigsRest.MapConfigsRest);
-        app.UseWhen(
-            static http => http.Request.Path.StartsWithSegments(ConfigsRest.Prefix),
-            static rest => rest.UseRestFailures()
+        var read = EndpointPolicy.User with { Work = WorkClass.ConfigRead, IsReadOnly = true };
+        var edit = EndpointPolicy.User with { Work = WorkClass.ConfigEdit };
+        routes.AddGrpc<ConfigsService>(
+            "concord.v1.Configs",
+            method =>
+                method switch
+                {
+                    "GetEffective" or "Explain" or "ListInstances" => read,
+                    "ListApplications" or "ListConfigurations" or "GetConfiguration" => read,
+                    "ListReleases" or "GetRelease" or "Diff" => read,
+                    "Search" => read with { Work = WorkClass.ConfigSearch },
+                    "PutDraft" or "EditDraft" or "DiscardDraft" or "Publish" or "Rollback" => edit,
+                    "Watch" => EndpointPolicy.User with { HandlesRevocation = true },
+                    _ => null,
+                },
+            unknown: edit
         );
         app.Services.GetRequiredService<OtherServers>().Answer(app.Services.GetRequiredService<FleetInstances>().Tell);
     }

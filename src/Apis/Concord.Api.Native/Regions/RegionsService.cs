@@ -323,5 +323,6 @@ public static class RegionsSlice
         return services;
     }
 
-    public static void MapRegions(this LazyRoutes routes) => routes.AddGrpc<RegionsService>("concord.v1.Regions");
+    public static void MapRegions(this LazyRoutes routes) =>
+        routes.AddGrpc<RegionsService>("concord.v1.Regions", EndpointPolicy.Root);
 }

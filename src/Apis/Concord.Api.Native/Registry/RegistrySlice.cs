@@ -1,6 +1,7 @@
 using Concord.Admission;
 using Concord.Api.Native.Registry.Rest;
 using Concord.Api.Native.Registry.Rpc;
+using Concord.Api.Native.Rpc;
 using Concord.Checks;
 using Concord.Registry;
 using Concord.Registry.Checks;
@@ -52,10 +53,10 @@ public static class RegistrySlice
         services.AddHostedService<CheckRunner>();
         services.AddSingleton<AgentPresence>();
         services.AddHostedService(static provider => provider.GetRequiredService<AgentPresence>());
-        services.AddSingleton<RegistryErrorInterceptor>();
+
         services
             .AddGrpc()
-            .AddServiceOptions<RegistryService>(static grpc => grpc.Interceptors.Add<RegistryErrorInterceptor>());
+            .AddServiceOptions<RegistryService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>());
         services.AddSingleton<RegistryService>();
         services.ConfigureHttpJsonOptions(static json =>
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, RegistryRestJson.Default)
@@ -63,9 +64,18 @@ public static class RegistrySlice
         return services;
     }
 
-    public static void MapRegistry(this LazyRoutes routes)
-    {
-        routes.AddGrpc<RegistryService>("concord.v1.Registry");
-        routes.Add(RegistryRest.MapRegistryRest);
-    }
+    public static void MapRegistry(this LazyRoutes routes) =>
+        routes.AddGrpc<RegistryService>(
+            "concord.v1.Registry",
+            static method =>
+                method switch
+                {
+                    "ListServices" or "ListServiceInstances" => EndpointPolicy.User with { IsReadOnly = true },
+                    "Register" or "Watch" => EndpointPolicy.User with { HandlesRevocation = true },
+                    "RegisterInstance" or "Renew" or "SetState" or "Deregister" => EndpointPolicy.User,
+                    "SetMaintenance" or "ConfigureService" or "WatchChecks" or "ReportCheck" => EndpointPolicy.User,
+                    _ => null,
+                },
+            unknown: EndpointPolicy.User
+        );
 }

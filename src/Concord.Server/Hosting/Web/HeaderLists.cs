@@ -1,4 +1,4 @@
-using Concord.Api.Native.Configs.Rest;
+using Concord.Api;
 using Microsoft.Extensions.Primitives;
 
 namespace Concord.Server.Hosting.Web;
@@ -21,8 +21,7 @@ internal static class HeaderLists
             var headers = http.Request.Headers;
             headers.Accept = Beginning(headers.Accept);
 
-            // The REST API parses these itself, and a write may depend on them.
-            if (!http.Request.Path.StartsWithSegments(ConfigsRest.Prefix))
+            if (!http.Policy().ParsesPreconditions)
             {
                 headers.IfMatch = Beginning(headers.IfMatch);
                 headers.IfNoneMatch = Beginning(headers.IfNoneMatch);

@@ -1,7 +1,6 @@
-using Concord.Http.Calls;
+using Concord.Api;
 using Concord.Http.Errors;
 using Concord.Server.CommandLine;
-using Concord.Server.WebConsole;
 using Concord.Settings;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -18,7 +17,7 @@ namespace Concord.Server.Hosting.Web;
 /// use HTTP/2 without TLS, and they send a preflight request before gRPC's content type. So only the origin of a gRPC
 /// call is checked, if it has one.
 /// </remarks>
-internal sealed class WebGate(ServerOptions options, CallGate calls, WebRefusals refusals)
+internal sealed class WebGate(ServerOptions options, AdmissionMiddleware admission, WebRefusals refusals)
 {
     private const string Methods = "POST, GET, OPTIONS, PUT, DELETE, PATCH";
     private const string Headers = "accept, content-type, authorization, concord-author, if-none-match";
@@ -45,7 +44,6 @@ internal sealed class WebGate(ServerOptions options, CallGate calls, WebRefusals
         .AdvertiseClientUrls.Select(Origin)
         .ToHashSet(StringComparer.Ordinal);
 
-    /// <summary>The first middleware, except for calls that are answered before it.</summary>
     public RequestDelegate Guard(RequestDelegate next) =>
         http =>
         {
@@ -113,7 +111,7 @@ internal sealed class WebGate(ServerOptions options, CallGate calls, WebRefusals
                 // console sends them, and its forms prove where they come from.
                 if (
                     !isWelcome
-                    && !request.Path.StartsWithSegments(ConsoleSlice.Root)
+                    && !http.Policy().AcceptsForms
                     && (origin.Length > 0 || request.Headers.ContainsKey(Site))
                     && HttpMethods.IsPost(request.Method)
                     && IsOfForms(request.ContentType)
@@ -208,6 +206,6 @@ internal sealed class WebGate(ServerOptions options, CallGate calls, WebRefusals
     private Task RefuseAsync(HttpContext http, int status, string code, string message, string remedy)
     {
         refusals.Count(code);
-        return calls.RefuseAsync(http, () => Problems.Of(status, code, message, "", remedy).ExecuteAsync(http));
+        return admission.RefuseAsync(http, () => Problems.Of(status, code, message, "", remedy).ExecuteAsync(http));
     }
 }

@@ -13,9 +13,6 @@ public sealed partial class ConfigsLog(ILogger logger)
     )]
     public partial void Released(long number, string author, int configurations, int keys);
 
-    [LoggerMessage(1302, LogLevel.Error, "{Method} {Path} failed")]
-    public partial void RequestFailed(Exception error, string method, string path);
-
     [LoggerMessage(
         1303,
         LogLevel.Error,

@@ -2,10 +2,10 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
+using Concord.Store;
 
 namespace Concord.Configuration.Storage;
 
@@ -190,7 +190,7 @@ public sealed class ConfigRights(AccessRights rights, string user)
     /// </summary>
     public static ConfigException Refused(StoreError error)
     {
-        var (_, message, remedy) = AuthRefusalAnswer.Words(AuthRefusals.Of(error));
+        var (_, message, remedy) = AuthRefusals.Of(error).Describe();
         return new(
             new ConfigError(
                 error == StoreError.PermissionDenied

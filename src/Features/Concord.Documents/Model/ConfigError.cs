@@ -1,13 +1,15 @@
+using Concord.Kernel;
+
 namespace Concord.Documents.Model;
 
-/// <summary>
-/// Every refusal of the configuration centre has this form: what is wrong, where, and what to do about it. gRPC sends
-/// all of it in a trailer, REST as problem details.
-/// </summary>
-/// <param name="Field">The field of the request at fault, in the proto's names.</param>
-/// <param name="Remedy">What the caller can do; never empty.</param>
+/// <summary>An error about configurations, with its position in a document or both sides of a conflict.</summary>
 public sealed record ConfigError(ConfigErrorCode Code, string Message, string Field, string Remedy)
+    : RequestError(Message, Field, Remedy)
 {
+    public override ErrorKind Kind => Code.Kind();
+
+    public override string Word => Code.Word();
+
     /// <summary>Where in a document, from 1; 0 if not in a document.</summary>
     public int Line { get; init; }
 
@@ -31,9 +33,9 @@ public sealed record ConfigError(ConfigErrorCode Code, string Message, string Fi
 
 /// <summary>
 /// Carries a <see cref="ConfigError"/> out of the slice. It is an exception because most errors come from deep inside
-/// the readers of documents. Only gRPC and REST catch it.
+/// the readers of documents.
 /// </summary>
-public sealed class ConfigException(ConfigError error, Exception? inner = null) : Exception(error.Message, inner)
+public sealed class ConfigException(ConfigError error, Exception? inner = null) : RequestException(error.Message, inner)
 {
-    public ConfigError Error { get; } = error;
+    public override ConfigError Error { get; } = error;
 }

@@ -1,3 +1,5 @@
+using Concord.Kernel;
+
 namespace Concord.Documents.Model;
 
 /// <summary>
@@ -37,31 +39,35 @@ public enum ConfigErrorCode
 
 public static class ConfigErrorCodes
 {
-    public static string Word(this ConfigErrorCode code) =>
+    public static string Word(this ConfigErrorCode code) => Describe(code).Word;
+
+    public static ErrorKind Kind(this ConfigErrorCode code) => Describe(code).Kind;
+
+    private static (string Word, ErrorKind Kind) Describe(ConfigErrorCode code) =>
         code switch
         {
-            ConfigErrorCode.InvalidRequest => "invalid_request",
-            ConfigErrorCode.InvalidName => "invalid_name",
-            ConfigErrorCode.InvalidLabel => "invalid_label",
-            ConfigErrorCode.InvalidKey => "invalid_key",
-            ConfigErrorCode.UnknownFormat => "unknown_format",
-            ConfigErrorCode.MalformedDocument => "malformed_document",
-            ConfigErrorCode.TooLarge => "too_large",
-            ConfigErrorCode.UnknownApplication => "unknown_application",
-            ConfigErrorCode.UnknownEnvironment => "unknown_environment",
-            ConfigErrorCode.UnknownConfiguration => "unknown_configuration",
-            ConfigErrorCode.UnknownRelease => "unknown_release",
-            ConfigErrorCode.UnknownKey => "unknown_key",
-            ConfigErrorCode.UnknownImport => "unknown_import",
-            ConfigErrorCode.UnresolvedReference => "unresolved_reference",
-            ConfigErrorCode.CannotEdit => "cannot_edit",
-            ConfigErrorCode.Conflict => "conflict",
-            ConfigErrorCode.NothingToPublish => "nothing_to_publish",
-            ConfigErrorCode.Contention => "contention",
-            ConfigErrorCode.Unreadable => "unreadable",
-            ConfigErrorCode.Unauthenticated => "unauthenticated",
-            ConfigErrorCode.PermissionDenied => "permission_denied",
-            ConfigErrorCode.NoLeader => "no_leader",
+            ConfigErrorCode.InvalidRequest => ("invalid_request", ErrorKind.Invalid),
+            ConfigErrorCode.InvalidName => ("invalid_name", ErrorKind.Invalid),
+            ConfigErrorCode.InvalidLabel => ("invalid_label", ErrorKind.Invalid),
+            ConfigErrorCode.InvalidKey => ("invalid_key", ErrorKind.Invalid),
+            ConfigErrorCode.UnknownFormat => ("unknown_format", ErrorKind.Invalid),
+            ConfigErrorCode.MalformedDocument => ("malformed_document", ErrorKind.Invalid),
+            ConfigErrorCode.TooLarge => ("too_large", ErrorKind.TooLarge),
+            ConfigErrorCode.UnknownApplication => ("unknown_application", ErrorKind.NotFound),
+            ConfigErrorCode.UnknownEnvironment => ("unknown_environment", ErrorKind.NotFound),
+            ConfigErrorCode.UnknownConfiguration => ("unknown_configuration", ErrorKind.NotFound),
+            ConfigErrorCode.UnknownRelease => ("unknown_release", ErrorKind.NotFound),
+            ConfigErrorCode.UnknownKey => ("unknown_key", ErrorKind.NotFound),
+            ConfigErrorCode.UnknownImport => ("unknown_import", ErrorKind.Unprocessable),
+            ConfigErrorCode.UnresolvedReference => ("unresolved_reference", ErrorKind.Unprocessable),
+            ConfigErrorCode.CannotEdit => ("cannot_edit", ErrorKind.Unprocessable),
+            ConfigErrorCode.Conflict => ("conflict", ErrorKind.Conflict),
+            ConfigErrorCode.NothingToPublish => ("nothing_to_publish", ErrorKind.WrongState),
+            ConfigErrorCode.Contention => ("contention", ErrorKind.Conflict),
+            ConfigErrorCode.Unreadable => ("unreadable", ErrorKind.Internal),
+            ConfigErrorCode.Unauthenticated => ("unauthenticated", ErrorKind.Unauthenticated),
+            ConfigErrorCode.PermissionDenied => ("permission_denied", ErrorKind.PermissionDenied),
+            ConfigErrorCode.NoLeader => ("no_leader", ErrorKind.Unavailable),
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 }

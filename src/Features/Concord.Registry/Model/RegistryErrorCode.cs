@@ -1,3 +1,5 @@
+using Concord.Kernel;
+
 namespace Concord.Registry.Model;
 
 /// <summary>
@@ -27,20 +29,24 @@ public enum RegistryErrorCode
 
 public static class RegistryErrorCodes
 {
-    public static string Word(this RegistryErrorCode code) =>
+    public static string Word(this RegistryErrorCode code) => Describe(code).Word;
+
+    public static ErrorKind Kind(this RegistryErrorCode code) => Describe(code).Kind;
+
+    private static (string Word, ErrorKind Kind) Describe(RegistryErrorCode code) =>
         code switch
         {
-            RegistryErrorCode.InvalidRequest => "invalid_request",
-            RegistryErrorCode.InvalidName => "invalid_name",
-            RegistryErrorCode.TooLarge => "too_large",
-            RegistryErrorCode.TooMany => "too_many",
-            RegistryErrorCode.UnknownService => "unknown_service",
-            RegistryErrorCode.UnknownInstance => "unknown_instance",
-            RegistryErrorCode.Superseded => "superseded",
-            RegistryErrorCode.Expired => "expired",
-            RegistryErrorCode.Contention => "contention",
-            RegistryErrorCode.Unauthenticated => "unauthenticated",
-            RegistryErrorCode.PermissionDenied => "permission_denied",
+            RegistryErrorCode.InvalidRequest => ("invalid_request", ErrorKind.Invalid),
+            RegistryErrorCode.InvalidName => ("invalid_name", ErrorKind.Invalid),
+            RegistryErrorCode.TooLarge => ("too_large", ErrorKind.TooLarge),
+            RegistryErrorCode.TooMany => ("too_many", ErrorKind.LimitReached),
+            RegistryErrorCode.UnknownService => ("unknown_service", ErrorKind.NotFound),
+            RegistryErrorCode.UnknownInstance => ("unknown_instance", ErrorKind.NotFound),
+            RegistryErrorCode.Superseded => ("superseded", ErrorKind.WrongState),
+            RegistryErrorCode.Expired => ("expired", ErrorKind.WrongState),
+            RegistryErrorCode.Contention => ("contention", ErrorKind.Conflict),
+            RegistryErrorCode.Unauthenticated => ("unauthenticated", ErrorKind.Unauthenticated),
+            RegistryErrorCode.PermissionDenied => ("permission_denied", ErrorKind.PermissionDenied),
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 }

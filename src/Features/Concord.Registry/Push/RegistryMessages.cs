@@ -111,15 +111,6 @@ public static class RegistryMessages
             Revision = instance.Revision,
         };
 
-    public static ErrorDetail Error(RegistryError error) =>
-        new()
-        {
-            Code = error.Code.Word(),
-            Message = error.Message,
-            Field = error.Field,
-            Remedy = error.Remedy,
-        };
-
     private static ServiceCheck? Check(HealthCheck? check)
     {
         if (check is null)

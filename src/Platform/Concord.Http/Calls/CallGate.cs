@@ -14,18 +14,6 @@ public sealed class CallGate(AdmissionControl admission, ILogger<CallGate> logge
 {
     public const string Message = MemoryBudget.ExhaustedMessage;
 
-    /// <summary>
-    /// HTTP/1 reads no further request while a call is open. Its connection may then have 64 KiB of requests and
-    /// a part of an answer. The limit of connections provides for only 64 KiB, so the call counts for as much again.
-    /// </summary>
-    private const long Http1Bytes = (64 << 10) - MemoryBudget.BytesPerCall;
-
-    /// <summary>The memory of a parameter of the query or of a cookie, once it is parsed.</summary>
-    private const long ParameterBytes = 128;
-
-    /// <summary>The routes with <see cref="OperatorPort.Served"/>, for use before routing.</summary>
-    private static readonly PathString[] OperatorPaths = ["/health", "/livez", "/readyz", "/metrics"];
-
     private readonly ConnectionsLog _log = new(logger);
     private readonly MemoryBudget _requests = admission.Budget(MemoryPool.Requests);
 
@@ -81,76 +69,6 @@ public sealed class CallGate(AdmissionControl admission, ILogger<CallGate> logge
         {
             http.Features.Set<TFeature>(null);
         }
-    }
-
-    /// <summary>
-    /// Counts the buffers of an HTTP/1 connection while it has a call. It comes before all middlewares that answer.
-    /// </summary>
-    public RequestDelegate WeighHttp1(RequestDelegate next) =>
-        http =>
-        {
-            if (!IsHttp1(http))
-            {
-                return next(http);
-            }
-
-            var path = http.Request.Path;
-            var room = OperatorPaths.Any(one => path.StartsWithSegments(one)) ? OperatorRoomOf(http) : _requests;
-            var share = ShareOf(http, room);
-            if (!share.TryBegin(Http1Bytes))
-            {
-                _log.CallRefused(share.Address, room.Used, room.Limit);
-                return RefuseAsync(http, () => RefuseAsync(http, isGrpc: false));
-            }
-
-            if (room != _requests && room.Used > room.Limit / 4)
-            {
-                // A short answer waits only behind many unread ones. So clients that send no further probes on their
-                // connections leave the rest of the room free.
-                http.Response.Headers.Connection = "close";
-            }
-
-            http.Response.RegisterForDispose(share);
-            return next(http);
-        };
-
-    /// <summary>The middleware. It runs after routing.</summary>
-    public RequestDelegate Guard(RequestDelegate next) =>
-        http =>
-            CountAsync(
-                http,
-                next,
-                http.GetEndpoint()?.Metadata.GetMetadata<OperatorPort>() is null ? _requests : OperatorRoomOf(http)
-            );
-
-    private MemoryBudget OperatorRoomOf(HttpContext http)
-    {
-        var (metrics, health) = http.Features.Get<OperatorPort>() is null
-            ? (MemoryPool.Metrics, MemoryPool.Health)
-            : (MemoryPool.OperatorMetrics, MemoryPool.OperatorHealth);
-        return admission.Budget(http.Request.Path.StartsWithSegments("/metrics") ? metrics : health);
-    }
-
-    private async Task CountAsync(HttpContext http, RequestDelegate next, MemoryBudget room)
-    {
-        var isGrpc = GrpcRefusal.IsGrpc(http.Request);
-        var share = ShareOf(http, room);
-        var address = share.Address;
-        if (!share.TryBegin(HeaderBytes(http.Request.Headers) + ParsedBytes(http.Request)))
-        {
-            _log.CallRefused(address, room.Used, room.Limit);
-            await RefuseAsync(http, () => RefuseAsync(http, isGrpc)).ConfigureAwait(false);
-            return;
-        }
-
-        // The share is disposed when the service has ended and the client has read a long answer. Over HTTP/2, a short
-        // answer can still wait for its client after that. It then counts with its stream.
-        http.Response.RegisterForDispose(share);
-        await using var body = share.Count(http, isGrpc, OfParsing);
-        http.Features.Set(share);
-        var answer = CountedAnswer.Begin(http, share, () => _log.AnswerRefused(address, room.Used, room.Limit));
-        await next(http).ConfigureAwait(false);
-        await answer.EndAsync().ConfigureAwait(false);
     }
 
     /// <summary>
@@ -246,23 +164,6 @@ public sealed class CallGate(AdmissionControl admission, ILogger<CallGate> logge
         return share;
     }
 
-    /// <summary>
-    /// Refuses a call that does not pass this gate. If too many refusals already wait for this client, the call ends
-    /// without an answer.
-    /// </summary>
-    public Task RefuseAsync(HttpContext http, Func<Task> answer)
-    {
-        var share = new RequestMemory(admission.Budget(MemoryPool.Refusals), ForwardedClient.AddressOf(http));
-        if (!share.TryBegin(IsHttp1(http) ? Http1Bytes : 0))
-        {
-            http.Abort();
-            return Task.CompletedTask;
-        }
-
-        http.Response.RegisterForDispose(share);
-        return answer();
-    }
-
     /// <inheritdoc cref="RequestCounter"/>
     public static void CountRequest(HttpContext http, int bytes)
     {
@@ -282,26 +183,11 @@ public sealed class CallGate(AdmissionControl admission, ILogger<CallGate> logge
         }
     }
 
-    private static bool IsHttp1(HttpContext http) => !HttpProtocol.IsHttp2(http.Request.Protocol);
-
     private static RequestMemory ShareOf(HttpContext http, MemoryBudget room) =>
         new(room, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http));
 
-    /// <summary>The memory of the query and the cookies after the call has read them.</summary>
-    private static long ParsedBytes(HttpRequest request)
-    {
-        var query = request.QueryString.Value.AsSpan();
-        var bytes = ((long)sizeof(char) * query.Length) + (ParameterBytes * query.Count('&'));
-        foreach (var cookies in request.Headers.Cookie)
-        {
-            bytes += ParameterBytes * (1 + cookies.AsSpan().CountAny(';', ','));
-        }
-
-        return bytes;
-    }
-
     /// <summary>The size of the headers in memory: two bytes for each character.</summary>
-    private static long HeaderBytes(IHeaderDictionary headers)
+    public static long HeaderBytes(IHeaderDictionary headers)
     {
         var characters = 0L;
         foreach (var (name, values) in headers)
@@ -314,24 +200,6 @@ public sealed class CallGate(AdmissionControl admission, ILogger<CallGate> logge
         }
 
         return sizeof(char) * characters;
-    }
-
-    public static Task RefuseAsync(HttpContext http, bool isGrpc)
-    {
-        const string Code = "too_many_requests",
-            Remedy = "Try again after a pause, or ask another member.";
-        return isGrpc
-            ? GrpcRefusal.WriteAsync(
-                http,
-                EtcdErrors.TooManyRequests(),
-                new ErrorDetail
-                {
-                    Code = Code,
-                    Message = Message,
-                    Remedy = Remedy,
-                }
-            )
-            : Problems.Of(StatusCodes.Status429TooManyRequests, Code, Message, "", Remedy).ExecuteAsync(http);
     }
 
     /// <summary>No check runs after the disposal, because Kestrel then uses the context for another call.</summary>

@@ -1,7 +1,9 @@
 using System.Net;
+using Concord.Api;
 using Concord.Server.Hosting.Web;
 using Concord.Tests.Configs.Rest;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Hosting.Web;
 
@@ -18,7 +20,8 @@ public sealed class HeaderListsTests(RestServer server) : IClassFixture<RestServ
         var http = new DefaultHttpContext { Request = { Path = path } };
         http.Request.Headers[name] = new([new('a', 200), new('b', 200)]);
 
-        await HeaderLists.Shorten(static _ => Task.CompletedTask)(http);
+        var routes = server.Services.GetRequiredService<LazyRoutes>();
+        await routes.SelectPolicy(HeaderLists.Shorten(static _ => Task.CompletedTask))(http);
 
         Assert.Equal(length, http.Request.Headers[name].ToString().Length);
     }

@@ -15,6 +15,8 @@ public sealed class RestServer : IAsyncLifetime
 
     public HttpClient Http { get; private set; } = null!;
 
+    public IServiceProvider Services => _server!.Services;
+
     public Uri Url => _server!.ClientUrls[0];
 
     public static CancellationToken Patience => new CancellationTokenSource(TimeSpan.FromSeconds(30)).Token;

@@ -63,8 +63,8 @@ public static class DescriptionRoute
 
         // Only the server's container knows the routes, and which of their parameters are services.
         var reader = services.Single(static service => service.ServiceType == typeof(IApiDescriptionProvider));
-        return services
-            .Replace(new(reader.ServiceType, ActivatorUtilities.CreateInstance(server, reader.ImplementationType!)))
-            .BuildServiceProvider();
+        var clientPort = server.GetRequiredService<LazyRoutes>();
+        var routes = ActivatorUtilities.CreateInstance(server, reader.ImplementationType!, clientPort);
+        return services.Replace(new(reader.ServiceType, routes)).BuildServiceProvider();
     }
 }

@@ -29,6 +29,7 @@ public static class EffectiveEndpoints
             .Produces(StatusCodes.Status304NotModified);
         app.MapGet("/effective/watch", WatchAsync)
             .WithName("WatchEffective")
+            .WithMetadata(NativeApi.Rest)
             .WithTags("Views")
             .WithSummary("Follows the effective configuration as server-sent events")
             .WithDescription(
@@ -97,25 +98,14 @@ public static class EffectiveEndpoints
         HttpContext http
     )
     {
-        try
-        {
-            await FollowAsync(
-                RestRequests.View(app, env, name, label, release),
-                Resume(from, http.Request),
-                hub,
-                access.Store(http),
-                http,
-                leader.Lost
-            );
-        }
-        catch (ConfigException e) when (!http.Response.HasStarted)
-        {
-            await RestErrors.Of(e.Error).ExecuteAsync(http);
-        }
-        catch (StoreException e) when (!http.Response.HasStarted)
-        {
-            await RestErrors.Of(e).ExecuteAsync(http);
-        }
+        await FollowAsync(
+            RestRequests.View(app, env, name, label, release),
+            Resume(from, http.Request),
+            hub,
+            access.Store(http),
+            http,
+            leader.Lost
+        );
     }
 
     private static async Task FollowAsync(

@@ -21,6 +21,7 @@ public static class ReleaseEndpoints
             .MapPost("", PublishAsync)
             .WithName("Publish")
             .WithTags("Releases")
+            .WithMetadata(ConfigsRest.Edit)
             .ProducesWriteProblems()
             .WithSummary("Publishes drafts of one or several applications as one release, all or nothing")
             .Accepts<PublishBody>("application/json", RestDescription.AnyType);
@@ -38,6 +39,7 @@ public static class ReleaseEndpoints
             .MapPost("/{number:long}/rollback", RollbackAsync)
             .WithName("Rollback")
             .WithTags("Releases")
+            .WithMetadata(ConfigsRest.Edit)
             .ProducesWriteProblems()
             .WithSummary("Makes a new release that restores the targets to their state after this release")
             .Accepts<RollbackBody>("application/json", RestDescription.AnyType);

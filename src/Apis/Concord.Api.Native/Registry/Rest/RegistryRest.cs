@@ -15,15 +15,9 @@ public static class RegistryRest
 {
     private const string Tag = "Services";
 
-    public static void MapRegistryRest(IEndpointRouteBuilder routes)
+    public static void Map(RouteGroupBuilder api)
     {
-        var v1 = routes
-            .MapGroup("/v1")
-            .AddEndpointFilter(RestErrors.Filter)
-            .AddEndpointFilter(RegistryRestErrors.Filter)
-            .WithTags(Tag)
-            .ProducesProblem(StatusCodes.Status400BadRequest)
-            .ProducesProblem(StatusCodes.Status404NotFound);
+        var v1 = api.MapGroup("").WithTags(Tag);
         v1.MapGet("/services", ListAsync)
             .WithName("ListServices")
             .WithSummary("All services: how many instances they have, and how many of these are healthy");

@@ -1,4 +1,5 @@
 using Concord.Admission;
+using Concord.Api.Errors;
 using Concord.Api.Native.Configs.Rpc;
 using Concord.Http.Calls;
 using Concord.Mvcc;
@@ -245,7 +246,7 @@ public sealed class RegistrationSession(
             {
                 Service = service,
                 Id = id,
-                Refused = RegistryMessages.Error(e.Error),
+                Refused = RpcErrors.Detail(e.Error),
             };
         }
         catch (StoreException e) when (e.Failure == StoreFailure.DiskFull && !store.IsAlone() && Held().Length == 0)
@@ -259,7 +260,7 @@ public sealed class RegistrationSession(
             {
                 Service = service,
                 Id = id,
-                Refused = RpcErrors.Detail(e),
+                Refused = RpcErrors.Detail(ApiError.Of(e)),
             };
         }
     }
@@ -460,7 +461,7 @@ public sealed class RegistrationSession(
                         {
                             Service = service,
                             Id = id,
-                            Refused = RegistryMessages.Error(error),
+                            Refused = RpcErrors.Detail(error),
                         },
                         cancellation
                     );
@@ -525,7 +526,7 @@ public sealed class RegistrationSession(
                         {
                             Service = service,
                             Id = id,
-                            Refused = RegistryMessages.Error(refusal),
+                            Refused = RpcErrors.Detail(refusal),
                         }
                     );
                 }

@@ -12,11 +12,6 @@ namespace Concord.Api.Native.Registry.Rpc;
 /// </summary>
 public static class RegistryAnswers
 {
-    /// <exception cref="StoreException">There is no room for the encoded answer.</exception>
-    public static T Counted<T>(T answer, RequestMemory? call)
-        where T : IMessage =>
-        call?.TryHoldAnswer(LeanCall.PrefixBytes + answer.CalculateSize()) == false ? throw NoRoom() : answer;
-
     /// <summary>Writes a message that followers share. A long one is written as fast as the client reads it.</summary>
     /// <exception cref="StoreException">There is no room for the message. Nothing was written.</exception>
     public static ValueTask<FlushResult> WriteAsync(

@@ -57,11 +57,7 @@ public sealed class RegistryService(
         catch (RegistryException e)
         {
             await session.LoseAsync(e.Error.Message);
-            throw RegistryRpcErrors.Of(e.Error);
-        }
-        catch (StoreException e)
-        {
-            throw RpcErrors.Of(e);
+            throw;
         }
         catch (Exception e)
             when (e is OperationCanceledException or IOException or InvalidOperationException
@@ -72,14 +68,7 @@ public sealed class RegistryService(
             return;
         }
 
-        try
-        {
-            await session.LeaveAsync(CancellationToken.None);
-        }
-        catch (StoreException e)
-        {
-            throw RpcErrors.Of(e);
-        }
+        await session.LeaveAsync(CancellationToken.None);
     }
 
     public override async Task<RegisterInstanceResponse> RegisterInstance(
@@ -184,14 +173,13 @@ public sealed class RegistryService(
                 context.CancellationToken,
                 withZones: request.After.Length == 0
             );
-        var answer = new ListServicesResponse
+        return new()
         {
             Services = { services.Select(RegistryMessages.Service) },
             Revision = revision,
             Next = next,
             Zones = { zones.Select(RegistryMessages.Zone) },
         };
-        return RegistryAnswers.Counted(answer, Call(context));
     }
 
     public override async Task<ListServiceInstancesResponse> ListServiceInstances(
@@ -208,7 +196,7 @@ public sealed class RegistryService(
             .InstancesAsync(query, page, context.CancellationToken);
         var answer = RegistryMessages.Instances(found);
         answer.Next = next;
-        return RegistryAnswers.Counted(answer, Call(context));
+        return answer;
     }
 
     /// <summary>
@@ -253,14 +241,6 @@ public sealed class RegistryService(
             ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> message) =>
                 RegistryAnswers.WriteAsync(body, message, call, context.CancellationToken);
         }
-        catch (RegistryException e)
-        {
-            throw RegistryRpcErrors.Of(e.Error);
-        }
-        catch (StoreException e)
-        {
-            throw RpcErrors.Of(e);
-        }
         catch (Exception e)
             when (context.CancellationToken.IsCancellationRequested && e is OperationCanceledException or IOException)
         {
@@ -272,7 +252,7 @@ public sealed class RegistryService(
         }
         catch (OperationCanceledException) when (leaderLost.IsCancellationRequested)
         {
-            throw RpcErrors.Of(StoreFailures.LeaderLost());
+            throw StoreFailures.LeaderLost();
         }
     }
 
@@ -297,14 +277,6 @@ public sealed class RegistryService(
                 ending.Token
             );
         }
-        catch (RegistryException e)
-        {
-            throw RegistryRpcErrors.Of(e.Error);
-        }
-        catch (StoreException e)
-        {
-            throw RpcErrors.Of(e);
-        }
         catch (Exception e)
             when (context.CancellationToken.IsCancellationRequested
                 && e is OperationCanceledException or IOException or InvalidOperationException
@@ -314,7 +286,7 @@ public sealed class RegistryService(
         }
         catch (OperationCanceledException)
         {
-            throw leaderLost.IsCancellationRequested ? RpcErrors.Of(StoreFailures.LeaderLost()) : Stopping();
+            throw leaderLost.IsCancellationRequested ? StoreFailures.LeaderLost() : Stopping();
         }
     }
 

@@ -1,43 +1,56 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Concord.Configuration.Model;
+using Concord.Admission;
+using Concord.Api.Errors;
+using Concord.Api.Native.Configs.Rest;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
+using Concord.Http;
 using Concord.Http.Errors;
+using Concord.Kernel;
+using Concord.Store;
 using Microsoft.AspNetCore.Http.Metadata;
 
-namespace Concord.Api.Native.Configs.Rest;
+namespace Concord.Api.Native.Rest;
 
 /// <summary>
-/// Makes problem details of errors outside of the endpoints: an unknown path or method, an invalid query, a fault of
-/// the server. Otherwise these answers would have no body.
+/// The errors of the REST API as problem details. That includes those for which the framework sends no body: an unknown
+/// path or method, an invalid query, a fault of the server.
 /// </summary>
-public static partial class RestFailures
+internal sealed partial class RestErrorFormat : StandardErrorFormat
 {
-    public static IApplicationBuilder UseRestFailures(this IApplicationBuilder app) => app.Use(AnswerAsync);
+    public override Task WriteAsync(HttpContext http, RequestError failure)
+    {
+        if (failure is not ConfigError error)
+        {
+            return base.WriteAsync(http, failure);
+        }
 
-    private static async Task AnswerAsync(HttpContext http, RequestDelegate next)
+        // The values of a conflict may have megabytes, and they stay in memory until the client has read them.
+        var characters = error.Collisions.Take(ConfigLimits.ProblemsListed).Sum(static one => one.Characters);
+        return characters > 0 && http.Context().Memory?.TryResize(sizeof(char) * characters) == false
+            ? base.WriteAsync(http, ApiError.Of(StoreException.Overloaded(MemoryBudget.ExhaustedMessage)))
+            : RestErrors.Of(error).ExecuteAsync(http);
+    }
+
+    public override async Task RunAsync(HttpContext http, RequestDelegate handler)
     {
         try
         {
-            await next(http);
+            await base.RunAsync(http, handler);
         }
         catch (BadHttpRequestException e) when (!http.Response.HasStarted)
         {
-            if (e.StatusCode == StatusCodes.Status429TooManyRequests)
-            {
-                await CallGate.RefuseAsync(http, isGrpc: false);
-                return;
-            }
-
             await RestErrors.Of(Unreadable(e), e.StatusCode).ExecuteAsync(http);
             return;
         }
         catch (Exception e) when (!http.Response.HasStarted && !http.RequestAborted.IsCancellationRequested)
         {
-            new ConfigsLog(
-                http.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(RestFailures))
-            ).RequestFailed(e, http.Request.Method, http.Request.Path);
+            RequestFailed(
+                http.RequestServices.GetRequiredService<ILogger<RestErrorFormat>>(),
+                e,
+                http.Request.Method,
+                http.Request.Path
+            );
             await RestErrors.Internal().ExecuteAsync(http);
             return;
         }
@@ -132,4 +145,7 @@ public static partial class RestFailures
     /// </summary>
     [GeneratedRegex("""^Failed to bind parameter "\S+ (?<name>\w+)" from "(?<value>.*)"\.$""", RegexOptions.Singleline)]
     private static partial Regex Binding();
+
+    [LoggerMessage(1302, LogLevel.Error, "{Method} {Path} failed")]
+    private static partial void RequestFailed(ILogger logger, Exception error, string method, string path);
 }

@@ -1,14 +1,16 @@
 using System.Net;
 using Concord.Api;
+using Concord.Tests.Etcd;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Auth;
 
 /// <summary>What the access control allows, for all paths of the server.</summary>
-public sealed class GuardTests
+public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdServer>
 {
     private static readonly string[] Open =
     [
@@ -53,23 +55,39 @@ public sealed class GuardTests
     ];
 
     [Fact]
-    public async Task Every_method_that_is_served_is_guarded_as_listed_here()
+    public void Every_endpoint_declares_a_policy() =>
+        Assert.Empty(
+            from endpoint in Endpoints()
+            let path = endpoint.RoutePattern.RawText!
+            where
+                endpoint.Metadata.GetMetadata<EndpointPolicy>() is null
+                && !path.Contains("{unimplemented", StringComparison.Ordinal)
+            select path
+        );
+
+    [Fact]
+    public void A_joining_member_serves_only_methods_that_show_no_data() =>
+        Assert.Equal(
+            ["Alarm", "Authenticate", "ListGossipMembers", "ListMembers", "MemberList", "Status"],
+            Methods()
+                .Where(static method => !method.StartsWith("grpc.", StringComparison.Ordinal))
+                .Where(method => PolicyOf("/" + method).IsServedWhileJoining)
+                .Select(static method => method.Split('/')[1])
+                .Order(StringComparer.Ordinal)
+        );
+
+    [Fact]
+    public void Every_method_that_is_served_is_guarded_as_listed_here()
     {
-        await using var server = await AuthServer.StartAsync();
-        var methods = server
-            .Server.Services.GetServices<EndpointDataSource>()
-            .SelectMany(source => source.Endpoints)
-            .Select(endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.FullName.TrimStart('/'))
-            .OfType<string>()
-            .ToHashSet();
+        var methods = Methods();
         Assert.True(methods.Count > 50, $"only {methods.Count} methods were found");
         foreach (var method in methods)
         {
             var expected =
-                Open.Contains(method) ? Guard.Open
-                : Users.Contains(method) || UserServices.Contains(method.Split('/')[0]) ? Guard.User
-                : Guard.Root;
-            Assert.Equal((method, expected), (method, Guards.Of("/" + method)));
+                Open.Contains(method) ? AccessLevel.Open
+                : Users.Contains(method) || UserServices.Contains(method.Split('/')[0]) ? AccessLevel.User
+                : AccessLevel.Root;
+            Assert.Equal((method, expected), (method, PolicyOf("/" + method).Access));
         }
 
         Assert.Subset(methods, new HashSet<string>([.. Open, .. Users]));
@@ -85,11 +103,13 @@ public sealed class GuardTests
     [InlineData("/etcdserverpb.kv/range", "Root")]
     [InlineData("/etcdserverpb.Maintenance/Snapshot", "Root")]
     [InlineData("/concord.v1.Cluster/SaveSnapshot", "Root")]
+    [InlineData("/concord.v1.Configs/Newer", "User")]
+    [InlineData("/etcdserverpb.KV/Newer", "Root")]
     [InlineData("/", "Root")]
     [InlineData("", "Root")]
     [InlineData("/healthy", "Root")]
     public void Paths_are_guarded_unless_they_are_known(string path, string guard) =>
-        Assert.Equal(guard, Guards.Of(path).ToString());
+        Assert.Equal(guard, PolicyOf(path).Access.ToString());
 
     [Fact]
     public async Task A_call_without_permission_is_refused_before_it_reaches_a_service()
@@ -191,6 +211,25 @@ public sealed class GuardTests
             ("3", "etcdserver: user name is empty"),
             (answer.Headers.GetValues("grpc-status").Single(), answer.Headers.GetValues("grpc-message").Single())
         );
+    }
+
+    private IEnumerable<RouteEndpoint> Endpoints() =>
+        shared.Services.GetRequiredService<EndpointDataSource>().Endpoints.Cast<RouteEndpoint>();
+
+    private HashSet<string> Methods() =>
+        [
+            .. Endpoints()
+                .Select(static endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>())
+                .OfType<GrpcMethodMetadata>()
+                .Select(static grpc => grpc.Method.FullName.TrimStart('/')),
+        ];
+
+    private EndpointPolicy PolicyOf(string path)
+    {
+        var http = new DefaultHttpContext { Request = { Path = path } };
+        var select = shared.Services.GetRequiredService<LazyRoutes>().SelectPolicy(static _ => Task.CompletedTask);
+        Assert.True(select(http).IsCompletedSuccessfully);
+        return http.Policy();
     }
 
     private static async Task Refused(StatusCode code, Func<Task> call) =>

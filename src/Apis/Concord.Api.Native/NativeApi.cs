@@ -1,0 +1,69 @@
+using System.Text.Json.Serialization;
+using Concord.Api.Native.Configs.Rest;
+using Concord.Api.Native.Registry.Rest;
+using Concord.Api.Native.Rest;
+using Concord.Api.Native.Rpc;
+using Scalar.AspNetCore;
+
+namespace Concord.Api.Native;
+
+/// <summary>
+/// What the parts of Concord's own API share: REST under /v1, its description at /openapi/v1.json, and a page to try it
+/// at /docs.
+/// </summary>
+public static class NativeApi
+{
+    /// <summary>The policy of all routes under /v1, unless they refine it.</summary>
+    internal static EndpointPolicy Rest { get; } =
+        EndpointPolicy.User with
+        {
+            Errors = new RestErrorFormat(),
+            ParsesPreconditions = true,
+        };
+
+    public static IServiceCollection AddNativeApi(this IServiceCollection services)
+    {
+        services.AddSingleton<NativeInterceptor>();
+        services.AddSingleton<RestMemory>();
+        services.AddProblemDetails();
+        services.Configure<RouteHandlerOptions>(static routes => routes.ThrowOnBadRequest = true);
+
+        // Otherwise numbers could be sent as strings, and the API description would say so.
+        return services.ConfigureHttpJsonOptions(static json =>
+            json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict
+        );
+    }
+
+    public static void MapRest(this LazyRoutes routes)
+    {
+        routes.Add(Rest, MapV1, "v1");
+        routes.Add(EndpointPolicy.Open, static api => DescriptionRoute.Map(api, RestDescription.Configure), "openapi");
+        routes.Add(EndpointPolicy.Open, MapPage, "docs");
+    }
+
+    private static void MapV1(IEndpointRouteBuilder routes)
+    {
+        var v1 = routes
+            .MapGroup("/v1")
+            .AddEndpointFilter(routes.ServiceProvider.GetRequiredService<RestMemory>().FilterAsync)
+            .ProducesProblem(StatusCodes.Status400BadRequest)
+            .ProducesProblem(StatusCodes.Status404NotFound);
+        RegistryRest.Map(v1);
+        ConfigsRest.Map(v1);
+    }
+
+    /// <summary>
+    /// Everything on the page comes from this server. It works without the internet, and sends nothing there.
+    /// </summary>
+    private static void MapPage(IEndpointRouteBuilder routes) =>
+        routes.MapScalarApiReference("/docs", static page =>
+            page.WithTitle("Concord API")
+                .DisableDefaultFonts()
+                .DisableTelemetry()
+                .DisableAgent()
+                .DisableMcp()
+                .HideClientButton()
+                .HideDeveloperTools()
+                .WithDefaultHttpClient(ScalarTarget.Shell, ScalarClient.Curl)
+        );
+}

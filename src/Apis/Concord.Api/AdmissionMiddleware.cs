@@ -1,0 +1,116 @@
+using Concord.Admission;
+using Concord.Api.Errors;
+using Concord.Http;
+using Concord.Http.Calls;
+using Concord.Http.InProcess;
+
+namespace Concord.Api;
+
+/// <summary>
+/// Charges each request with its headers, body and response to the budget of its <see cref="EndpointPolicy"/>, and
+/// refuses it if the client has used up its share.
+/// </summary>
+public sealed class AdmissionMiddleware(AdmissionControl admission, CallGate calls, ILogger<AdmissionMiddleware> logger)
+{
+    /// <summary>
+    /// HTTP/1 reads no further request while a call is open. Its connection may then have 64 KiB of requests and
+    /// a part of an answer. The limit of connections provides for only 64 KiB, so the call counts for as much again.
+    /// </summary>
+    private const long Http1Bytes = (64 << 10) - MemoryBudget.BytesPerCall;
+
+    /// <summary>The memory of a parameter of the query or of a cookie, once it is parsed.</summary>
+    private const long ParameterBytes = 128;
+
+    private readonly ConnectionsLog _log = new(logger);
+
+    /// <summary>Charges the buffers of an HTTP/1 connection. It comes before all middlewares that respond.</summary>
+    public Task ChargeConnectionAsync(HttpContext http, RequestDelegate next)
+    {
+        if (!IsHttp1(http))
+        {
+            return next(http);
+        }
+
+        var pool = http.Policy().Memory;
+        var budget = admission.Budget(pool);
+        if (TryCharge(http, budget, Http1Bytes) is null)
+        {
+            return RefuseAsync(http, budget);
+        }
+
+        if (pool != MemoryPool.Requests && budget.Used > budget.Limit / 4)
+        {
+            // A short response waits only behind many unread ones. So clients that can send no further probes on their
+            // connections leave the rest of a small budget free.
+            http.Response.Headers.Connection = "close";
+        }
+
+        return next(http);
+    }
+
+    public async Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        var request = http.Request;
+        var budget = admission.Budget(http.Policy().Memory);
+        if (TryCharge(http, budget, CallGate.HeaderBytes(request.Headers) + ParsedBytes(request)) is not { } memory)
+        {
+            await RefuseAsync(http, budget).ConfigureAwait(false);
+            return;
+        }
+
+        await using var body = memory.Count(http, request.IsGrpc(), calls.OfParsing);
+        http.Features.Set(memory);
+        var response = CountedAnswer.Begin(http, memory, () =>
+            _log.AnswerRefused(memory.Address, budget.Used, budget.Limit)
+        );
+        await next(http).ConfigureAwait(false);
+        await response.EndAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Refuses a request that was not admitted. If too many refusals already wait for this client, the request ends
+    /// without a response.
+    /// </summary>
+    public Task RefuseAsync(HttpContext http, Func<Task> respond)
+    {
+        if (TryCharge(http, admission.Budget(MemoryPool.Refusals), IsHttp1(http) ? Http1Bytes : 0) is null)
+        {
+            http.Abort();
+            return Task.CompletedTask;
+        }
+
+        return respond();
+    }
+
+    private Task RefuseAsync(HttpContext http, MemoryBudget exhausted)
+    {
+        _log.CallRefused(ForwardedClient.AddressOf(http), exhausted.Used, exhausted.Limit);
+        return RefuseAsync(http, () => http.Policy().Errors.RefuseAsync(http, ApiError.OutOfMemory));
+    }
+
+    /// <summary>
+    /// The charge lasts until the handler has returned and the client has read a long response. Over HTTP/2, a short
+    /// one can still wait after that. It then counts with its stream.
+    /// </summary>
+    private static RequestMemory? TryCharge(HttpContext http, MemoryBudget budget, long bytes)
+    {
+        var memory = new RequestMemory(budget, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http));
+        http.Response.RegisterForDispose(memory);
+        return memory.TryBegin(bytes) ? memory : null;
+    }
+
+    private static bool IsHttp1(HttpContext http) => !HttpProtocol.IsHttp2(http.Request.Protocol);
+
+    /// <summary>The memory of the query and the cookies after the call has read them.</summary>
+    private static long ParsedBytes(HttpRequest request)
+    {
+        var query = request.QueryString.Value.AsSpan();
+        var bytes = ((long)sizeof(char) * query.Length) + (ParameterBytes * query.Count('&'));
+        foreach (var cookies in request.Headers.Cookie)
+        {
+            bytes += ParameterBytes * (1 + cookies.AsSpan().CountAny(';', ','));
+        }
+
+        return bytes;
+    }
+}
