@@ -26,15 +26,6 @@ internal sealed class GatewayLimits
     /// </summary>
     internal static readonly TimeSpan ShortagePause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How often a handshake without a place looks again. Others end after one or two round trips.</summary>
-    private static readonly TimeSpan HandshakePause = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>The time limit of a handshake that has a place.</summary>
-    private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
-
-    /// <summary>The time limit of a handshake, including its wait for a place.</summary>
-    public static readonly TimeSpan HandshakeTotalMax = TimeSpan.FromSeconds(60);
-
     private readonly InstanceSockets _instances;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
@@ -61,7 +52,7 @@ internal sealed class GatewayLimits
         _admin = Limit(Capacity.AdminConnections, "connections for health and metrics");
         Connections = Limit(capacity.Connections, "connections");
         Requests = Limit(capacity.Requests, "requests");
-        Handshakes = Limit(capacity.Handshakes, "TLS handshakes");
+        Handshakes = admission.Scheduler(WorkClass.TlsHandshake with { Concurrency = capacity.Handshakes });
 
         // The window of a connection limits its unread bodies, and the heap guard weighs their requests.
         _http2 = new(admission, new(capacity.StreamBytes, time, countsBodies: false), WarnOfStreams);
@@ -74,7 +65,7 @@ internal sealed class GatewayLimits
 
     public ConnectionLimit Requests { get; }
 
-    public ConnectionLimit Handshakes { get; }
+    public FairScheduler Handshakes { get; }
 
     /// <summary>An estimate of the memory that the open connections and requests need.</summary>
     public long CountedBytes =>
@@ -121,14 +112,14 @@ internal sealed class GatewayLimits
             }
             finally
             {
-                connection.Features.Get<Work>()?.End();
+                HandshakePermit.Release(connection);
             }
         };
 
     public static ConnectionDelegate AfterTls(ConnectionDelegate next) =>
         connection =>
         {
-            connection.Features.Get<Work>()?.End();
+            HandshakePermit.Release(connection);
             return next(connection);
         };
 
@@ -165,26 +156,8 @@ internal sealed class GatewayLimits
         };
     }
 
-    /// <summary>Waits for a place, because all users connect at once after a restart.</summary>
-    public async Task BeginHandshakeAsync(ConnectionContext connection, CancellationToken cancellation)
-    {
-        if (connection.Features.Get<Work>() is not null)
-        {
-            // The client had to offer another key.
-            return;
-        }
-
-        var handshake = new Work(connection.RemoteEndPoint, connection.Abort);
-        connection.Features.Set(handshake);
-        while (!Handshakes.TryAdmit(handshake))
-        {
-            connection.ConnectionClosed.ThrowIfCancellationRequested();
-            await Task.Delay(HandshakePause, _time, cancellation).ConfigureAwait(false);
-        }
-
-        handshake.Features.Get<ConnectionSlot>()!.Spoke();
-        handshake.TimeLimit = _time.CreateTimer(_ => handshake.Abort(), null, HandshakeMax, Timeout.InfiniteTimeSpan);
-    }
+    public Task BeginHandshakeAsync(ConnectionContext connection, CancellationToken cancellation) =>
+        HandshakePermit.AcquireAsync(Handshakes, connection, _time, cancellation);
 
     /// <summary>The middleware for requests. Behind a trusted proxy, they count for the address of the user.</summary>
     public async Task AdmitAsync(HttpContext context, RequestDelegate next)

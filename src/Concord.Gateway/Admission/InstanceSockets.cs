@@ -25,7 +25,7 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
     private readonly ConcurrentDictionary<Use, bool> _open = new();
     private readonly ConnectFailures _failures = new();
     private readonly FairScheduler _input = admission.Scheduler(WorkClass.InstanceInput);
-    private readonly FairScheduler _handshakes = admission.Scheduler(WorkClass.OutboundHandshake);
+    private readonly FairScheduler _handshakes = admission.Scheduler(WorkClass.TargetCertificate);
     private volatile Task _pause = Task.CompletedTask;
     private int _count;
 

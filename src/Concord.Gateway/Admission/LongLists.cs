@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Threading.Channels;
+using Concord.Admission;
 
 namespace Concord.Gateway.Admission;
 
@@ -8,23 +8,18 @@ namespace Concord.Gateway.Admission;
 /// complete, and all services get theirs at once after a start or a lost connection. Thread-safe.
 /// </summary>
 /// <param name="messageBytes">See <see cref="Capacity.MessageBytes"/>.</param>
-internal sealed class LongLists(int messageBytes)
+internal sealed class LongLists(AdmissionControl admission, int messageBytes)
 {
     /// <summary>The first window of a stream. A shorter message arrives even if nobody reads it.</summary>
     internal const int ShortBytes = 64 << 10;
 
-    /// <summary>Lists up to this length have places of their own, so they never wait for very large services.</summary>
+    /// <summary>Lists up to this length have their own class, so they never wait for very large services.</summary>
     internal const int UsualBytes = 1 << 20;
-
-    /// <summary>The client accepts no longer message.</summary>
-    private const int LongestBytes = 64 << 20;
 
     private const string Watch = "/concord.v1.Registry/Watch";
 
-    /// <summary>A message is copied once, so each place may take twice its length.</summary>
-    private readonly Channel<bool> _usual = Channel.CreateBounded<bool>(Math.Max(1, messageBytes / 2 / UsualBytes));
-
-    private readonly Channel<bool> _long = Channel.CreateBounded<bool>(Math.Max(1, messageBytes / LongestBytes));
+    private readonly FairScheduler _usual = admission.Scheduler(WorkClass.GatewayList(messageBytes));
+    private readonly FairScheduler _long = admission.Scheduler(WorkClass.GatewayLongList(messageBytes));
 
     public HttpMessageHandler Wrap(HttpMessageHandler inner) => new Handler(this, inner);
 
@@ -55,14 +50,14 @@ internal sealed class LongLists(int messageBytes)
         }
     }
 
-    /// <summary>A message keeps its place until the next read, so also while it is parsed.</summary>
+    /// <summary>A message keeps its permit until the next read, so also while it is parsed.</summary>
     private sealed class Body(LongLists all, Stream inner) : Stream
     {
         /// <summary>A flag, and the length of the message.</summary>
         private readonly byte[] _prefix = new byte[1 + sizeof(uint)];
         private int _prefixRead;
         private long _left;
-        private Channel<bool>? _taken;
+        private Permit? _permit;
         private volatile bool _isDisposed;
 
         public override bool CanRead => true;
@@ -86,7 +81,7 @@ internal sealed class LongLists(int messageBytes)
         {
             if (_left == 0)
             {
-                Leave();
+                Release();
             }
 
             var most = (int)Math.Min(buffer.Length, _left > 0 ? _left : _prefix.Length - _prefixRead);
@@ -104,7 +99,7 @@ internal sealed class LongLists(int messageBytes)
                 (_prefixRead, _left) = (0, BinaryPrimitives.ReadUInt32BigEndian(_prefix.AsSpan(1)));
                 if (_left > ShortBytes)
                 {
-                    await EnterAsync(_left > UsualBytes ? all._long : all._usual, cancellationToken)
+                    await AcquireAsync(_left > UsualBytes ? all._long : all._usual, cancellationToken)
                         .ConfigureAwait(false);
                 }
             }
@@ -134,25 +129,25 @@ internal sealed class LongLists(int messageBytes)
             if (disposing)
             {
                 _isDisposed = true;
-                Leave();
+                Release();
                 inner.Dispose();
             }
 
             base.Dispose(disposing);
         }
 
-        private async Task EnterAsync(Channel<bool> places, CancellationToken cancellation)
+        private async Task AcquireAsync(FairScheduler scheduler, CancellationToken cancellation)
         {
-            await places.Writer.WriteAsync(true, cancellation).ConfigureAwait(false);
-            Interlocked.Exchange(ref _taken, places);
+            // A service has one message at a time, so the order of arrival is fair.
+            Interlocked.Exchange(ref _permit, await scheduler.AcquireAsync("", cancellation).ConfigureAwait(false));
             if (_isDisposed)
             {
-                // The call has ended meanwhile, so nothing else would return the place.
-                Leave();
+                // The call has ended meanwhile, so nothing else would return the permit.
+                Release();
                 throw new OperationCanceledException("The call has ended.");
             }
         }
 
-        private void Leave() => Interlocked.Exchange(ref _taken, null)?.Reader.TryRead(out _);
+        private void Release() => Interlocked.Exchange(ref _permit, null)?.Dispose();
     }
 }

@@ -7,14 +7,12 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Concord.Gateway.Admission;
 
 /// <summary>
-/// A request or a handshake in the form of a connection, so that a <see cref="ConnectionLimit"/> can count and end it.
+/// A request in the form of a connection, so that a <see cref="ConnectionLimit"/> can count and end it.
 /// </summary>
 internal sealed class Work(EndPoint? sender, Action abort) : ConnectionContext
 {
     private readonly Lock _gate = new();
     private volatile Action? _abort = abort;
-
-    public ITimer? TimeLimit { get; set; }
 
     public bool HasEnded => _abort is null;
 
@@ -44,7 +42,6 @@ internal sealed class Work(EndPoint? sender, Action abort) : ConnectionContext
             _abort = null;
         }
 
-        TimeLimit?.Dispose();
         Features.Get<ConnectionSlot>()?.Leave();
     }
 }

@@ -38,9 +38,9 @@ internal static class GatewayHost
         );
         AddLogging(builder.Logging, settings.LogLevel);
         builder.Services.AddSingleton(settings);
-        AddConcord(builder, settings);
         var admission = new AdmissionControl(TimeProvider.System, static message => new IOException(message));
         builder.Services.AddSingleton(admission);
+        AddConcord(builder, settings, admission);
         var instances = new InstanceSockets(admission, settings.Capacity.InstanceConnections)
         {
             Networks = new(settings.InstanceNetworks),
@@ -137,7 +137,7 @@ internal static class GatewayHost
             .AddFilter("Yarp.ReverseProxy.Forwarder", LogLevel.Critical);
     }
 
-    private static void AddConcord(WebApplicationBuilder builder, GatewaySettings settings)
+    private static void AddConcord(WebApplicationBuilder builder, GatewaySettings settings, AdmissionControl admission)
     {
         builder.AddConcord(options =>
         {
@@ -162,7 +162,7 @@ internal static class GatewayHost
                 {
                     Tls = client.Tls with { DownloadIssuers = false },
                     MaxReceiveBytes = Math.Min(client.MaxReceiveBytes, settings.Capacity.MessageBytes),
-                    WrapHandler = new LongLists(settings.Capacity.MessageBytes).Wrap,
+                    WrapHandler = new LongLists(admission, settings.Capacity.MessageBytes).Wrap,
                 };
             };
         });
@@ -341,7 +341,7 @@ internal static class GatewayHost
                         new TlsHandshakeCallbackOptions
                         {
                             OnConnection = BeginTlsAsync,
-                            HandshakeTimeout = GatewayLimits.HandshakeTotalMax,
+                            HandshakeTimeout = HandshakePermit.TotalMax,
                         }
                     );
                     listen.Use(GatewayLimits.AfterTls);

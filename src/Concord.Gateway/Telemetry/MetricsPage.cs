@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Concord.Admission;
 using Concord.Client;
 using Concord.Gateway.Admission;
 using Concord.Routing.Gateway;
@@ -27,14 +28,15 @@ internal sealed class MetricsPage : IDisposable
     private readonly MetricFactory _factory;
     private readonly MeterListener _listener = new();
     private readonly HashSet<Prometheus.Gauge> _observed = [];
-    private readonly SemaphoreSlim _reading = new(1);
+    private readonly FairScheduler _reading;
     private readonly UnreadPages _unread;
 
     /// <summary>The counters and histograms whose first label is the route.</summary>
     private readonly ConcurrentDictionary<Collector, bool> _ofRoutes = [];
 
-    public MetricsPage(Capacity capacity)
+    public MetricsPage(AdmissionControl admission, Capacity capacity)
     {
+        _reading = admission.Scheduler(WorkClass.Metrics);
         _unread = new(capacity.PageBytes);
         _factory = Metrics.WithCustomRegistry(_registry);
         _factory.ExemplarBehavior = ExemplarBehavior.NoExemplars();
@@ -56,8 +58,8 @@ internal sealed class MetricsPage : IDisposable
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
         // The page is sent afterwards, so that a client that does not read delays no other one.
         using var text = new MemoryStream();
-        await _reading.WaitAsync(context.RequestAborted).ConfigureAwait(false);
-        try
+        var address = ClientAddress.Of(context.Connection.RemoteIpAddress);
+        using (await _reading.AcquireAsync(address, context.RequestAborted).ConfigureAwait(false))
         {
             // Series that are no longer observed are removed.
             foreach (var gauge in _observed)
@@ -72,10 +74,6 @@ internal sealed class MetricsPage : IDisposable
             await _registry
                 .CollectAndExportAsTextAsync(text, ExpositionFormat.PrometheusText, context.RequestAborted)
                 .ConfigureAwait(false);
-        }
-        finally
-        {
-            _reading.Release();
         }
 
         await _unread.SendAsync(context, new(text.GetBuffer(), 0, (int)text.Length)).ConfigureAwait(false);
@@ -108,7 +106,6 @@ internal sealed class MetricsPage : IDisposable
     public void Dispose()
     {
         _listener.Dispose();
-        _reading.Dispose();
     }
 
     private void Take(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)

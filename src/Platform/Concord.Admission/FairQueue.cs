@@ -25,14 +25,22 @@ internal sealed class FairQueue
         Count++;
     }
 
-    public Waiter Dequeue()
+    /// <summary>Takes the oldest waiter of the next eligible client. Null if there is none.</summary>
+    public Waiter? Dequeue(Func<string, bool> isEligible)
     {
-        var own = _rotation.First!;
-        _rotation.Remove(own);
-        _rotation.AddLast(own);
-        var waiter = own.Value.First!.Value;
-        Remove(waiter);
-        return waiter;
+        for (var own = _rotation.First; own is not null; own = own.Next)
+        {
+            var waiter = own.Value.First!.Value;
+            if (isEligible(waiter.Client))
+            {
+                _rotation.Remove(own);
+                _rotation.AddLast(own);
+                Remove(waiter);
+                return waiter;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>False if the waiter has left the queue already.</summary>

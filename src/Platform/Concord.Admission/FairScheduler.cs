@@ -20,12 +20,17 @@ public sealed class FairScheduler
     private readonly Lock _lock = new();
     private readonly FairQueue _normal = new();
     private readonly FairQueue _urgent = new();
+
+    /// <summary>Empty unless the class keeps headroom.</summary>
+    private readonly Dictionary<string, int> _heldByClient = [];
+    private readonly Func<string, bool> _isEligible;
     private int _inUse;
     private int _postedDispatchers;
     private long _refusals;
     private bool _wasUrgent;
 
-    internal FairScheduler(WorkClass work, AdmissionControl admission) => (Class, Admission) = (work, admission);
+    internal FairScheduler(WorkClass work, AdmissionControl admission) =>
+        (Class, Admission, _isEligible) = (work, admission, IsEligible);
 
     public WorkClass Class { get; }
 
@@ -60,9 +65,10 @@ public sealed class FairScheduler
         Waiter waiter;
         lock (_lock)
         {
-            if (!Class.IsCpuBound && HasFreePermit)
+            // This overtakes nobody: in such a class, all eligible waiters got their permits at the last release.
+            if (!Class.IsCpuBound && IsEligible(client))
             {
-                _inUse++;
+                Count(client, 1);
                 return new(new Permit(this, client, cancellation));
             }
 
@@ -85,12 +91,12 @@ public sealed class FairScheduler
     {
         lock (_lock)
         {
-            if (!HasFreePermit)
+            if (!HasFreePermit || !IsEligible(client))
             {
                 return null;
             }
 
-            _inUse++;
+            Count(client, 1);
             return new(this, client, CancellationToken.None);
         }
     }
@@ -134,11 +140,11 @@ public sealed class FairScheduler
         }
     }
 
-    internal void Release()
+    internal void Release(string client)
     {
         lock (_lock)
         {
-            _inUse--;
+            Count(client, -1);
             ServeQueue();
         }
     }
@@ -147,6 +153,17 @@ public sealed class FairScheduler
     {
         Interlocked.Increment(ref _refusals);
         return Admission.Refusal(message);
+    }
+
+    private bool IsEligible(string client) => _heldByClient.GetValueOrDefault(client) < Class.Concurrency - _inUse;
+
+    private void Count(string client, int permits)
+    {
+        _inUse += permits;
+        if (Class.KeepsHeadroom && (_heldByClient[client] = _heldByClient.GetValueOrDefault(client) + permits) == 0)
+        {
+            _heldByClient.Remove(client);
+        }
     }
 
     private bool HasWaited(Waiter waiter, TimeSpan? limit) =>
@@ -166,7 +183,7 @@ public sealed class FairScheduler
                 return new(this, waiter.Client, cancellation);
             }
 
-            Release();
+            Release(waiter.Client);
         }
 
         cancellation.ThrowIfCancellationRequested();
@@ -184,14 +201,17 @@ public sealed class FairScheduler
         }
     }
 
-    /// <summary>Follows each new waiter and each release. Either allows at most one further grant.</summary>
+    /// <summary>Follows each new waiter and each release.</summary>
     private void ServeQueue()
     {
         lock (_lock)
         {
             if (!Class.IsCpuBound)
             {
-                GrantNext()?.Resume(isGranted: true, inline: false);
+                while (GrantNext() is { } next)
+                {
+                    next.Resume(isGranted: true, inline: false);
+                }
             }
             else if (_postedDispatchers < Math.Min(Class.Concurrency - _inUse, QueueLength))
             {
@@ -228,9 +248,16 @@ public sealed class FairScheduler
                 return null;
             }
 
-            _inUse++;
-            _wasUrgent = _urgent.Count > 0 && (!_wasUrgent || _normal.Count == 0);
-            return (_wasUrgent ? _urgent : _normal).Dequeue();
+            var (first, second) = _wasUrgent ? (_normal, _urgent) : (_urgent, _normal);
+            var next = first.Dequeue(_isEligible);
+            _wasUrgent = (next is null ? second : first) == _urgent;
+            next ??= second.Dequeue(_isEligible);
+            if (next is not null)
+            {
+                Count(next.Client, 1);
+            }
+
+            return next;
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace Concord.Admission;
 
-/// <summary>The bytes that one object holds of its client's share in a <see cref="MemoryBudget"/>. Thread-safe.</summary>
+/// <summary>What one object holds of its client's share in a <see cref="MemoryBudget"/>. Thread-safe.</summary>
 public sealed class MemoryAccount : IDisposable
 {
     private readonly Lock _lock = new();

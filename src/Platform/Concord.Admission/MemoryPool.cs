@@ -49,11 +49,4 @@ public sealed record MemoryPool(string Name, long Limit)
 
     /// <summary>Clients can invent any number of filters, which must not keep others from whole services.</summary>
     public static MemoryPool FilteredViews { get; } = new("filtered_views", 10_000 * ViewEntryBytes);
-
-    /// <summary>TLS handshakes in progress, outside of the heap.</summary>
-    public static MemoryPool Handshakes { get; } =
-        new("handshakes", ResourceLimits.HandshakeBytes(ProcessLimits.MemoryBytes));
-
-    /// <summary>Long handshakes hold their first bytes while they wait, so a single budget could deadlock.</summary>
-    public static MemoryPool LongHandshakes { get; } = Handshakes with { Name = "long_handshakes" };
 }

@@ -27,7 +27,7 @@ public sealed class Permit : IDisposable
     {
         if (!Interlocked.Exchange(ref _isReleased, true))
         {
-            _scheduler.Release();
+            _scheduler.Release(_client);
         }
     }
 

@@ -23,11 +23,17 @@ public sealed partial record WorkClass
     /// <summary>The same for the gateway's connections to instances. Responses must not wait for new users.</summary>
     public static WorkClass InstanceInput { get; } = Cpu("instance_input", ConnectionInput.Concurrency, Target);
 
+    /// <summary>Handshakes in progress. Each takes 256 KiB if its client announces the longest message.</summary>
+    public static WorkClass TlsHandshake { get; } = Handshake("tls_handshake", bytesEach: 256 << 10);
+
+    /// <summary>Those whose client sends more than 16 KiB. The longest chain takes 2.5 MiB when decoded.</summary>
+    public static WorkClass LongTlsHandshake { get; } = Handshake("long_tls_handshake", bytesEach: 5 << 19);
+
     /// <summary>The TLS library checks each signature of a client's chain, even of an untrusted one.</summary>
-    public static WorkClass InboundHandshake { get; } = Cpu("inbound_handshake", SpareCores, Address);
+    public static WorkClass ClientCertificate { get; } = Cpu("client_certificate", SpareCores, Address);
 
     /// <summary>The same for the chains of instances, in health checks and in the gateway.</summary>
-    public static WorkClass OutboundHandshake { get; } = Cpu("outbound_handshake", SpareCores, Target);
+    public static WorkClass TargetCertificate { get; } = Cpu("target_certificate", SpareCores, Target);
 
     /// <summary>Long or compressed requests.</summary>
     public static WorkClass Parsing { get; } = Cpu("parsing", Cores, Address);
@@ -113,7 +119,7 @@ public sealed partial record WorkClass
     public static WorkClass HealthCheck { get; } = Cpu("health_check", 128, Target);
 
     /// <summary>Checks whose targets send long certificates. Each can take 4 MB outside of the heap.</summary>
-    public static WorkClass LongHandshake { get; } = new("long_handshake", 4, Target);
+    public static WorkClass LongCheckHandshake { get; } = new("long_check_handshake", 4, Target);
 
     // Agent
 
@@ -151,6 +157,15 @@ public sealed partial record WorkClass
     /// <summary>Encoding a long message for a process, or decompressing one.</summary>
     public static WorkClass AgentEncode { get; } = Cpu("agent_encode", SpareCores, Connection);
 
+    // Gateway
+
+    /// <summary>Instance lists of up to 1 MiB that are being received. Each is copied once.</summary>
+    public static WorkClass GatewayList(int budget) => new("gateway_list", Math.Max(1, budget / (2 << 20)), Target);
+
+    /// <summary>The same up to 64 MiB. Usual services never wait for these.</summary>
+    public static WorkClass GatewayLongList(int budget) =>
+        new("gateway_long_list", Math.Max(1, budget / (64 << 20)), Target);
+
     // Any feature
 
     /// <summary>Steps of a few milliseconds. Thousands of them in the thread pool would delay all requests.</summary>
@@ -158,6 +173,9 @@ public sealed partial record WorkClass
 
     private static WorkClass Cpu(string name, int concurrency, Fairness fairness) =>
         new(name, concurrency, fairness) { IsCpuBound = true };
+
+    private static WorkClass Handshake(string name, int bytesEach) =>
+        new(name, (int)(ResourceLimits.HandshakeBytes(Memory) / bytesEach), Address) { KeepsHeadroom = true };
 
     /// <summary>Usual calls take milliseconds, and clients wait about twice the work limit for a response.</summary>
     private static WorkClass Config(string name, int concurrency, int? queueSeconds) =>

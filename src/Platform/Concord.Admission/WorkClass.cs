@@ -23,6 +23,12 @@ public sealed partial record WorkClass(string Name, int Concurrency, Fairness Fa
     /// <summary>The work keeps a thread busy, so it queues even if a permit is free.</summary>
     public bool IsCpuBound { get; init; }
 
+    /// <summary>
+    /// A client gets a permit only while it holds fewer than are free. This is for permits whose holder waits for its
+    /// client, because round robin alone would make others wait until a stalled one times out.
+    /// </summary>
+    public bool KeepsHeadroom { get; init; }
+
     /// <summary>The longest wait for a permit. Null: as long as the caller stays.</summary>
     public TimeSpan? QueueTimeout { get; init; }
 

@@ -32,7 +32,7 @@ internal sealed class CheckConnections(AdmissionControl admission, CheckTargets 
         _newest = new(
             await ConnectAsync(host, port).ConfigureAwait(false),
             () => AdmitLongAsync(host),
-            admission.Scheduler(WorkClass.OutboundHandshake),
+            admission.Scheduler(WorkClass.TargetCertificate),
             host
         );
 
@@ -80,7 +80,7 @@ internal sealed class CheckConnections(AdmissionControl admission, CheckTargets 
         {
             ObjectDisposedException.ThrowIf(_isOver, this);
             return _longPermit ??= admission
-                .Scheduler(WorkClass.LongHandshake)
+                .Scheduler(WorkClass.LongCheckHandshake)
                 .AcquireAsync(host, _ending.Token)
                 .AsTask();
         }

@@ -193,7 +193,6 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         Assert.False(waiting.IsCompleted);
 
         await GatewayLimits.AfterTls(static _ => Task.CompletedTask)(first);
-        time.Advance(TimeSpan.FromSeconds(1));
         await waiting;
     }
 

@@ -8,7 +8,7 @@ public sealed class LongListsTests
 {
     private const int PrefixBytes = 5;
 
-    private readonly LongLists _lists = new(messageBytes: 0);
+    private readonly LongLists _lists = new(TestAdmission.Create(), messageBytes: 0);
 
     private static CancellationToken Patience => RestServer.Patience;
 

@@ -394,7 +394,9 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         var (first, others) = (new TaskCompletionSource<ViewId>(), new TaskCompletionSource<ViewId>());
         var asked = new System.Collections.Concurrent.ConcurrentQueue<string>();
         var slow = Enumerable.Range(1, LongAnswers.PlacesMin - 1).Select(_ => ReadAsync("slow", others.Task)).ToList();
-        var burst = "aaaab".Select(peer => ReadAsync($"{peer}", first.Task)).ToList();
+        List<Task> burst = [ReadAsync("a", first.Task)];
+        await Wait.UntilAsync(() => asked.Count == LongAnswers.PlacesMin, "all permits are in use");
+        burst.AddRange("aaab".Select(peer => ReadAsync($"{peer}", first.Task)));
 
         // A cancelled read does not wait for the disk.
         first.SetCanceled(Stop);
@@ -466,8 +468,10 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
     private async Task SendAsync(WatchServicesResponse message)
     {
-        await AnnounceAsync(message.CalculateSize());
-        await _stream.Writer.WriteAsync(message.ToByteArray(), Stop);
+        // One write, because a message that arrives in parts is charged differently.
+        byte[] framed = [0, 0, 0, 0, 0, .. message.ToByteArray()];
+        BinaryPrimitives.WriteInt32BigEndian(framed.AsSpan(1), message.CalculateSize());
+        await _stream.Writer.WriteAsync(framed, Stop);
     }
 
     /// <summary>A stream without a buffer. A waiting reader continues within the write.</summary>

@@ -124,8 +124,8 @@ public sealed class GrpcCheckTests : IAsyncDisposable
     [Fact]
     public async Task A_check_needs_a_place_for_a_long_certificate_and_returns_it()
     {
-        var admission = TestAdmission.With(WorkClass.LongHandshake, 1);
-        var scheduler = admission.Scheduler(WorkClass.LongHandshake);
+        var admission = TestAdmission.With(WorkClass.LongCheckHandshake, 1);
+        var scheduler = admission.Scheduler(WorkClass.LongCheckHandshake);
         await scheduler.OccupyAsync("other", default);
         using var probes = new HealthProbes(admission, new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []));
         await ServeAsync(_authority.Issue("target", extension: new(new Oid("1.2.3.4"), new byte[20_000], false)));
@@ -147,7 +147,7 @@ public sealed class GrpcCheckTests : IAsyncDisposable
         await ServeAsync(_authority.Issue("target"));
 
         var result = await admission
-            .Scheduler(WorkClass.OutboundHandshake)
+            .Scheduler(WorkClass.TargetCertificate)
             .AssertQueuesAsync(() => probes.RunAsync(Check(HealthCheckKind.Http, ""), default));
 
         Assert.Contains("certificate", result.Reason, StringComparison.Ordinal);
@@ -167,7 +167,7 @@ public sealed class GrpcCheckTests : IAsyncDisposable
         Assert.Contains("certificate", (await probes.RunAsync(check, default)).Reason, StringComparison.Ordinal);
 
         using var withoutPlaces = new HealthProbes(
-            TestAdmission.With(WorkClass.LongHandshake, 0),
+            TestAdmission.With(WorkClass.LongCheckHandshake, 0),
             new CheckTargets([IPNetwork.Parse("127.0.0.0/8")], []) { Resolve = static _ => [IPAddress.Loopback] }
         );
         var second = await withoutPlaces.RunAsync(check with { TimeoutMs = 1000 }, default);

@@ -39,9 +39,9 @@ public sealed class HandshakeLimitTests
     public async Task A_handshake_counts_until_it_succeeds_or_fails()
     {
         await using var server = await TlsServer.StartAsync(new() { AutoTls = true });
-        var memory = server.Server.Services.GetRequiredService<Handshakes>().Memory;
+        var handshakes = server.Server.Services.GetRequiredService<Handshakes>().InProgress;
         await using var finished = await server.ShakeHandsAsync();
-        await ReplicaGroup.UntilAsync(() => memory.Used == 0);
+        await ReplicaGroup.UntilAsync(() => handshakes.InUse == 0);
 
         // One record with the beginning of a first message of 128,000 bytes.
         byte[] begun = [0x16, 3, 1, 0, 64, 1, 1, 0xf4, 0, 3, 3, .. new byte[58]];
@@ -49,10 +49,10 @@ public sealed class HandshakeLimitTests
         {
             await socket.ConnectAsync(IPAddress.Loopback, server.Url.Port, TlsServer.Patience);
             await socket.SendAsync(begun, TlsServer.Patience);
-            await ReplicaGroup.UntilAsync(() => memory.Used == Handshakes.BytesEach);
+            await ReplicaGroup.UntilAsync(() => handshakes.InUse == 1);
         }
 
-        await ReplicaGroup.UntilAsync(() => memory.Used == 0);
+        await ReplicaGroup.UntilAsync(() => handshakes.InUse == 0);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class HandshakeLimitTests
         await silent.ConnectAsync(IPAddress.Loopback, server.Url.Port, TlsServer.Patience);
         byte[] begun = [0x16, 3, 1, 0, 64, 1, 1, 0xf4, 0, 3, 3, .. new byte[58]];
         await silent.SendAsync(begun, TlsServer.Patience);
-        await ReplicaGroup.UntilAsync(() => handshakes.Memory.Used == Handshakes.BytesEach);
+        await ReplicaGroup.UntilAsync(() => handshakes.InProgress.InUse == 1);
         using var client = server.Client(authority, authority.Issue("usual"));
 
         await handshakes.Scheduler.AssertQueuesAsync(() => client.GetStringAsync("/version", TlsServer.Patience));
@@ -96,7 +96,7 @@ public sealed class HandshakeLimitTests
         using var authority = new TestAuthority();
         await using var server = await TlsServer.StartAsync(Demanding(authority));
         var room = server.Server.Services.GetRequiredService<Handshakes>().OfLong;
-        Assert.True(room.TryTake("127.0.0.1", room.Limit / 2));
+        var held = Enumerable.Range(0, room.Class.Concurrency).Select(_ => room.TryAcquire("127.0.0.1")).ToList();
 
         using var large = server.Client(authority, IssueLarge(authority));
         var waiting = large.GetStringAsync("/version", TlsServer.Patience);
@@ -104,9 +104,9 @@ public sealed class HandshakeLimitTests
         await usual.GetStringAsync("/version", TlsServer.Patience);
         Assert.False(waiting.IsCompleted);
 
-        room.Give("127.0.0.1", room.Limit / 2);
+        held.ForEach(static permit => permit?.Dispose());
         await waiting;
-        Assert.Equal(0, room.Used);
+        Assert.Equal(0, room.InUse);
     }
 
     [Fact]
@@ -188,8 +188,7 @@ public sealed class HandshakeLimitTests
     public async Task A_handshake_without_room_waits_and_does_not_hold_up_another_address()
     {
         var time = new FakeTimeProvider();
-        var admission = TestAdmission.Create();
-        admission.Budget(MemoryPool.Handshakes with { Limit = 2 * Handshakes.BytesEach });
+        var admission = TestAdmission.With(WorkClass.TlsHandshake, 2);
         var handshakes = new Handshakes(admission, time, NullLogger<Handshakes>.Instance);
         var (answered, begun) = (new TaskCompletionSource(), 0);
 
@@ -200,9 +199,8 @@ public sealed class HandshakeLimitTests
 
         answered.SetResult();
         await Task.WhenAll(connections[0], other);
-        time.Advance(Handshakes.Pause);
         await connections[1];
-        Assert.Equal(0, handshakes.Memory.Used);
+        Assert.Equal(0, handshakes.InProgress.InUse);
 
         async Task ShakeAsync(string address)
         {

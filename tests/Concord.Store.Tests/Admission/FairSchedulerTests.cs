@@ -83,6 +83,20 @@ public sealed class FairSchedulerTests
     }
 
     [Fact]
+    public async Task Stalled_clients_leave_headroom_for_others()
+    {
+        var scheduler = _admission.Scheduler(WorkClass.TlsHandshake with { Concurrency = 8 });
+        var all = "aaaaaabbbbc".Select(name => scheduler.AcquireAsync($"{name}", default).AsTask()).ToList();
+        Assert.Equal("++++--++--+", string.Concat(all.Select(static one => one.IsCompleted ? '+' : '-')));
+
+        // The first client in the queue still holds too many.
+        (await all[6]).Dispose();
+
+        await all[8];
+        Assert.Equal((7, 3), (scheduler.InUse, scheduler.QueueLength));
+    }
+
+    [Fact]
     public void A_permit_is_released_only_once()
     {
         var permit = _scheduler.TryAcquire("a")!;

@@ -4,6 +4,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using Concord.Admission;
+using Concord.Transport;
 using Concord.Transport.Streams;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -16,26 +17,11 @@ namespace Concord.Http.Calls;
 /// </summary>
 public sealed class Handshakes(AdmissionControl admission, TimeProvider time, ILogger<Handshakes> logger)
 {
-    /// <summary>The memory of a handshake whose client announces the longest message, as measured.</summary>
-    public const int BytesEach = 256 << 10;
-
-    /// <summary>How often a handshake without room looks again. Others end after one or two round trips.</summary>
-    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>The time limit with the wait for room. A whole fleet may connect at once after a restart.</summary>
-    public static readonly TimeSpan TotalMax = TimeSpan.FromSeconds(60);
-
-    /// <summary>The time limit of a handshake that has got room.</summary>
-    private static readonly TimeSpan CountedMax = TimeSpan.FromSeconds(10);
-
     /// <summary>A client sends about 2 KiB, and twice that if it has to offer another key.</summary>
     private const int SentMax = 16 << 10;
 
     /// <summary>The same with room for a long chain of certificates.</summary>
     private const int SentWithCertificatesMax = 64 << 10;
-
-    /// <summary>The memory of the longest chain with the shortest names, as measured.</summary>
-    private const int LongBytesEach = 5 << 19;
 
     /// <summary>The limit of connections provides for a chain of three or four usual certificates.</summary>
     private const int UsualCertificateBytes = 64 << 10;
@@ -44,12 +30,12 @@ public sealed class Handshakes(AdmissionControl admission, TimeProvider time, IL
     private readonly FairScheduler _input = admission.Scheduler(WorkClass.ConnectionInput);
     private readonly MemoryBudget _requests = admission.Budget(MemoryPool.Requests);
 
-    public MemoryBudget Memory { get; } = admission.Budget(MemoryPool.Handshakes);
+    public FairScheduler InProgress { get; } = admission.Scheduler(WorkClass.TlsHandshake);
 
-    /// <summary>Counts the handshakes beyond <see cref="SentMax"/>.</summary>
-    public MemoryBudget OfLong { get; } = admission.Budget(MemoryPool.LongHandshakes);
+    /// <summary>For handshakes beyond <see cref="SentMax"/>.</summary>
+    public FairScheduler OfLong { get; } = admission.Scheduler(WorkClass.LongTlsHandshake);
 
-    public FairScheduler Scheduler { get; } = admission.Scheduler(WorkClass.InboundHandshake);
+    public FairScheduler Scheduler { get; } = admission.Scheduler(WorkClass.ClientCertificate);
 
     /// <summary>The connection middleware before TLS.</summary>
     public async Task LimitAsync(ConnectionDelegate next, ConnectionContext connection, bool demandsCertificate)
@@ -96,23 +82,11 @@ public sealed class Handshakes(AdmissionControl admission, TimeProvider time, IL
         return false;
     }
 
-    /// <summary>Waits for room, after the first message has begun and before the TLS library gets it.</summary>
+    /// <inheritdoc cref="HandshakePermit.AcquireAsync"/>
     public async ValueTask BeginAsync(ConnectionContext connection, CancellationToken cancellation)
     {
-        var handshake = connection.Features.Get<Handshake>()!;
-        if (handshake.TimeLimit is not null)
-        {
-            // The client had to offer another key.
-            return;
-        }
-
-        await TakeAsync(Memory, BytesEach, handshake, cancellation).ConfigureAwait(false);
-        handshake.TimeLimit = time.CreateTimer(
-            static connection => ((ConnectionContext)connection!).Abort(new("The handshake takes too long.")),
-            connection,
-            CountedMax,
-            Timeout.InfiniteTimeSpan
-        );
+        await HandshakePermit.AcquireAsync(InProgress, connection, time, cancellation).ConfigureAwait(false);
+        connection.Features.Get<Handshake>()!.IsAdmitted = true;
     }
 
     /// <summary>Call this last before the TLS library begins. Its first bytes may have certificates.</summary>
@@ -120,7 +94,7 @@ public sealed class Handshakes(AdmissionControl admission, TimeProvider time, IL
         connection.Features.Get<Handshake>()!.AcquirePermitAsync();
 
     /// <summary>The connection middleware after TLS.</summary>
-    public Task ServeAsync(ConnectionDelegate next, ConnectionContext connection)
+    public static Task ServeAsync(ConnectionDelegate next, ConnectionContext connection)
     {
         End(connection);
         var handshake = connection.Features.Get<Handshake>()!;
@@ -137,37 +111,14 @@ public sealed class Handshakes(AdmissionControl admission, TimeProvider time, IL
         return handshake.Records is { HasSecondHandshake: true } ? Task.CompletedTask : next(connection);
     }
 
-    private async ValueTask TakeAsync(
-        MemoryBudget room,
-        long bytes,
-        Handshake handshake,
-        CancellationToken cancellation
-    )
-    {
-        while (!room.TryTake(handshake.Address, bytes))
-        {
-            handshake.Closed.ThrowIfCancellationRequested();
-            await Task.Delay(Pause, time, cancellation).ConfigureAwait(false);
-        }
-    }
-
     /// <summary>The handshake has succeeded or failed.</summary>
-    private void End(ConnectionContext connection)
+    private static void End(ConnectionContext connection)
     {
         var handshake = connection.Features.Get<Handshake>()!;
         handshake.ReleasePermit();
-        if (handshake.TimeLimit is { } timeLimit)
-        {
-            timeLimit.Dispose();
-            Memory.Give(handshake.Address, BytesEach);
-        }
-
-        if (handshake.IsLong)
-        {
-            OfLong.Give(handshake.Address, LongBytesEach);
-        }
-
-        (handshake.TimeLimit, handshake.IsLong, handshake.IsOver) = (null, false, true);
+        handshake.LongPermit?.Dispose();
+        HandshakePermit.Release(connection);
+        (handshake.IsAdmitted, handshake.IsOver) = (false, true);
     }
 
     /// <summary>
@@ -185,16 +136,14 @@ public sealed class Handshakes(AdmissionControl admission, TimeProvider time, IL
 
         public string Address => address;
 
-        /// <summary>Null while the handshake is not counted.</summary>
-        public ITimer? TimeLimit { get; set; }
+        public bool IsAdmitted { get; set; }
 
         public CancellationToken Closed { get; init; }
 
         /// <summary>Null if the client sends no certificate.</summary>
         public FairScheduler? Scheduler { get; init; }
 
-        /// <summary>It counts in <see cref="OfLong"/>.</summary>
-        public bool IsLong { get; set; }
+        public Permit? LongPermit { get; private set; }
 
         public bool IsOver { get; set; }
 
@@ -208,10 +157,10 @@ public sealed class Handshakes(AdmissionControl admission, TimeProvider time, IL
 
         public PipeWriter Output => inner.Output;
 
-        /// <summary>The library does no work before the handshake has its memory, so it needs no permit.</summary>
+        /// <summary>The library does no work before the handshake is admitted, so it needs no permit.</summary>
         public async Task AcquirePermitAsync()
         {
-            if (Scheduler is not null && TimeLimit is not null)
+            if (Scheduler is not null && IsAdmitted)
             {
                 _permit ??= await Scheduler.AcquireAsync(address, CancellationToken.None).ConfigureAwait(false);
             }
@@ -280,11 +229,11 @@ public sealed class Handshakes(AdmissionControl admission, TimeProvider time, IL
                 throw new IOException("The handshake is too long.");
             }
 
-            if (_read >= SentMax && !IsLong)
+            if (_read >= SentMax && LongPermit is null)
             {
                 ReleasePermit();
-                await owner.TakeAsync(owner.OfLong, LongBytesEach, this, cancellation).ConfigureAwait(false);
-                IsLong = true;
+                using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Closed);
+                LongPermit = await owner.OfLong.AcquireAsync(address, waiting.Token).ConfigureAwait(false);
             }
 
             var read = _input.ReadAsync(cancellation);
@@ -295,7 +244,10 @@ public sealed class Handshakes(AdmissionControl admission, TimeProvider time, IL
 
             var result = await read.ConfigureAwait(false);
             await AcquirePermitAsync().ConfigureAwait(false);
-            _shown = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, (IsLong ? most : SentMax) - _read));
+            _shown = result.Buffer.Slice(
+                0,
+                Math.Min(result.Buffer.Length, (LongPermit is null ? SentMax : most) - _read)
+            );
             return new(_shown, result.IsCanceled, result.IsCompleted && _shown.Length == result.Buffer.Length);
         }
     }

@@ -1,7 +1,4 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using Concord.Admission;
-using Concord.Http.Errors;
 using Concord.Http.Grpc;
 using Concord.Http.Http2;
 using Concord.Store;
@@ -56,6 +53,9 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
     /// <summary>The address of the client.</summary>
     public string Address => address;
 
+    /// <summary>The body of a request from within the process did not fit.</summary>
+    internal bool HasLostBody => _ahead is { HasNoRoom: true };
+
     /// <summary>The lists from which the response is made. Features get only this account.</summary>
     public MemoryAccount Retained { get; } = memory.Open(address);
 
@@ -84,7 +84,7 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
         }
 
         Retained.Dispose();
-        _pipe?.ReleasePermit();
+        _pipe?.End();
     }
 
     /// <summary>From now on the body is counted while it is read.</summary>
@@ -284,147 +284,6 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
             Volatile.Write(ref part, wanted);
             Volatile.Write(ref _taken, bytes);
             return true;
-        }
-    }
-
-    /// <summary>Counts messages that are read one by one. The bytes in the pipe are the bytes in memory.</summary>
-    /// <param name="isSingle">The method takes one message.</param>
-    private sealed class CountedPipe(PipeReader inner, RequestMemory share, bool isSingle, FairScheduler? parsing)
-        : PipeReader,
-            IRequestBodyPipeFeature
-    {
-        /// <summary>Such a message has at most two thousand fields, which take less than a millisecond.</summary>
-        private const uint BytesWithoutPermit = 4 << 10;
-
-        private ReadOnlySequence<byte> _shown;
-        private bool _hasWaitedForEnd;
-        private Permit? _permit;
-
-        /// <summary>The bytes that the next read shows again.</summary>
-        public long LeftBytes { get; private set; }
-
-        public PipeReader Reader => this;
-
-        public void ReleasePermit() => Interlocked.Exchange(ref _permit, null)?.Dispose();
-
-        public override bool TryRead(out ReadResult result)
-        {
-            if (!inner.TryRead(out result))
-            {
-                return false;
-            }
-
-            Hold(result);
-            if (NeedsPermit(result.Buffer))
-            {
-                // Only an asynchronous read can wait for a permit.
-                AdvanceTo(result.Buffer.Start);
-                result = default;
-                return false;
-            }
-
-            return true;
-        }
-
-        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
-        {
-            var read = inner.ReadAsync(cancellationToken);
-            if (!read.IsCompletedSuccessfully)
-            {
-                return WaitAsync(read, cancellationToken);
-            }
-
-            var result = read.Result;
-            if (LacksEnd(result) || NeedsPermit(result.Buffer))
-            {
-                return WaitAsync(new(result), cancellationToken);
-            }
-
-            Hold(result);
-            return new(result);
-        }
-
-        public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
-
-        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
-        {
-            ReleasePermit();
-
-            // The web server must not be told that less was examined than before.
-            examined = _hasWaitedForEnd ? _shown.End : examined;
-            (LeftBytes, _shown) = (_shown.Slice(consumed).Length, default);
-            inner.AdvanceTo(consumed, examined);
-        }
-
-        public override void CancelPendingRead() => inner.CancelPendingRead();
-
-        public override void Complete(Exception? exception = null) => inner.Complete(exception);
-
-        public override ValueTask CompleteAsync(Exception? exception = null) => inner.CompleteAsync(exception);
-
-        private static bool NeedsPermit(ReadOnlySequence<byte> buffer) =>
-            LeanCall.FirstMessage(buffer) is { IsCompressed: true } or { Length: > BytesWithoutPermit };
-
-        /// <summary>
-        /// The framework would parse a single message at once, and keep it until the client ends the request. It can
-        /// be a thousand times as large then, and it counts with that size only when its method begins.
-        /// </summary>
-        private bool LacksEnd(in ReadResult result) =>
-            isSingle && !result.IsCompleted && !result.IsCanceled && LeanCall.FirstMessage(result.Buffer) is not null;
-
-        private async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> read, CancellationToken cancellation)
-        {
-            var result = await read.ConfigureAwait(false);
-            Hold(result);
-            while (LacksEnd(result))
-            {
-                var hasMore = LeanCall.FirstMessage(result.Buffer) is { HasMore: true };
-                _hasWaitedForEnd = true;
-                AdvanceTo(result.Buffer.Start);
-                if (hasMore)
-                {
-                    // The framework has the same error.
-                    throw new RpcException(new(StatusCode.Internal, "Additional data after the message received."));
-                }
-
-                result = await inner.ReadAsync(cancellation).ConfigureAwait(false);
-                Hold(result);
-            }
-
-            if (parsing is not null && NeedsPermit(result.Buffer))
-            {
-                // A compressed message can also take megabytes that do not count yet. The reader advances
-                // as soon as it has parsed the message, so no client can keep the permit.
-                KeepPermit(await parsing.AcquireAsync(share.Address, CancellationToken.None).ConfigureAwait(false));
-            }
-
-            return result;
-        }
-
-        /// <summary>The call may have ended during the wait. Its bytes may belong to another call by now.</summary>
-        private void KeepPermit(Permit permit)
-        {
-            lock (share._lock)
-            {
-                if (!share._isOver)
-                {
-                    _permit = permit;
-                    return;
-                }
-            }
-
-            permit.Dispose();
-            throw new OperationCanceledException("The call has ended.");
-        }
-
-        private void Hold(in ReadResult result)
-        {
-            _shown = result.Buffer;
-            share.Read(_shown.Length - LeftBytes);
-            if (share._ahead is { HasNoRoom: true } || !share.TryHold(_shown.Length))
-            {
-                throw EtcdErrors.TooManyRequests();
-            }
         }
     }
 }

@@ -1,4 +1,5 @@
 using Concord.Http.Tls;
+using Concord.Transport;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
@@ -14,7 +15,7 @@ public static class TlsListening
         listen.UseHttps(
             new TlsHandshakeCallbackOptions
             {
-                HandshakeTimeout = Handshakes.TotalMax,
+                HandshakeTimeout = HandshakePermit.TotalMax,
                 OnConnection = async context =>
                 {
                     await handshakes.BeginAsync(context.Connection, context.CancellationToken).ConfigureAwait(false);
@@ -26,6 +27,6 @@ public static class TlsListening
                 },
             }
         );
-        listen.Use(next => connection => handshakes.ServeAsync(next, connection));
+        listen.Use(next => connection => Handshakes.ServeAsync(next, connection));
     }
 }
