@@ -23,8 +23,6 @@ public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<C
 
     private static readonly string Tour = Environment.GetEnvironmentVariable("CONCORD_TOUR") ?? "";
 
-    private static readonly bool IsLong = Environment.GetEnvironmentVariable("CONCORD_LONG") == "1";
-
     [Theory]
     [InlineData(1280, ColorScheme.Light)]
     [InlineData(1280, ColorScheme.Dark)]
@@ -35,11 +33,11 @@ public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<C
         // Colours and widths do not depend on each other, so two of the four combinations find nearly all problems.
         var isFirst = width == 1280 && scheme == ColorScheme.Light;
         Assert.SkipUnless(
-            isFirst || (width == 320 && scheme == ColorScheme.Dark) || IsLong,
+            isFirst || (width == 320 && scheme == ColorScheme.Dark) || Tier.IsLong,
             "Set CONCORD_LONG=1 to run."
         );
         var options = new AxeRunOptions { Iframes = false, ResultTypes = [ResultType.Violations] };
-        if (!isFirst && !IsLong)
+        if (!isFirst && !Tier.IsLong)
         {
             options.RunOnly = RunOnlyOptions.Rules(RulesOfLooks);
         }

@@ -28,9 +28,6 @@ internal static class Built
 
     public static string Gateway => Program("Concord.Gateway", "concord-gateway");
 
-    /// <summary>Whether to run the long tests (CONCORD_LONG=1).</summary>
-    public static bool Long => Environment.GetEnvironmentVariable("CONCORD_LONG") == "1";
-
     private static string Program(string project, string executable)
     {
         var path = Path.Combine(

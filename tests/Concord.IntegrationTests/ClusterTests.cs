@@ -8,7 +8,7 @@ namespace Concord.IntegrationTests;
 /// </summary>
 public sealed class ClusterTests(ITestOutputHelper output)
 {
-    private static readonly int Rounds = Built.Long ? 30 : 4;
+    private static readonly int Rounds = Tier.IsLong ? 30 : 4;
 
     [Fact]
     public async Task Nothing_acknowledged_is_lost_when_leaders_are_killed()

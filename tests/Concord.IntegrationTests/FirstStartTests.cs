@@ -8,7 +8,7 @@ public sealed class FirstStartTests
     [Fact]
     public async Task A_new_checkout_builds_and_serves()
     {
-        Assert.SkipUnless(Built.Long, "it downloads the packages and builds the server: CONCORD_LONG=1");
+        Assert.SkipUnless(Tier.IsLong, "it downloads the packages and builds the server: CONCORD_LONG=1");
 
         await using var run = TestProcess.Start(Repository.PathOf("eng/first-start.sh"), []);
         await run.WaitForExitAsync(TimeSpan.FromMinutes(15));

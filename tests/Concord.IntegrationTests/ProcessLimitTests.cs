@@ -73,7 +73,7 @@ public sealed class ProcessLimitTests
     [Fact]
     public async Task A_quiet_server_returns_the_memory_of_its_compacted_history()
     {
-        Assert.SkipUnless(Built.Long, "the server waits for a quiet minute: CONCORD_LONG=1");
+        Assert.SkipUnless(Tier.IsLong, "the server waits for a quiet minute: CONCORD_LONG=1");
         var stop = TestContext.Current.CancellationToken;
         using var folder = new TemporaryFolder();
 

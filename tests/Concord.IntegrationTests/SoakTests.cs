@@ -33,7 +33,7 @@ public sealed class SoakTests(ITestOutputHelper output)
     [Fact]
     public async Task Nothing_grows_with_time()
     {
-        Assert.SkipUnless(Built.Long || Minutes is not null, "a long run");
+        Assert.SkipUnless(Tier.IsLong || Minutes is not null, "a long run");
         using var folder = new TemporaryFolder();
 
         // History and log reach their full length within the first tenth.

@@ -156,6 +156,7 @@ internal sealed partial class TestProcess : IAsyncDisposable
 
     public void Signal(int signal)
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The test needs Linux for the numbers of its signals.");
         if (!_process.HasExited && SendSignal(_process.Id, signal) != 0)
         {
             throw new InvalidOperationException($"could not signal process {_process.Id}");

@@ -58,7 +58,7 @@ public sealed class OtherLanguagesTests
     [Fact]
     public async Task Redis_cli_does_so_too()
     {
-        Assert.SkipUnless(Programs.Has("redis-cli"), "redis-cli not found: apt-get install redis-tools");
+        Programs.Require("redis-cli", "redis-tools");
         await using var server = await StartAsync();
         using var channels = new Conversation(
             new("redis-cli", ["-p", Port(server), "PSUBSCRIBE", "__keyspace@0__:orders*"])

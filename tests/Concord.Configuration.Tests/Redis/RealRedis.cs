@@ -18,7 +18,7 @@ internal sealed class RealRedis : IAsyncDisposable
 
     public static async Task<RealRedis> StartAsync()
     {
-        Assert.SkipUnless(Programs.Has(Program), $"{Program} not found: apt-get install redis-server");
+        Programs.Require(Program, "redis-server");
         var directory = Directory.CreateTempSubdirectory("concord-redis-");
         return new(await RunAsync(directory), directory);
     }

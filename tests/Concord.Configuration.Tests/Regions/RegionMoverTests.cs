@@ -21,7 +21,7 @@ public sealed class RegionMoverTests
 
     /// <summary>With CONCORD_LONG=1, there are a few hundred seeds.</summary>
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, Environment.GetEnvironmentVariable("CONCORD_LONG") == "1" ? 400 : 8)];
+        [.. Enumerable.Range(1, Tier.IsLong ? 400 : 8)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

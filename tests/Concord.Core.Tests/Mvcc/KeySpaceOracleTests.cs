@@ -14,7 +14,7 @@ namespace Concord.Tests.Mvcc;
 /// </summary>
 public sealed class KeySpaceOracleTests
 {
-    private static readonly long Effort = Environment.GetEnvironmentVariable("CONCORD_LONG") == "1" ? 50 : 1;
+    private static readonly long Effort = Tier.IsLong ? 50 : 1;
 
     [Fact]
     public void Few_keys_in_every_combination() => Check(KeySpaceGen.Few, steps: 80, runs: 2_000 * Effort);

@@ -11,7 +11,7 @@ namespace Concord.Tests.Node;
 /// </summary>
 public sealed class CallerFaultTests
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("CONCORD_LONG") == "1" ? 3_000 : 100;
+    private static readonly int Seeds = Tier.IsLong ? 3_000 : 100;
 
     [Fact]
     public void No_command_is_applied_twice_and_nobody_waits_for_ever()

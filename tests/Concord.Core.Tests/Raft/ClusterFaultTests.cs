@@ -7,12 +7,10 @@ namespace Concord.Tests.Raft;
 /// </summary>
 public sealed class ClusterFaultTests
 {
-    private static readonly bool Long = Environment.GetEnvironmentVariable("CONCORD_LONG") == "1";
-
     [Fact]
     public void Safety_holds_in_every_step_and_the_group_recovers_when_faults_end()
     {
-        ulong seeds = Long ? 5_000UL : 40UL;
+        ulong seeds = Tier.IsLong ? 5_000UL : 40UL;
         var total = new WorldFigures();
         for (ulong seed = 1; seed <= seeds; seed++)
         {

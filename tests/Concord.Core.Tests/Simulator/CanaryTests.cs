@@ -5,10 +5,8 @@ namespace Concord.Tests.Simulator;
 /// <summary>Checks that the simulator finds the fault of each canary within its number of seeds.</summary>
 public sealed class CanaryTests
 {
-    private static readonly bool Long = Environment.GetEnvironmentVariable("CONCORD_LONG") == "1";
-
     public static TheoryData<string> Names =>
-        [.. Canary.All.Where(canary => Long || !canary.IsRare).Select(canary => canary.Name)];
+        [.. Canary.All.Where(canary => Tier.IsLong || !canary.IsRare).Select(canary => canary.Name)];
 
     [Theory]
     [MemberData(nameof(Names))]

@@ -9,8 +9,6 @@ namespace Concord.Tests.Simulator;
 /// </summary>
 public sealed class SimulationTests
 {
-    private static readonly bool Long = Environment.GetEnvironmentVariable("CONCORD_LONG") == "1";
-
     [Fact]
     public void A_seed_is_one_run_bit_for_bit()
     {
@@ -30,7 +28,7 @@ public sealed class SimulationTests
     public void Promises_hold_under_faults_and_clusters_recover()
     {
         var all = new Figures();
-        for (ulong seed = 1; seed <= (Long ? 500UL : 25UL); seed++)
+        for (ulong seed = 1; seed <= (Tier.IsLong ? 500UL : 25UL); seed++)
         {
             all.Add(Run(seed).Figures);
         }
@@ -54,7 +52,7 @@ public sealed class SimulationTests
     [Fact]
     public void Promises_hold_if_a_store_has_the_only_vote()
     {
-        for (ulong seed = 1; seed <= (Long ? 500UL : 15UL); seed++)
+        for (ulong seed = 1; seed <= (Tier.IsLong ? 500UL : 15UL); seed++)
         {
             RunReport.Of(seed, new() { HasStore = true }).ThrowIfFailed();
         }
@@ -64,7 +62,7 @@ public sealed class SimulationTests
     public void Promises_hold_if_members_act_as_under_heavy_load()
     {
         var waits = 0L;
-        for (ulong seed = 1; seed <= (Long ? 300UL : 10UL); seed++)
+        for (ulong seed = 1; seed <= (Tier.IsLong ? 300UL : 10UL); seed++)
         {
             var report = RunReport.Of(seed, new() { IsBusy = true });
             report.ThrowIfFailed();
@@ -80,7 +78,7 @@ public sealed class SimulationTests
     public void Promises_hold_if_history_and_entries_leave_the_memory(bool hasStore)
     {
         var all = new Figures();
-        for (ulong seed = 1; seed <= (Long ? 300UL : 12UL); seed++)
+        for (ulong seed = 1; seed <= (Tier.IsLong ? 300UL : 12UL); seed++)
         {
             var report = RunReport.Of(seed, new() { Spills = true, HasStore = hasStore });
             report.ThrowIfFailed();

@@ -10,7 +10,7 @@ public sealed class WatchHubSimulationTests
 {
     private const int EventsMin = 5_000;
 
-    private static readonly ulong Seeds = Environment.GetEnvironmentVariable("CONCORD_LONG") == "1" ? 500UL : 15UL;
+    private static readonly ulong Seeds = Tier.IsLong ? 500UL : 15UL;
 
     [Fact]
     public void Watchers_of_the_hub_get_every_event_once_and_in_order()

@@ -14,7 +14,7 @@ internal sealed class Callers : IAsyncDisposable
     /// <summary>
     /// The usual run has few callers, because they share a small machine with twelve other processes.
     /// </summary>
-    private static readonly int OfEachKind = Built.Long ? 4 : 2;
+    private static readonly int OfEachKind = Tier.IsLong ? 4 : 2;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
 
     private readonly CancellationTokenSource _stop = new();

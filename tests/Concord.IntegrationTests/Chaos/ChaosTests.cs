@@ -59,7 +59,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
 
             output.WriteLine(usage.ToString());
             Assert.Empty(callers.Failures);
-            if (Built.Long)
+            if (Tier.IsLong)
             {
                 usage.AssertLevel();
             }
@@ -76,8 +76,8 @@ public sealed class ChaosTests(ITestOutputHelper output)
         var (begun, rounds) = (Stopwatch.GetTimestamp(), 0);
         do
         {
-            var round = Built.Long ? faults.All.ToArray() : [.. faults.Some];
-            if (Built.Long)
+            var round = Tier.IsLong ? faults.All.ToArray() : [.. faults.Some];
+            if (Tier.IsLong)
             {
                 random.Shuffle(round);
                 round = [.. round, faults.Last];
@@ -110,6 +110,6 @@ public sealed class ChaosTests(ITestOutputHelper output)
             }
 
             usage.Take();
-        } while (Built.Long && (++rounds < 2 || Stopwatch.GetElapsedTime(begun) < Length));
+        } while (Tier.IsLong && (++rounds < 2 || Stopwatch.GetElapsedTime(begun) < Length));
     }
 }

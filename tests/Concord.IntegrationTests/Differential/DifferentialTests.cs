@@ -16,7 +16,7 @@ public sealed class DifferentialTests
     public static TheoryData<int> Seeds =>
         Environment.GetEnvironmentVariable("CONCORD_SEED") is { } seed
             ? [int.Parse(seed, System.Globalization.CultureInfo.InvariantCulture)]
-            : [.. Enumerable.Range(1, Environment.GetEnvironmentVariable("CONCORD_LONG") == "1" ? 60 : 1)];
+            : [.. Enumerable.Range(1, Tier.IsLong ? 60 : 1)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -3,12 +3,12 @@ namespace Concord.IntegrationTests.Faults;
 /// <summary>Tests real processes in separate networks. The test cuts the networks while clients work.</summary>
 public sealed class NetworkFaultTests(ITestOutputHelper output)
 {
-    private static readonly int Rounds = Built.Long ? 10 : 1;
+    private static readonly int Rounds = Tier.IsLong ? 10 : 1;
 
     [Fact]
     public async Task Promises_hold_while_the_network_is_cut()
     {
-        var members = Built.Long ? 5 : 3;
+        var members = Tier.IsLong ? 5 : 3;
         var (namespaces, reason) = await NetworkNamespaces.TryMakeAsync(members);
         Assert.SkipWhen(namespaces is null, reason ?? "");
         using (namespaces)

@@ -7,7 +7,7 @@ namespace Concord.IntegrationTests.Faults;
 /// </summary>
 public sealed class ProcessFaultTests(ITestOutputHelper output)
 {
-    private static readonly int Rounds = Built.Long ? 40 : 2;
+    private static readonly int Rounds = Tier.IsLong ? 40 : 2;
 
     [Fact]
     public async Task Promises_hold_while_members_are_killed_and_stopped()
@@ -112,7 +112,7 @@ public sealed class ProcessFaultTests(ITestOutputHelper output)
     [Fact]
     public async Task Seven_members_serve_with_three_dead()
     {
-        Assert.SkipUnless(Built.Long, "seven processes on two cores take their time: CONCORD_LONG=1");
+        Assert.SkipUnless(Tier.IsLong, "seven processes on two cores take their time: CONCORD_LONG=1");
         await using var cluster = await ClusterProcesses.StartAsync(7, FaultyTime.Settings);
         await using var time = new FaultyTime(cluster);
         await time.ServesAsync();

@@ -7,7 +7,7 @@ namespace Concord.IntegrationTests.Faults;
 /// </summary>
 public sealed class RestlessThreadTests(ITestOutputHelper output)
 {
-    private static readonly int Rounds = Built.Long ? 1000 : 20;
+    private static readonly int Rounds = Tier.IsLong ? 1000 : 20;
 
     [Theory]
     [InlineData(1)]

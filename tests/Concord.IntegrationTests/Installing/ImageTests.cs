@@ -14,7 +14,7 @@ public sealed class ImageTests
     [Fact]
     public async Task The_server_runs_without_rights_on_one_volume_and_tells_its_health()
     {
-        Assert.SkipUnless(Built.Long, "the SDK takes its time to make the image: CONCORD_LONG=1");
+        Assert.SkipUnless(Tier.IsLong, "the SDK takes its time to make the image: CONCORD_LONG=1");
         var (made, reason) = await SpareMachine.TryMakeAsync();
         Assert.SkipWhen(made is null, reason ?? "");
         await using var machine = made!;

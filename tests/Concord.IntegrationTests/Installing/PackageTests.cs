@@ -34,7 +34,7 @@ public sealed partial class PackageTests
     [Fact]
     public async Task Tools_and_a_service_made_of_the_packages_alone_do_the_main_job()
     {
-        Assert.SkipUnless(Built.Long, "packing, installing and building take a minute: CONCORD_LONG=1");
+        Assert.SkipUnless(Tier.IsLong, "packing, installing and building take a minute: CONCORD_LONG=1");
         using var home = new EmptyHome();
         var solution = Repository.PathOf("Concord.slnx");
         string[] built = ["--no-build", "-c", Built.Configuration];

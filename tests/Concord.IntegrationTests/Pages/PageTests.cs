@@ -63,7 +63,7 @@ public sealed class PageTests
     public async Task The_commands_of_a_page_work_as_pasted(string page)
     {
         Assert.SkipWhen(
-            !Built.Long && Long.Contains(page),
+            !Tier.IsLong && Long.Contains(page),
             "it has a cluster or dozens of commands, which takes a minute: CONCORD_LONG=1"
         );
         var missing = string.Join(

@@ -9,7 +9,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     [MemberData(nameof(Versions))]
     public async Task Servers_of_an_earlier_version_are_replaced_one_by_one_and_nothing_is_lost(string version)
     {
-        Assert.SkipUnless(Built.Long, "builds the server of an earlier version: CONCORD_LONG=1");
+        Assert.SkipUnless(Tier.IsLong, "builds the server of an earlier version: CONCORD_LONG=1");
         using var folder = new TemporaryFolder();
         var earlier = await EarlierVersion.ServerAsync(version, folder["earlier"]);
         for (var index = 0; index < 3; index++)

@@ -13,7 +13,7 @@ namespace Concord.Tests.EtcdBackend;
 [Collection(nameof(BackendMemoryTests))]
 public sealed class BackendMemoryTests(ITestOutputHelper output)
 {
-    private static readonly int Keys = Environment.GetEnvironmentVariable("CONCORD_LONG") == "1" ? 1_000_000 : 100_000;
+    private static readonly int Keys = Tier.IsLong ? 1_000_000 : 100_000;
 
     [Fact]
     public void Memory_does_not_grow_with_the_file()

@@ -7,7 +7,7 @@ namespace Concord.Tests.EtcdBackend;
 /// <summary>Written files can be read again and follow the rules of bbolt's own check.</summary>
 public sealed class BoltFileTests
 {
-    private static readonly long Effort = Environment.GetEnvironmentVariable("CONCORD_LONG") == "1" ? 50 : 1;
+    private static readonly long Effort = Tier.IsLong ? 50 : 1;
 
     private static readonly Gen<SortedDictionary<string, Dictionary<string, byte[]>>> Buckets = Gen.Select(
             Gen.String[Gen.Char['a', 'f'], 1, 3],

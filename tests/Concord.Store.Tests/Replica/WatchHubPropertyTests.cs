@@ -18,7 +18,7 @@ public sealed class WatchHubPropertyTests
     {
         var seeds = new List<int>();
         Gen.Int[1, int.MaxValue]
-            .Sample(seeds.Add, iter: Environment.GetEnvironmentVariable("CONCORD_LONG") == "1" ? 2000 : 30, threads: 1);
+            .Sample(seeds.Add, iter: Tier.IsLong ? 2000 : 30, threads: 1);
         var total = new Run();
         foreach (var seed in seeds)
         {

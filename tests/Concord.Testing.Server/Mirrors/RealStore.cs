@@ -123,7 +123,7 @@ internal sealed class RealStore : IAsyncDisposable
 
     private static ProcessStartInfo Program(string name, string package, IEnumerable<string> arguments)
     {
-        Assert.SkipUnless(Programs.Has(name), $"{name} not found on the path; on Debian: apt-get install {package}");
+        Programs.Require(name, package);
         return new(name, arguments);
     }
 

@@ -5,15 +5,13 @@ internal static class Seeds
 {
     private const int LongFactor = 50;
 
-    private static bool IsLong => Environment.GetEnvironmentVariable("CONCORD_LONG") == "1";
-
     /// <summary>
     /// All offsets with CONCORD_LONG=1, else every seventh. After seven sectors, these include each position within a
     /// sector.
     /// </summary>
     public static IEnumerable<int> Offsets(int length)
     {
-        for (int offset = 0; offset < length; offset += IsLong ? 1 : 7)
+        for (int offset = 0; offset < length; offset += Tier.IsLong ? 1 : 7)
         {
             yield return offset;
         }
@@ -22,7 +20,7 @@ internal static class Seeds
     /// <summary>Runs a test for many seeds and names the seed that failed.</summary>
     public static void Run(int count, Action<int> test)
     {
-        if (IsLong)
+        if (Tier.IsLong)
         {
             count *= LongFactor;
         }
