@@ -5,6 +5,7 @@ using Concord.Client.Users;
 namespace Concord.IntegrationTests;
 
 /// <summary>Access control with real processes.</summary>
+[SystemTest]
 public sealed class AccessTests
 {
     /// <summary>Tokens last for one second, so the client has to sign in again and again while members die.</summary>

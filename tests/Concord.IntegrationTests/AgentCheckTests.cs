@@ -13,6 +13,7 @@ namespace Concord.IntegrationTests;
 /// The agent of a host checks the instances on this host. They listen on loopback, where no server is allowed to check.
 /// So if a server runs a check, the result says that the target is not allowed.
 /// </summary>
+[SystemTest]
 public sealed class AgentCheckTests : IAsyncDisposable
 {
     private const string NotTheServers = "the servers check there only if";

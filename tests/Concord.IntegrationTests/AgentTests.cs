@@ -10,6 +10,7 @@ using Concord.Client.Registry;
 namespace Concord.IntegrationTests;
 
 /// <summary>Servers that gossip, the agent of a host, and the instances of the processes on this host.</summary>
+[SystemTest]
 public sealed partial class AgentTests(ITestOutputHelper output)
 {
     private static readonly string[] Gossip = ["--gossip-listen", "127.0.0.1:0"];

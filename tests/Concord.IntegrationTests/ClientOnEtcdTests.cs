@@ -5,6 +5,7 @@ using Concord.Client.Kv;
 namespace Concord.IntegrationTests;
 
 /// <summary>The client with a real etcd. Its keys, watches, leases and locks do not need Concord.</summary>
+[SystemTest]
 public sealed class ClientOnEtcdTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

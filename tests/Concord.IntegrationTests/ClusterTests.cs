@@ -6,6 +6,7 @@ namespace Concord.IntegrationTests;
 /// <summary>
 /// Clusters of real processes. Whatever happens to a minority, no acknowledged write is lost, and the others continue.
 /// </summary>
+[SystemTest]
 public sealed class ClusterTests(ITestOutputHelper output)
 {
     private static readonly int Rounds = Tier.IsLong ? 30 : 4;

@@ -4,6 +4,7 @@ using Google.Protobuf;
 namespace Concord.IntegrationTests;
 
 /// <summary>The start of a server whose data directory was changed or damaged.</summary>
+[SystemTest]
 public sealed class DamageTests
 {
     private const int Items = 200;

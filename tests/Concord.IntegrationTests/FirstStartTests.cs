@@ -3,6 +3,7 @@ using Concord.Tests.Rules;
 namespace Concord.IntegrationTests;
 
 /// <summary>The first command of the README, in a new checkout with an empty package cache.</summary>
+[SystemTest]
 public sealed class FirstStartTests
 {
     [Fact]

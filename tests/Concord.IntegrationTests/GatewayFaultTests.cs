@@ -11,6 +11,7 @@ namespace Concord.IntegrationTests;
 /// test kills an instance, a host with two instances and the leader of the servers, and stops an instance as a
 /// deployment does. No request may fail.
 /// </summary>
+[SystemTest]
 public sealed partial class GatewayFaultTests(ITestOutputHelper output)
 {
     private const string Routes = """

@@ -11,6 +11,7 @@ namespace Concord.IntegrationTests;
 /// Kills a server with SIGKILL under load, again and again. After each restart, every acknowledged write must exist. A
 /// write that was not acknowledged must exist completely or not at all.
 /// </summary>
+[SystemTest]
 public sealed class KillTests(ITestOutputHelper output)
 {
     private const int Writers = 16;

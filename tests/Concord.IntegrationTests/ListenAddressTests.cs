@@ -1,6 +1,7 @@
 namespace Concord.IntegrationTests;
 
 /// <summary>Each server has a network namespace with only a loopback interface.</summary>
+[SystemTest]
 public sealed class ListenAddressTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

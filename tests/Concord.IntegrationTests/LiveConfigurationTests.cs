@@ -9,6 +9,7 @@ namespace Concord.IntegrationTests;
 /// The sample service with a real server and the real command line. The service follows new releases, keeps running
 /// without the server, starts without it, and refuses releases that do not pass its validation.
 /// </summary>
+[SystemTest]
 public sealed partial class LiveConfigurationTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

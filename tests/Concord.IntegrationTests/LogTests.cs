@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Concord.IntegrationTests;
 
 /// <summary>Tests the log output that an operator sees.</summary>
+[SystemTest]
 public sealed partial class LogTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Grpc.Core;
 namespace Concord.IntegrationTests;
 
 /// <summary>Moves data from etcd to Concord and back, with the tools that operators use.</summary>
+[SystemTest]
 public sealed class MigrationTests
 {
     private const string Token = "moved";

@@ -7,6 +7,7 @@ using Grpc.Core;
 namespace Concord.IntegrationTests;
 
 /// <summary>The work of an operator with the command line, on real processes and under load.</summary>
+[SystemTest]
 public sealed class OperationsTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using Grpc.Core;
 namespace Concord.IntegrationTests;
 
 /// <summary>Servers with too few resources for their clients. They continue, or they end and say why.</summary>
+[SystemTest]
 public sealed class ProcessLimitTests
 {
     private const int Descriptors = 600;

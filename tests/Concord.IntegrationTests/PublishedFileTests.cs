@@ -5,6 +5,7 @@ using Concord.Client;
 namespace Concord.IntegrationTests;
 
 /// <summary>The server as a single file, as people install it. Publishing it takes more than a minute.</summary>
+[SystemTest]
 public sealed partial class PublishedFileTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Concord.Client.Registry;
 namespace Concord.IntegrationTests;
 
 /// <summary>The service registry in a cluster whose members die.</summary>
+[SystemTest]
 public sealed class RegistryTests
 {
     private static CancellationToken Patience => new CancellationTokenSource(TimeSpan.FromSeconds(90)).Token;

@@ -1,6 +1,7 @@
 namespace Concord.IntegrationTests;
 
 /// <summary>Real signals to commands that hold something. Tests within one process cannot send them.</summary>
+[SystemTest]
 public sealed class SignalTests
 {
     [Theory]

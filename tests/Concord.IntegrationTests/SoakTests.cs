@@ -13,6 +13,7 @@ namespace Concord.IntegrationTests;
 /// descriptors and disk than after a tenth of the time. With CONCORD_LONG=1 the test takes three minutes.
 /// CONCORD_SOAK_MINUTES sets another length, and also switches the test on.
 /// </summary>
+[SystemTest]
 public sealed class SoakTests(ITestOutputHelper output)
 {
     private const int Keys = 500;

@@ -6,6 +6,7 @@ namespace Concord.IntegrationTests;
 /// <summary>
 /// TLS with a real server and the real command line. The certificates are made as docs/tls.md describes it.
 /// </summary>
+[SystemTest]
 public sealed partial class TlsTests
 {
     [Fact]

@@ -423,6 +423,7 @@ public sealed class AuthServiceTests
     /// <summary>
     /// Somebody who sends many names and passwords must not keep other users from signing in for the first time.
     /// </summary>
+    [ResourceTest]
     [Theory]
     [InlineData("nobody {0}")]
     [InlineData("root")]

@@ -72,6 +72,7 @@ public sealed class EdDsaTests : IDisposable
     }
 
     /// <summary>The server accepts signatures of openssl, and openssl accepts those of the server.</summary>
+    [SystemTest]
     [Fact]
     public async Task Keys_and_tokens_of_openssl()
     {

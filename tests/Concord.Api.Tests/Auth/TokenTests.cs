@@ -83,6 +83,7 @@ public sealed class TokenTests : IDisposable
         await RefusedAsync(tokens, token, AuthRefusal.InvalidToken);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_long_token_is_remembered_without_its_text_or_a_copy_of_its_name()
     {

@@ -62,6 +62,7 @@ public sealed class WatchOutputTests
         Assert.Equal(expected, await MessagesAsync(pipe.Reader));
     }
 
+    [SystemTest]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

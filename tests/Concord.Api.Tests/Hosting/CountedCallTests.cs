@@ -482,6 +482,8 @@ public sealed class CountedCallTests
     /// Anybody may ask for the metrics, and they are long. Clients at other addresses still get them. The same address
     /// still gets health checks and the port for metrics, because a supervisor may share it.
     /// </summary>
+    [ResourceTest]
+    [LinuxOnly("a second loopback address")]
     [Fact]
     public async Task Metrics_that_nobody_takes_have_a_limit()
     {

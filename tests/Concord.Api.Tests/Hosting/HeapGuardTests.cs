@@ -71,6 +71,7 @@ public sealed class HeapGuardTests : IDisposable
         Assert.Empty(_closedAt);
     }
 
+    [ResourceTest]
     [Fact]
     public void The_large_arrays_of_the_shared_pools_become_garbage()
     {

@@ -69,6 +69,7 @@ public sealed class HeldStreamTests
         Assert.Equal(0, memory.Used);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task The_ended_streams_of_a_silent_client_stop_counting()
     {

@@ -35,6 +35,7 @@ public sealed class HostileClientTests(EtcdServer server) : IClassFixture<EtcdSe
             ),
     ];
 
+    [ResourceTest]
     [Fact]
     public async Task Changed_bytes_of_a_connection_end_that_connection_at_most()
     {

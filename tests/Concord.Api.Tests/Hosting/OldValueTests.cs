@@ -142,6 +142,7 @@ public sealed class OldValueTests
         await watch.Client.ReadUntilAsync(() => watch.Call.IsOver);
     }
 
+    [ResourceTest]
     [Theory]
     [InlineData(1)]
     [InlineData(ValueBytes)]
@@ -195,6 +196,7 @@ public sealed class OldValueTests
         await Wait.UntilAsync(() => watches.State.Waiting == 0, "no state waits for the observer");
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_waiting_candidate_does_not_keep_the_value_of_the_one_before_it()
     {
@@ -241,6 +243,7 @@ public sealed class OldValueTests
         await ending.CancelAsync();
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_sign_in_that_waits_keeps_no_state_of_the_store()
     {
@@ -266,6 +269,7 @@ public sealed class OldValueTests
         Assert.DoesNotContain(signIns, static signIn => signIn.IsCompleted);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_checked_caller_keeps_no_earlier_users_and_roles()
     {

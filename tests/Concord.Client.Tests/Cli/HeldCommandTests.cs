@@ -15,6 +15,7 @@ public sealed class HeldCommandTests(EtcdServer server) : IClassFixture<EtcdServ
 
     public void Dispose() => _directory.Dispose();
 
+    [LinuxOnly("its shell commands")]
     [Theory]
     [InlineData("lock")]
     [InlineData("elect")]
@@ -42,6 +43,7 @@ public sealed class HeldCommandTests(EtcdServer server) : IClassFixture<EtcdServ
         );
     }
 
+    [LinuxOnly("its shell commands")]
     [Fact]
     public async Task While_the_command_runs_others_wait_or_get_an_error()
     {
@@ -73,6 +75,7 @@ public sealed class HeldCommandTests(EtcdServer server) : IClassFixture<EtcdServ
     }
 
     /// <summary>If the command were not killed, the test would wait for ten minutes.</summary>
+    [LinuxOnly("its shell commands")]
     [Fact]
     public async Task A_command_whose_lock_is_taken_away_is_killed_with_all_it_started()
     {
@@ -96,6 +99,7 @@ public sealed class HeldCommandTests(EtcdServer server) : IClassFixture<EtcdServ
         Assert.Contains("h/c was lost", run.Error, StringComparison.Ordinal);
     }
 
+    [LinuxOnly("its shell commands")]
     [Fact]
     public async Task When_it_is_stopped_it_stops_its_command_first()
     {
@@ -118,6 +122,7 @@ public sealed class HeldCommandTests(EtcdServer server) : IClassFixture<EtcdServ
     }
 
     /// <summary>The shell ends at once and leaves a process behind, which no longer belongs to it.</summary>
+    [LinuxOnly("its shell commands")]
     [Theory]
     [InlineData("")]
     [InlineData("setsid ")]
@@ -147,6 +152,7 @@ public sealed class HeldCommandTests(EtcdServer server) : IClassFixture<EtcdServ
     }
 
     /// <summary>Ctrl-C ends a shell at once, and its background processes ignore it.</summary>
+    [LinuxOnly("its shell commands")]
     [Fact]
     public async Task Child_processes_end_even_if_the_command_got_the_signal_first()
     {

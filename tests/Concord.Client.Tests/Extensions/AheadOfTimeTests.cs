@@ -9,6 +9,7 @@ namespace Concord.Tests.Extensions;
 /// Compiles the client and the extensions ahead of time, with every member as a root. There must be no warning, and the
 /// program must work. This takes a minute and needs the package of the compiler, so it is one of the long tests.
 /// </summary>
+[SystemTest]
 public sealed class AheadOfTimeTests : IDisposable
 {
     private static readonly string[] Assemblies = ["Concord.Protocol", "Concord.Client", "Concord.Extensions"];

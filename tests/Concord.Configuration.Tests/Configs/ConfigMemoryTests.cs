@@ -19,6 +19,7 @@ public sealed class ConfigMemoryTests
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    [ResourceTest]
     [Theory]
     [InlineData("/v1/apps/shop/prod/explain", HttpStatusCode.TooManyRequests)]
     [InlineData("/v1/releases/1", HttpStatusCode.TooManyRequests)]
@@ -314,6 +315,7 @@ public sealed class ConfigMemoryTests
         await overGrpc;
     }
 
+    [ResourceTest]
     [Fact]
     public async Task An_explanation_of_too_many_hidden_values_asks_for_fewer_keys()
     {

@@ -21,6 +21,7 @@ public sealed class ConfigWorkTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    [ResourceTest]
     [Theory]
     [InlineData("toml", "a=[", "1,", "]", "names, values, signs")]
     [InlineData("toml", "a=1", "#\n", "", "names, values, signs")]
@@ -55,6 +56,7 @@ public sealed class ConfigWorkTests
         Assert.Equal((ConfigErrorCode.MalformedDocument, 2), (error.Code, error.Line));
     }
 
+    [ResourceTest]
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -80,6 +82,7 @@ public sealed class ConfigWorkTests
         await reading;
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_list_with_instances_of_other_members_waits_for_a_place_without_a_state()
     {
@@ -148,6 +151,7 @@ public sealed class ConfigWorkTests
         }
     }
 
+    [ResourceTest]
     [Fact]
     public async Task Overlays_with_long_values_fill_neither_a_view_nor_a_search()
     {
@@ -169,6 +173,7 @@ public sealed class ConfigWorkTests
         Assert.Equal((17, true), (found.Count, more));
     }
 
+    [ResourceTest]
     [Fact]
     public async Task The_history_of_long_keys_is_not_remembered_without_a_limit()
     {
@@ -240,6 +245,7 @@ public sealed class ConfigWorkTests
         Assert.Equal(MemoryBudget.BytesPerCall, memory.Used);
     }
 
+    [ResourceTest]
     [Fact]
     public void An_error_about_an_unknown_name_does_not_keep_all_known_names()
     {
@@ -502,6 +508,7 @@ public sealed class ConfigWorkTests
         }
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_release_whose_changes_would_fill_the_memory_is_refused()
     {
@@ -559,6 +566,7 @@ public sealed class ConfigWorkTests
         );
     }
 
+    [ResourceTest]
     [Fact]
     public void A_large_TOML_document_with_comments_and_a_long_text_is_accepted()
     {
@@ -599,6 +607,7 @@ public sealed class ConfigWorkTests
         }
     }
 
+    [SystemTest]
     [Fact]
     public void A_valid_TOML_document_is_accepted_wherever_it_is_cut_for_measuring()
     {
@@ -654,6 +663,7 @@ public sealed class ConfigWorkTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16 << 20);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_view_of_too_many_keys_is_not_made_and_its_drafts_are_still_saved()
     {

@@ -120,6 +120,7 @@ public sealed class DraftGrowthTests
         Assert.Single(Yaml(tagged).Parse("application").Children);
     }
 
+    [ResourceTest]
     [Theory]
     [InlineData("groups", 10_000)]
     [InlineData("parts", 10_000)]
@@ -229,6 +230,7 @@ public sealed class DraftGrowthTests
         Assert.Equal(ConfigLimits.ProblemsListed, draft.Notes.Count);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task The_search_for_the_base_of_a_document_ends_when_it_has_too_many_keys()
     {

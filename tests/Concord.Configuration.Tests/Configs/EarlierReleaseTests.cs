@@ -9,6 +9,7 @@ namespace Concord.Tests.Configs;
 /// <summary>The limits for views and environments must not take away what an earlier version has served.</summary>
 public sealed class EarlierReleaseTests
 {
+    [ResourceTest]
     [Theory]
     [InlineData(2, 10_000, 11, 1)]
     [InlineData(5, 10_000, 0, 1)]
@@ -26,6 +27,7 @@ public sealed class EarlierReleaseTests
         Assert.Equal((layers * keys) + 1, centre.View("shop", "prod", LabelsOf(layers)).Settings.Count);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task New_settings_beside_earlier_ones_have_the_fixed_limit()
     {

@@ -14,6 +14,7 @@ public sealed class FleetInstancesTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    [ResourceTest]
     [Fact]
     public async Task A_waiting_list_keeps_neither_ended_views_nor_old_answers_of_members()
     {

@@ -273,6 +273,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         Assert.Equal(ConfigErrorCode.TooLarge, refusal.Error.Code);
     }
 
+    [ResourceTest]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -326,6 +327,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         Assert.IsType<WatchEvent.Full>(entry.Published.From(versions[^3]));
     }
 
+    [ResourceTest]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -57,6 +57,7 @@ public sealed class FullStoreTests
         Assert.InRange(steps, 1, Many / 4);
     }
 
+    [ResourceTest]
     [Theory]
     [InlineData("a#/prod")]
     [InlineData("shop/e#")]

@@ -872,6 +872,7 @@ public sealed class ReleaseTests
     /// <summary>
     /// Aliases make forty thousand groups and values of a short text. One release may have 64 such texts.
     /// </summary>
+    [ResourceTest]
     [Fact]
     public async Task Short_drafts_that_are_large_together_are_refused()
     {

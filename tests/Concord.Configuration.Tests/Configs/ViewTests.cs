@@ -88,6 +88,7 @@ public sealed class ViewTests
     /// A view lives as long as somebody follows it. It must not refer to a state of the store, which holds all keys and
     /// values of its time.
     /// </summary>
+    [ResourceTest]
     [Fact]
     public async Task A_view_keeps_nothing_else_that_the_store_held()
     {

@@ -5,6 +5,7 @@ using Concord.Tests.Configs;
 namespace Concord.Tests.Mirrors;
 
 /// <summary>A mirror gets all settings or none, and only at the place that its address names.</summary>
+[SystemTest]
 public sealed class MirrorContentTests
 {
     [Theory]

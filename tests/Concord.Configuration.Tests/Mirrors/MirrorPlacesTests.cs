@@ -55,6 +55,7 @@ public sealed class MirrorPlacesTests
         Assert.NotNull(store.Settings);
     }
 
+    [SystemTest]
     [Theory]
     [InlineData("redis", 4, 100_000)]
     [InlineData("redis", 4000, 1)]
@@ -84,6 +85,7 @@ public sealed class MirrorPlacesTests
         Assert.Equal("a", Assert.Single(await other.ReadValuesAsync(default)).Key);
     }
 
+    [SystemTest]
     [Fact]
     public async Task The_paths_of_nodes_count_for_the_limit_of_a_read()
     {

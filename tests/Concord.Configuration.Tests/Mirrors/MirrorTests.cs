@@ -18,6 +18,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     /// Readers see whole releases, and never an older one after a newer one. That holds for Redis only if it persists
     /// its writes.
     /// </summary>
+    [SystemTest]
     [Theory]
     [InlineData("redis", 4, "--appendonly", "yes", "--appendfsync", "always")]
     [InlineData("etcd", 4)]
@@ -107,6 +108,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
         Assert.Equal(right.Revision, (await StateAsync(concord, static state => state.Error is null)).Revision);
     }
 
+    [SystemTest]
     [Theory]
     [InlineData("redis")]
     [InlineData("etcd")]
@@ -153,6 +155,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
     }
 
     /// <summary>The state of each mirror is stored under its name, and one name may begin with another.</summary>
+    [SystemTest]
     [Fact]
     public async Task Several_mirrors_of_the_same_settings_are_told_apart()
     {
@@ -181,6 +184,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
         Assert.Equal(2, list.Out.Split("up to date").Length - 1);
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_store_that_the_operator_has_not_named_is_not_connected_to()
     {

@@ -20,6 +20,7 @@ public sealed class OwnerTests
     /// <summary>
     /// Servers that are started with the same flags have the same cluster id, although they are two clusters.
     /// </summary>
+    [SystemTest]
     [Fact]
     public async Task Another_concord_does_not_write_over_a_mirror()
     {
@@ -49,6 +50,7 @@ public sealed class OwnerTests
         await MirrorTests.HoldsAsync(redis.Url, "a=2");
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_concord_that_has_lost_its_place_leaves_an_emptied_store_to_the_new_owner()
     {
@@ -77,6 +79,7 @@ public sealed class OwnerTests
         await MirrorTests.HoldsAsync(redis.Url, "a=4");
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_mirror_whose_state_cannot_be_stored_replaces_another_one_only_once()
     {
@@ -111,6 +114,7 @@ public sealed class OwnerTests
     }
 
     /// <summary>A restored backup has everything that the original has, except for the id of its cluster.</summary>
+    [SystemTest]
     [Fact]
     public async Task A_restored_backup_leaves_the_stores_of_the_original_alone()
     {
@@ -195,6 +199,7 @@ public sealed class OwnerTests
         Assert.Contains(refusal ?? "", run.Error, StringComparison.Ordinal);
     }
 
+    [SystemTest]
     [Fact]
     public async Task The_list_says_since_when_a_release_is_missing_and_why()
     {

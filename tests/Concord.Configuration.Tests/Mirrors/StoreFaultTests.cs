@@ -26,6 +26,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         Assert.Contains("Check that it runs", refused.Remedy, StringComparison.Ordinal);
     }
 
+    [SystemTest]
     [Theory]
     [InlineData("redis", "etcd")]
     [InlineData("etcd", "redis")]
@@ -38,6 +39,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         Assert.Contains("port", refused.Remedy, StringComparison.Ordinal);
     }
 
+    [SystemTest]
     [Theory]
     [InlineData("redis")]
     [InlineData("etcd")]
@@ -101,6 +103,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         }
     }
 
+    [SystemTest]
     [Fact]
     public async Task Redis_asks_for_a_password()
     {
@@ -118,6 +121,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         Assert.True((await right.ReadAsync(default))!.HasValuesOf(Small));
     }
 
+    [SystemTest]
     [Fact]
     public async Task Redis_has_no_password()
     {
@@ -130,6 +134,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
     }
 
     /// <summary>Many Redis servers are configured to close idle connections.</summary>
+    [SystemTest]
     [Fact]
     public async Task A_read_succeeds_after_redis_has_closed_the_connection()
     {
@@ -141,6 +146,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         Assert.Null(await settings.ReadAsync(default));
     }
 
+    [SystemTest]
     [Fact]
     public async Task Redis_would_lose_settings()
     {
@@ -177,6 +183,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
             StringComparison.Ordinal
         );
 
+    [SystemTest]
     [Fact]
     public async Task Redis_is_full()
     {
@@ -185,6 +192,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         await RefusesAsync(other.Url, "Make room");
     }
 
+    [SystemTest]
     [Fact]
     public async Task Etcd_asks_for_a_password()
     {
@@ -204,6 +212,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         Assert.True(await right.ReplaceAsync(Small));
     }
 
+    [SystemTest]
     [Fact]
     public async Task Etcd_is_full()
     {
@@ -211,6 +220,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
         await RefusesAsync(other.Url, "--quota-backend-bytes");
     }
 
+    [SystemTest]
     [Fact]
     public async Task Etcd_takes_fewer_keys_or_bytes_at_once()
     {

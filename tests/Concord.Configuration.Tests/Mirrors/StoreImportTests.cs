@@ -5,6 +5,7 @@ using Concord.Tests.Redis;
 namespace Concord.Tests.Mirrors;
 
 /// <summary>Tests the import: the settings that services read from another store become a draft.</summary>
+[SystemTest]
 public sealed class StoreImportTests(SharedZooKeeper zooKeeper)
 {
     [Theory]

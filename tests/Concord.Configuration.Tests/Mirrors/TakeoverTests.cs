@@ -5,6 +5,7 @@ using Concord.Tests.Cli;
 
 namespace Concord.Tests.Mirrors;
 
+[SystemTest]
 public sealed class TakeoverTests
 {
     [Fact]

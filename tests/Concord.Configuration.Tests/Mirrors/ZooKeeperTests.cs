@@ -11,6 +11,7 @@ namespace Concord.Tests.Mirrors;
 /// </summary>
 public sealed class ZooKeeperTests(SharedZooKeeper shared)
 {
+    [SystemTest]
     [Fact]
     public async Task Settings_are_nodes_under_the_path_of_the_address_and_leave_no_empty_ones_behind()
     {
@@ -35,6 +36,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         Assert.Equal(["orders", "orders.concord"], (await client.GetChildrenAsync("/fleet/config", default))!.Order());
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_whole_document_is_one_node_and_comes_back_as_it_is()
     {
@@ -60,6 +62,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         Assert.Contains("\"keepsReferences\": true", kept.Out, StringComparison.Ordinal);
     }
 
+    [SystemTest]
     [Fact]
     public async Task Nodes_of_other_programs_come_over_as_a_draft()
     {
@@ -94,6 +97,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         );
     }
 
+    [SystemTest]
     [Fact]
     public async Task New_nodes_inherit_the_acl_of_their_parent_and_a_wrong_password_is_reported()
     {
@@ -120,6 +124,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         );
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_new_setting_below_a_closed_node_is_closed_too()
     {
@@ -152,6 +157,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         Assert.Equal(ZooKeeperError.NoAuth, refused.Error);
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_release_that_is_too_large_is_refused_and_changes_nothing()
     {
@@ -194,6 +200,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
             StringComparison.Ordinal
         );
 
+    [SystemTest]
     [Fact]
     public async Task A_full_quota_is_reported_and_nothing_changes()
     {
@@ -226,6 +233,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         Assert.True((await settings.ReadAsync(default))!.HasValuesOf(Settings("a", "1")));
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_long_ACL_counts_for_each_new_node()
     {

@@ -201,6 +201,7 @@ public sealed class BoundTests
         Assert.Equal(0, redisPort.Memory.Used);
     }
 
+    [ResourceTest]
     [Theory]
     [InlineData("KEYS *")]
     [InlineData("SCAN 0")]
@@ -442,6 +443,7 @@ public sealed class BoundTests
         Assert.Empty(notices);
     }
 
+    [ResourceTest]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

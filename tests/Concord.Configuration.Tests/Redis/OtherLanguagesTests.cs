@@ -9,6 +9,7 @@ namespace Concord.Tests.Redis;
 /// Services in other languages, written as for Redis. They read their settings, share a pool of connections, subscribe
 /// to keyspace notifications, and keep copies that must not outlive a release. Their code is in <c>Clients/</c>.
 /// </summary>
+[SystemTest]
 public sealed class OtherLanguagesTests
 {
     private const string DebianPython = "/usr/bin/python3";

@@ -175,6 +175,7 @@ public sealed class RedisAccessTests
     }
 
     /// <summary>A connection that lives for months has read many releases, and keeps none of them in memory.</summary>
+    [ResourceTest]
     [Fact]
     public async Task A_cached_permission_does_not_keep_the_hash_in_memory()
     {

@@ -3,6 +3,7 @@ namespace Concord.Tests.Redis;
 /// <summary>
 /// Sends the same commands to Redis itself, which has the same hashes. The answers are equal byte by byte.
 /// </summary>
+[SystemTest]
 public sealed class SameAnswerTests
 {
     private static readonly string[] Commands =

@@ -6,6 +6,7 @@ namespace Concord.Tests.Redis;
 /// Compares client-side caching and WATCH with Redis itself. The connections have other numbers there. All other bytes
 /// are equal.
 /// </summary>
+[SystemTest]
 public sealed class SameTrackingTests
 {
     private static readonly string[] Commands =

@@ -23,6 +23,7 @@ public sealed class RegionMoverTests
     public static TheoryData<int> Seeds =>
         [.. Enumerable.Range(1, Tier.IsLong ? 400 : 8)];
 
+    [SystemTest]
     [Theory]
     [MemberData(nameof(Seeds))]
     public async Task No_change_is_lost_or_made_twice_while_the_regions_change(int seed)

@@ -29,6 +29,7 @@ public sealed class RemoteRegionTests
         Assert.Equal("values/a", Assert.Single((await list).Items).Key);
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_list_ends_when_the_region_is_lost()
     {

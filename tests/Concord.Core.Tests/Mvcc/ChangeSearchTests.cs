@@ -12,6 +12,7 @@ public sealed class ChangeSearchTests
 
     private KeySpace _space = new();
 
+    [SystemTest]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -13,6 +13,7 @@ public sealed class SpillTests
 
     private readonly KeySpace _space = new();
 
+    [ResourceTest]
     [Theory]
     [InlineData(1)]
     [InlineData(7)]
@@ -66,6 +67,7 @@ public sealed class SpillTests
         Assert.All(runs, static run => Assert.InRange(run.Reads, 1, Keys / 100));
     }
 
+    [ResourceTest]
     [Fact]
     public void A_backup_does_not_keep_spilled_versions_from_before_the_compaction()
     {
@@ -180,6 +182,7 @@ public sealed class SpillTests
         Assert.All(runs, static run => Assert.InRange(run.Reads, 1, 64));
     }
 
+    [ResourceTest]
     [Fact]
     public void Readers_share_a_version_while_one_of_them_keeps_it()
     {
@@ -229,6 +232,7 @@ public sealed class SpillTests
         Assert.Equal(400, changes.Count);
     }
 
+    [ResourceTest]
     [Fact]
     public void After_a_compaction_a_reader_keeps_only_its_own_version()
     {
@@ -285,6 +289,7 @@ public sealed class SpillTests
         }
     }
 
+    [SystemTest]
     [Fact]
     public void An_old_link_does_not_lead_into_a_later_run_with_the_same_number()
     {

@@ -52,6 +52,7 @@ public sealed class EntryChunksTests
         Assert.All(slices, static one => Assert.True(one.Slice.Span.SequenceEqual(one.Expected)));
     }
 
+    [ResourceTest]
     [Fact]
     public void The_data_of_dropped_entries_is_freed_at_both_ends()
     {

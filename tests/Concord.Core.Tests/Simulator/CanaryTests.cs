@@ -3,6 +3,7 @@ using Concord.Simulator.Canaries;
 namespace Concord.Tests.Simulator;
 
 /// <summary>Checks that the simulator finds the fault of each canary within its number of seeds.</summary>
+[SystemTest]
 public sealed class CanaryTests
 {
     public static TheoryData<string> Names =>

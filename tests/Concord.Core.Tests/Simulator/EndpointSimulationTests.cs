@@ -2,6 +2,7 @@ using System.Diagnostics;
 
 namespace Concord.Tests.Simulator;
 
+[SystemTest]
 public sealed class EndpointSimulationTests
 {
     /// <summary>

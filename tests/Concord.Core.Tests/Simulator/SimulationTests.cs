@@ -24,6 +24,7 @@ public sealed class SimulationTests
         Assert.NotEqual(Run(1).Trace.Hash, Run(2).Trace.Hash);
     }
 
+    [SystemTest]
     [Fact]
     public void Promises_hold_under_faults_and_clusters_recover()
     {
@@ -49,6 +50,7 @@ public sealed class SimulationTests
         Assert.True(rare.All(static count => count > 0), all.ToString());
     }
 
+    [SystemTest]
     [Fact]
     public void Promises_hold_if_a_store_has_the_only_vote()
     {
@@ -58,6 +60,7 @@ public sealed class SimulationTests
         }
     }
 
+    [SystemTest]
     [Fact]
     public void Promises_hold_if_members_act_as_under_heavy_load()
     {
@@ -72,6 +75,7 @@ public sealed class SimulationTests
         Assert.True(waits > 100, $"Commands have waited only {waits} times.");
     }
 
+    [SystemTest]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

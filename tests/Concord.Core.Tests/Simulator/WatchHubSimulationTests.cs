@@ -6,6 +6,7 @@ namespace Concord.Tests.Simulator;
 /// Checks that the simulated runs test the watch hub: each watcher gets all events once and in order, across elections,
 /// crashes, installed snapshots and compactions.
 /// </summary>
+[SystemTest]
 public sealed class WatchHubSimulationTests
 {
     private const int EventsMin = 5_000;

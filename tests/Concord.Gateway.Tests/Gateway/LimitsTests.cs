@@ -345,6 +345,7 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         Assert.Equal(1, open);
     }
 
+    [ResourceTest]
     [Theory]
     [InlineData("long", 2000, 1 << 20, 0)]
     [InlineData("large", 1 << 20, 100_000, 0)]

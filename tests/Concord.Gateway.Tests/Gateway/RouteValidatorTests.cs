@@ -26,6 +26,7 @@ public sealed class RouteValidatorTests(RestServer server) : IClassFixture<RestS
         Assert.Null(trial.FaultOf(new([Route("good", "/x/{**rest}", "shop.example.com", "*.example.org:80", "*")])));
     }
 
+    [ResourceTest]
     [Fact]
     public async Task Routes_whose_router_would_not_fit_into_the_memory_are_refused()
     {

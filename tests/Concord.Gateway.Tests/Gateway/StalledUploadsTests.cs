@@ -14,6 +14,7 @@ public sealed class StalledUploadsTests(RestServer server) : IClassFixture<RestS
 {
     private static CancellationToken Patience => RestServer.Patience;
 
+    [ResourceTest]
     [Fact]
     public async Task Uploads_that_an_instance_does_not_read_give_way_to_short_requests()
     {

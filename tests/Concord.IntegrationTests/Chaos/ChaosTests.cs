@@ -9,6 +9,7 @@ namespace Concord.IntegrationTests.Chaos;
 /// call may fail, and every reachable instance must have the newest release. The usual run has a few faults. With
 /// CONCORD_LONG=1, all faults occur in a random order for ten minutes, and the use of resources must not grow.
 /// </summary>
+[SystemTest]
 public sealed class ChaosTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Length = TimeSpan.FromMinutes(

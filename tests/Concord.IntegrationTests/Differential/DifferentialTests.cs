@@ -7,6 +7,7 @@ namespace Concord.IntegrationTests.Differential;
 /// events must be the same, except for the differences in docs/etcd-compatibility.md. CONCORD_LONG=1 runs more seeds,
 /// and CONCORD_SEED=N runs only one.
 /// </summary>
+[SystemTest]
 public sealed class DifferentialTests
 {
     private const int Steps = 1500;

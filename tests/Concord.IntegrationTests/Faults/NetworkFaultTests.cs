@@ -1,6 +1,7 @@
 namespace Concord.IntegrationTests.Faults;
 
 /// <summary>Tests real processes in separate networks. The test cuts the networks while clients work.</summary>
+[SystemTest]
 public sealed class NetworkFaultTests(ITestOutputHelper output)
 {
     private static readonly int Rounds = Tier.IsLong ? 10 : 1;

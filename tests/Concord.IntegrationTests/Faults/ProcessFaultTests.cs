@@ -5,6 +5,7 @@ namespace Concord.IntegrationTests.Faults;
 /// <summary>
 /// Real processes that are killed, stopped, damaged or have no room on their disks while clients work.
 /// </summary>
+[SystemTest]
 public sealed class ProcessFaultTests(ITestOutputHelper output)
 {
     private static readonly int Rounds = Tier.IsLong ? 40 : 2;

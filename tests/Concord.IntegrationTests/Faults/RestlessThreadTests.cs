@@ -5,6 +5,7 @@ namespace Concord.IntegrationTests.Faults;
 /// calls to each other. A single member has code paths of its own: its writes wait for each other's flush, and its
 /// reads wait for nobody.
 /// </summary>
+[SystemTest]
 public sealed class RestlessThreadTests(ITestOutputHelper output)
 {
     private static readonly int Rounds = Tier.IsLong ? 1000 : 20;

@@ -6,6 +6,7 @@ namespace Concord.IntegrationTests.Installing;
 /// Installs the Debian package on an overlay of this machine. The package contains the programs from the build output,
 /// where a release has single files.
 /// </summary>
+[SystemTest]
 public sealed class DebianPackageTests
 {
     private const string Unit = "/lib/systemd/system/concord-server.service";

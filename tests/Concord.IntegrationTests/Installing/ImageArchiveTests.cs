@@ -7,6 +7,7 @@ using Concord.Tests.Rules;
 namespace Concord.IntegrationTests.Installing;
 
 /// <summary>What eng/image.py adds to an image that the SDK has made.</summary>
+[SystemTest]
 public sealed class ImageArchiveTests
 {
     private const string Layer = "the files of the image";

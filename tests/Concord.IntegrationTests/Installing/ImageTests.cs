@@ -9,6 +9,7 @@ namespace Concord.IntegrationTests.Installing;
 /// and runs its content as the image specifies. The image contains the programs from the build output, where a release
 /// has single files.
 /// </summary>
+[SystemTest]
 public sealed class ImageTests
 {
     [Fact]

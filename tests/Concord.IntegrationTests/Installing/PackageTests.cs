@@ -4,6 +4,7 @@ using Concord.Tests.Rules;
 namespace Concord.IntegrationTests.Installing;
 
 /// <summary>Tests Concord as a user who has only the packages.</summary>
+[SystemTest]
 public sealed partial class PackageTests
 {
     private static readonly string[] Packages =

@@ -6,6 +6,7 @@ namespace Concord.IntegrationTests.Pages;
 /// Runs the commands of the pages. Each page gets its own isolated environment: a network with the addresses in the
 /// page, its own processes, an empty home directory, and Concord's programs as a reader has built or installed them.
 /// </summary>
+[SystemTest]
 public sealed class PageTests
 {
     /// <summary>The programs and files that a page needs besides Concord.</summary>

@@ -8,6 +8,7 @@ namespace Concord.IntegrationTests.Pages;
 /// <summary>
 /// Compiles the C# code of the pages. If a block is a whole program, the test also runs it, with a server.
 /// </summary>
+[SystemTest]
 public sealed partial class SnippetTests
 {
     private const string Application = "WebApplication.CreateBuilder(args)";

@@ -7,6 +7,7 @@ namespace Concord.IntegrationTests.Upgrades;
 /// Records a version for the upgrade tests: a server's data (some in a snapshot, some in the log after it), a backup,
 /// the files that an agent and a service save for outages, the answers of this version, and its commands.
 /// </summary>
+[SystemTest]
 public sealed class RecordingTests
 {
     private const string Stock = "http://127.0.0.1:5081";

@@ -1,6 +1,7 @@
 namespace Concord.IntegrationTests.Upgrades;
 
 /// <summary>A cluster changes its version one server at a time, while clients write.</summary>
+[SystemTest]
 public sealed class RollingUpgradeTests(ITestOutputHelper output)
 {
     public static IEnumerable<TheoryDataRow<string>> Versions() => EarlierVersion.All();

@@ -4,6 +4,7 @@ namespace Concord.IntegrationTests.Upgrades;
 /// Checks that the data of each earlier version still works. <see cref="RecordingTests"/> says what was recorded, and
 /// how.
 /// </summary>
+[SystemTest]
 public sealed class UpgradeTests
 {
     /// <summary>An address where no server answers.</summary>

@@ -121,6 +121,7 @@ public sealed class ServerGossipTests : IDisposable
     /// Two of three servers are lost permanently, and the cluster continues with the third. It hears no other server,
     /// but it is not cut off: instances on dead hosts must not stay as they are.
     /// </summary>
+    [SystemTest]
     [Fact]
     public async Task A_server_without_others_believes_that_a_host_is_dead_until_its_gossip_fails()
     {

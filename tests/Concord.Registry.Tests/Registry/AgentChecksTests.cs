@@ -124,6 +124,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
     }
 
     /// <summary>A wait that stays registered for a change of rights also keeps the signal of its host.</summary>
+    [ResourceTest]
     [Fact]
     public async Task A_stream_leaves_none_of_its_waits_in_memory()
     {

@@ -34,6 +34,7 @@ public sealed class FollowerSignalTests
         Assert.False(_signal.WaitAsync().AsTask().IsCompleted);
     }
 
+    [SystemTest]
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, false)]

@@ -199,6 +199,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         Assert.InRange(entry.Followers.Capacity, 1, 12);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_view_that_grows_beyond_the_memory_of_calls_ends()
     {
@@ -472,6 +473,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         Assert.False(following.NextAsync().AsTask().IsCompleted);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_view_that_cannot_be_resolved_ends_for_its_followers_and_for_them_alone()
     {
@@ -611,6 +613,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         Assert.Equal(StoreFailure.NoLeader, refusal.Failure);
     }
 
+    [SystemTest]
     [Fact]
     public async Task An_answer_never_names_a_revision_that_its_content_does_not_have()
     {

@@ -214,6 +214,7 @@ public sealed class RegistryListTests : IAsyncDisposable
         Assert.Equal((2_000, 2_000), (body.Instances.Count(), targets.Count()));
     }
 
+    [ResourceTest]
     [Fact]
     public async Task Targets_for_Prometheus_do_not_keep_the_instances_that_they_were_chosen_from()
     {

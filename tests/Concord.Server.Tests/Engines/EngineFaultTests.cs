@@ -24,6 +24,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    [SystemTest]
     [Fact]
     public async Task An_older_copy_gets_everything_back_from_a_server_that_has_joined_since()
     {
@@ -48,6 +49,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Equal("1 2 3", await GetAllAsync(third, "a", "b", "c"));
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_log_that_somebody_has_deleted_is_written_again_by_a_server_that_has_it()
     {
@@ -72,6 +74,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Equal("1 2", await GetAllAsync(other, "a", "b"));
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_cluster_can_leave_a_redis_that_refuses_the_check_of_the_log()
     {
@@ -84,6 +87,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.False(server.Replica.Membership.IsDecidedByStores);
     }
 
+    [SystemTest]
     [Fact]
     public async Task Missing_data_in_the_store_is_reported_with_the_remedy()
     {
@@ -115,6 +119,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
     }
 
     /// <summary>Containers often get another address when they start again.</summary>
+    [SystemTest]
     [Fact]
     public async Task A_server_that_comes_back_with_another_address_is_found_there()
     {
@@ -167,6 +172,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         await PutAsync(server, "a", "1");
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_server_that_was_forced_to_go_on_alone_does_not_go_back_to_the_store_by_itself()
     {
@@ -206,6 +212,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         }
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_restored_backup_leaves_the_store_of_the_original_alone()
     {
@@ -238,6 +245,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
     }
 
     /// <summary>The command line of a service is often changed later than the cluster.</summary>
+    [SystemTest]
     [Fact]
     public async Task A_server_starts_although_its_command_line_names_a_store_that_the_cluster_has_left()
     {
@@ -256,6 +264,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Null(again.Services.GetRequiredService<EngineKeeper>().Engine);
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_cluster_stays_in_its_store_when_the_password_changes()
     {
@@ -279,6 +288,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Contains("appendonly", StateOf(again)!.Risks, StringComparison.Ordinal);
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_cluster_does_not_leave_its_store_for_one_that_it_cannot_use()
     {
@@ -301,6 +311,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         }
     }
 
+    [SystemTest]
     [Fact]
     public async Task After_a_move_a_new_server_reads_nothing_from_the_time_of_the_old_store()
     {
@@ -322,6 +333,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Equal("1", await GetAsync(other, "a"));
     }
 
+    [SystemTest]
     [Fact]
     public async Task The_size_limit_of_a_store_holds_only_for_writes_that_it_orders()
     {
@@ -343,6 +355,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Null(other.Services.GetRequiredService<EngineKeeper>().Engine);
     }
 
+    [SystemTest]
     [Fact]
     public async Task The_leader_refuses_a_write_that_is_too_large_from_a_server_that_does_not_know_the_store()
     {
@@ -366,6 +379,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Null(await GetAsync(leader, "large"));
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_store_that_has_no_room_for_the_data_gets_no_vote()
     {
@@ -385,6 +399,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         await PutAsync(server, "a", "1");
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_redis_that_evicts_is_refused_although_it_hides_its_settings()
     {
@@ -400,6 +415,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Contains("noeviction", error.Message, StringComparison.Ordinal);
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_cancelled_move_returns_to_the_store_although_its_leader_could_not_note_that_it_has_left()
     {
@@ -426,6 +442,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         await Wait.UntilAsync(() => server.Replica.Membership.IsDecidedByStores, "the cluster is back in the store");
     }
 
+    [SystemTest]
     [Fact]
     public async Task The_command_confirms_that_a_move_is_cancelled_only_after_the_leader_has_ended_it()
     {

@@ -5,6 +5,7 @@ using Grpc.Net.Client;
 
 namespace Concord.Tests.Engines;
 
+[SystemTest]
 public sealed class EngineHealthTests : EngineServers
 {
     /// <summary>Anybody may read the page, and a warning can name the address of the store.</summary>

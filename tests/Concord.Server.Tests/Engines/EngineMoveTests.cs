@@ -14,6 +14,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Concord.Tests.Engines;
 
 /// <summary>A leader that was frozen, or a server that starts too early, must not damage a store.</summary>
+[SystemTest]
 public sealed class EngineMoveTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

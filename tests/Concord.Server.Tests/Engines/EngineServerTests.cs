@@ -15,6 +15,7 @@ using Concord.Tests.Mirrors;
 namespace Concord.Tests.Engines;
 
 /// <summary>Whole servers whose changes are ordered by a real Redis, etcd or ZooKeeper.</summary>
+[SystemTest]
 public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
 {
     [Theory]

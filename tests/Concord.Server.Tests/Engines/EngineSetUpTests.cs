@@ -9,6 +9,7 @@ using Concord.ZooKeeper;
 namespace Concord.Tests.Engines;
 
 /// <summary>Tests stores that somebody else operates, and that give their users only few permissions.</summary>
+[SystemTest]
 public sealed class EngineSetUpTests(SharedZooKeeper zooKeeper)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -11,6 +11,7 @@ using Concord.ZooKeeper;
 namespace Concord.Tests.Engines;
 
 /// <summary>What every kind of store must do, against real servers.</summary>
+[SystemTest]
 public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
 {
     private static readonly MemberId Store = new(MemberId.FirstStore);

@@ -10,6 +10,7 @@ namespace Concord.Tests.Engines;
 
 public sealed class EtcdHistoryTests
 {
+    [SystemTest]
     [Fact]
     public async Task An_etcd_keeps_its_keys_and_only_the_newest_history()
     {

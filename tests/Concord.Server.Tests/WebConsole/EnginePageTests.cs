@@ -5,6 +5,7 @@ using Concord.Tests.Mirrors;
 namespace Concord.Tests.WebConsole;
 
 /// <summary>Servers on an engine need neither a majority nor their disks.</summary>
+[SystemTest]
 public sealed class EnginePageTests : EngineServers
 {
     [Fact]

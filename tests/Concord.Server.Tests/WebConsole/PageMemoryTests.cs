@@ -27,6 +27,7 @@ public sealed class PageMemoryTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    [ResourceTest]
     [Fact]
     public void The_error_of_a_call_that_its_page_has_left_is_no_failed_background_task()
     {
@@ -100,6 +101,7 @@ public sealed class PageMemoryTests
         Assert.Contains("apps/shop/e0/documents", page, StringComparison.Ordinal);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task The_pages_of_a_service_do_not_keep_the_metadata_of_all_instances()
     {
@@ -134,6 +136,7 @@ public sealed class PageMemoryTests
         }
     }
 
+    [ResourceTest]
     [Fact]
     public async Task Pages_and_short_lists_work_while_there_is_no_room_for_all_connected_instances()
     {

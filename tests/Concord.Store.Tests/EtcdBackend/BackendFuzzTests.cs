@@ -14,6 +14,7 @@ public sealed class BackendFuzzTests
 
     private const int Slack = 4 << 20;
 
+    [SystemTest]
     [Fact]
     public void Changed_bytes_are_refused_or_read() => Seeds.Run(1500, seed =>
         {

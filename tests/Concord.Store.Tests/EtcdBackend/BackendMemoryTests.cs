@@ -11,6 +11,7 @@ namespace Concord.Tests.EtcdBackend;
 /// </summary>
 [CollectionDefinition(nameof(BackendMemoryTests), DisableParallelization = true)]
 [Collection(nameof(BackendMemoryTests))]
+[ResourceTest]
 public sealed class BackendMemoryTests(ITestOutputHelper output)
 {
     private static readonly int Keys = Tier.IsLong ? 1_000_000 : 100_000;

@@ -50,6 +50,7 @@ public sealed class BoltFileTests
     /// <summary>
     /// Tests all numbers of leaves around those at which a new level begins, so that no branch has a single child.
     /// </summary>
+    [SystemTest]
     [Fact]
     public void Every_number_of_leaves_has_a_tree()
     {

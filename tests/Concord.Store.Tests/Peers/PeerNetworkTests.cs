@@ -178,6 +178,7 @@ public sealed class PeerNetworkTests
         }
     }
 
+    [LinuxOnly("a second loopback address")]
     [Fact]
     public async Task A_host_that_fills_the_port_is_refused_at_once_while_others_wait()
     {

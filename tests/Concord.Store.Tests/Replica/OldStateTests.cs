@@ -13,6 +13,7 @@ public sealed class OldStateTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
 
+    [ResourceTest]
     [Fact]
     public async Task The_thread_for_snapshots_does_not_keep_its_last_state()
     {
@@ -26,6 +27,7 @@ public sealed class OldStateTests
         await DeleteAndAwaitGoneAsync(group[0], version);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task The_thread_for_the_log_does_not_keep_the_state_of_a_snapshot_that_ends_after_the_last_write()
     {
@@ -40,6 +42,7 @@ public sealed class OldStateTests
         await DeleteAndAwaitGoneAsync(group[0], version, afterLastWrite: mayWrite.Set);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task The_thread_for_watches_does_not_keep_its_last_state()
     {

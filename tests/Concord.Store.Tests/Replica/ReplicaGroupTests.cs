@@ -116,6 +116,7 @@ public sealed class ReplicaGroupTests
         Assert.Equal(60, view.LeaseTtl(lease));
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_transfer_ends_if_the_leader_loses_its_majority_meanwhile()
     {
@@ -613,6 +614,7 @@ public sealed class ReplicaGroupTests
     /// has the entries that the member lacks. Or the member has received all of them but cannot write them. Or it has
     /// received only some.
     /// </summary>
+    [SystemTest]
     [Theory]
     [InlineData(5, 400)]
     [InlineData(5000, 400)]

@@ -84,6 +84,7 @@ public sealed class SleeperTests
     }
 
     /// <summary>The garbage collector may move a sleeper, and the futex is found by its address.</summary>
+    [ResourceTest]
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -130,6 +130,7 @@ public sealed class EndpointPoolTests : IDisposable
         Assert.True(waiting.IsCancellationRequested);
     }
 
+    [ResourceTest]
     [Theory]
     [InlineData("a")]
     [InlineData("b")]

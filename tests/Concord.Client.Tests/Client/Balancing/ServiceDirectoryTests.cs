@@ -39,6 +39,7 @@ public sealed class ServiceDirectoryTests
         Assert.Equal(2, _registry.Watches);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_service_that_does_not_fit_keeps_its_last_instances_until_it_fits_again()
     {

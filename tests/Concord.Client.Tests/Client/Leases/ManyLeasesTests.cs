@@ -4,6 +4,7 @@ using Concord.Protocol.Etcd;
 namespace Concord.Tests.Client.Leases;
 
 /// <summary>A client that holds leases for a whole fleet.</summary>
+[ResourceTest]
 public sealed class ManyLeasesTests
 {
     private const int Leases = 100_000;

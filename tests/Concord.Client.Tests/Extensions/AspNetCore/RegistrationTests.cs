@@ -278,6 +278,7 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
     /// A database is down for a moment while no server can be reached. When a server is back, the application must not
     /// be reported as faulty.
     /// </summary>
+    [SystemTest]
     [Fact]
     public async Task An_application_that_nobody_hears_goes_on_looking_how_it_does()
     {
