@@ -20,8 +20,7 @@ public sealed class RegionMoverTests
     private MemoryWorld _world = new(new(0));
 
     /// <summary>With CONCORD_LONG=1, there are a few hundred seeds.</summary>
-    public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, Tier.IsLong ? 400 : 8)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsLong ? 400 : 8)];
 
     [SystemTest]
     [Theory]

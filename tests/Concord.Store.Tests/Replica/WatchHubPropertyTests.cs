@@ -17,8 +17,7 @@ public sealed class WatchHubPropertyTests
     public async Task Watches_deliver_exactly_the_changes_that_happened()
     {
         var seeds = new List<int>();
-        Gen.Int[1, int.MaxValue]
-            .Sample(seeds.Add, iter: Tier.IsLong ? 2000 : 30, threads: 1);
+        Gen.Int[1, int.MaxValue].Sample(seeds.Add, iter: Tier.IsLong ? 2000 : 30, threads: 1);
         var total = new Run();
         foreach (var seed in seeds)
         {

@@ -60,7 +60,6 @@ public sealed class DescriptionRouteTests
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.Services.AddConfigsRest();
         var app = builder.Build();
         DescriptionRoute.Map(app, openApi =>
             openApi.AddDocumentTransformer(
