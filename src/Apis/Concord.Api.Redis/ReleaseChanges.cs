@@ -1,4 +1,5 @@
 using System.Text;
+using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Concord.Admission;
-using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Connectors;
@@ -232,7 +231,7 @@ public sealed class MirrorKeeper(
             }
 
             var random = Encoding.UTF8.GetBytes(RandomNumberGenerator.GetHexString(16, lowercase: true));
-            var make = new TransactionOperation([ReleasePlan.At(key, 0)], [new PutOperation(key, random)], []);
+            var make = new TransactionOperation([Unchanged.Key(key, 0)], [new PutOperation(key, random)], []);
             var made = await keys.ProposeAsync(new WriteCommand(make) { Caller = Caller.Server }, cancellation)
                 .ConfigureAwait(false);
             if (made.Error != StoreError.None)
@@ -296,7 +295,7 @@ public sealed class MirrorKeeper(
             // The state is written only while the mirror exists, so a mirror that was just removed leaves nothing
             // behind.
             var tell = new TransactionOperation(
-                [ReleasePlan.At(Encoding.UTF8.GetBytes(MirrorRecords.Prefix + name), asked)],
+                [Unchanged.Key(Encoding.UTF8.GetBytes(MirrorRecords.Prefix + name), asked)],
                 [new PutOperation(Encoding.UTF8.GetBytes(MirrorRecords.StatePrefix + name), MirrorRecords.Encode(now))],
                 []
             );

@@ -256,6 +256,9 @@ public sealed class SharedReleases(
         try
         {
             await new ConfigReleases(configs, time, logging.CreateLogger<ConfigReleases>())
+            {
+                Pipeline = ChangePipeline.Default.With(new NotePolicy(note)),
+            }
                 .AdoptAsync(
                     ReleaseTarget.From(application, release.Environment ?? environment, "", [], null),
                     known =>
@@ -265,7 +268,7 @@ public sealed class SharedReleases(
                             KnownValues.Get(store.View, RegionKeys.Releases + target).Version > value.Version
                             || ReleaseNote.Read(store.View, target) != noted;
                         return isOld
-                            ? throw PublishPlanner.Nothing("This was published before.", "No action is needed.")
+                            ? throw NothingToPublish.Error("This was published before.", "No action is needed.")
                             : release.Documents.ToDictionary(
                                 one =>
                                     ConfigPath.From(known.Application, known.Environment, one.Name, one.Labels, "name"),
@@ -273,8 +276,7 @@ public sealed class SharedReleases(
                             );
                     },
                     new(release.Author, $"{message}{origin}".TrimStart()),
-                    cancellation,
-                    note
+                    cancellation
                 )
                 .ConfigureAwait(false);
             _log.Released(target, release.Region);
@@ -305,4 +307,14 @@ public sealed class SharedReleases(
             KeepsReferences = document.KeepsReferences,
             IsReleased = true,
         };
+
+    /// <summary>Commits the note with the release.</summary>
+    private sealed class NotePolicy(TransactionOperation note) : IChangePolicy
+    {
+        public void Apply(ChangeContext context)
+        {
+            context.Require(note.Comparisons);
+            context.Write(note.Success);
+        }
+    }
 }

@@ -407,13 +407,19 @@ public sealed class ConfigWorkTests
     [Theory]
     [InlineData("ini")]
     [InlineData("env")]
-    public void An_edit_of_lines_gives_way_for_each_key(string format)
+    [InlineData("json")]
+    [InlineData("yaml")]
+    [InlineData("toml")]
+    public void An_edit_can_be_cancelled_at_each_key(string format)
     {
-        var document = new ConfigDocument(Enum.Parse<ConfigFormat>(format, ignoreCase: true), "a=1\n");
+        var document = new ConfigDocument(
+            Enum.Parse<ConfigFormat>(format, ignoreCase: true),
+            format is "json" or "yaml" ? """{"a": 1}""" : "a=1\n"
+        );
         var set = Enumerable.Range(0, 100).ToDictionary(static i => $"k{i}", static _ => "1");
         var steps = 0;
 
-        LongWork.Run(() => DocumentEditor.Edit(document, "app", set, []), () => steps++);
+        DocumentEditor.Edit(document, "app", set, [], () => steps++);
 
         Assert.InRange(steps, set.Count, int.MaxValue);
     }
@@ -530,12 +536,12 @@ public sealed class ConfigWorkTests
         var labels = string.Join(',', Enumerable.Range(0, ConfigLimits.Labels).Select(static i => $"l{i}=1"));
         ReleaseTarget[] targets = [ConfigCentre.Target("shop/prod")];
         await centre.PutAsync($"shop/prod/one@{labels}", Keys("k", ConfigLimits.KeysPerDocument));
-        await centre.Releases.DiffAsync(targets, 0, 0, Cancellation);
+        await centre.History.DiffAsync(targets, 0, 0, Cancellation);
 
         await centre.PutAsync($"shop/prod/two@{labels}", Keys("k", ConfigLimits.KeysPerDocument));
 
         await ConfigErrors.Of(
-            () => centre.Releases.DiffAsync(targets, 0, 0, Cancellation),
+            () => centre.History.DiffAsync(targets, 0, 0, Cancellation),
             ConfigErrorCode.TooLarge,
             "targets"
         );
@@ -556,8 +562,8 @@ public sealed class ConfigWorkTests
             );
         }
 
-        var first = await centre.Releases.ListAsync("", "", 500, 0, Cancellation);
-        var second = await centre.Releases.ListAsync("", "", 500, first.Releases[^1].Record.Number, Cancellation);
+        var first = await centre.History.ListAsync("", "", 500, 0, Cancellation);
+        var second = await centre.History.ListAsync("", "", 500, first.Releases[^1].Record.Number, Cancellation);
 
         Assert.Equal((true, false), (first.More, second.More));
         Assert.Equal(
@@ -574,37 +580,6 @@ public sealed class ConfigWorkTests
         var text = $"long = '''\n{Repeat("a = [1, 2]\n", 8_000)}'''\n{string.Concat(keys)}";
 
         Assert.Equal(2, ConfigDocument.From(ConfigFormat.Toml, text).Parse("application", isNew: true).Children.Count);
-    }
-
-    [Theory]
-    [InlineData("read")]
-    [InlineData("measure")]
-    [InlineData("set")]
-    [InlineData("remove")]
-    [InlineData("copy")]
-    public void The_tree_of_a_long_TOML_text_takes_a_place_and_gives_it_back_after_an_error(string kind)
-    {
-        var text = $"a = 1\n#{new string('x', TomlSize.StepCharacters)}\n";
-        Action work = kind switch
-        {
-            "read" => () => TomlReader.Read(text, new(keepsReferences: false, isNew: false)),
-            "measure" => () => TomlSize.Check(text),
-            "set" => () => TomlEditor.Set(text, [new("a", "2")]),
-            "remove" => () => TomlEditor.Remove(text, ["a"]),
-            _ => () => TomlEditor.BareValues(text),
-        };
-
-        // The last round would find no place if the others had kept theirs.
-        for (var round = 0; round <= TomlTrees.Count; round++)
-        {
-            Assert.Throws<OperationCanceledException>(() => LongWork.Run(work, EndInPlace));
-        }
-
-        static void EndInPlace()
-        {
-            Assert.True(TomlTrees.Places.CurrentCount < TomlTrees.Count);
-            throw new OperationCanceledException();
-        }
     }
 
     [SystemTest]
@@ -695,14 +670,7 @@ public sealed class ConfigWorkTests
 
         using var turn = limiter.Begin(new DefaultHttpContext());
         await turn.TakeAsync(isToServe: false, Cancellation);
-        Action[] steps =
-        [
-            () => centre.View("shop", "prod"),
-            () => new ConfigDocument(ConfigFormat.Json, "{}").Parse("application"),
-            () => JsonEditor.Remove("""{"a": 1}""", "a"),
-            () => YamlEditor.Set("a: 1", [new("a", "2")]),
-            () => TomlEditor.Set("a = 1", [new("a", "2")]),
-        ];
+        Action[] steps = [() => centre.View("shop", "prod")];
 
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         var waiting = limiter.Editing.EnterAsync("bob", leaving.Token);

@@ -21,7 +21,9 @@ public sealed class DraftGrowthTests
         var document = Yaml($"# {Repeat("\"concord literal 0\"", 1000)}\na: 1\n");
         var source = Yaml($"a: {value}\n");
 
-        RefusedEarly(() => CopiedValues.Edit(document, source, "application", [new("a", value)], [], []));
+        RefusedEarly(() =>
+            CopiedValues.Edit(document, source, "application", [new("a", value)], [], [], checkpoint: null)
+        );
     }
 
     [Fact]
@@ -31,7 +33,7 @@ public sealed class DraftGrowthTests
         var (document, source) = (new ConfigDocument(ConfigFormat.Toml, text), Yaml("a: 2\n"));
 
         Assert.Throws<ConfigException>(() =>
-            CopiedValues.Edit(document, source, "application", [new("a", "2")], [], [])
+            CopiedValues.Edit(document, source, "application", [new("a", "2")], [], [], checkpoint: null)
         );
     }
 
@@ -88,7 +90,7 @@ public sealed class DraftGrowthTests
     {
         const int Quotes = 200_000;
 
-        var text = EnvEditor.Set("", [new("a", Repeat("\"", Quotes))]);
+        var text = EnvEditor.Set("", [new("a", Repeat("\"", Quotes))], checkpoint: null);
 
         // Regex.Replace would have returned such an array, and the pool would give it out again.
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -101,9 +103,9 @@ public sealed class DraftGrowthTests
     public void The_YAML_editor_counts_the_nodes_of_a_text_that_the_reader_has_not_seen()
     {
         var text = $"a: 1 #\rb: \"\n c: {{{Repeat("a,", ConfigLimits.YamlItems / 2)}}}\n #\"\n";
-        var removed = YamlEditor.Remove(text, ["a"]);
+        var removed = YamlEditor.Remove(text, ["a"], checkpoint: null);
 
-        var refusal = Assert.Throws<ConfigException>(() => YamlEditor.Set(removed, [new("d", "1")]));
+        var refusal = Assert.Throws<ConfigException>(() => YamlEditor.Set(removed, [new("d", "1")], checkpoint: null));
 
         Assert.Equal(ConfigErrorCode.TooLarge, refusal.Error.Code);
     }
@@ -210,7 +212,7 @@ public sealed class DraftGrowthTests
     {
         var (before, written) = (Yaml($"a: {Repeat("a,", 60_000)}"), Yaml($"a: {Repeat("b,", 60_000)}"));
 
-        var loss = TextLoss.Find(before, new(before, []), new(written, []), written, []);
+        var loss = TextLoss.Find(before, new(before, []), new(written, []), written, [], checkpoint: null);
 
         Assert.Equal(LossKind.Content, loss?.Kind);
     }

@@ -638,7 +638,7 @@ public sealed class DraftWritingTests
         await centre.Drafts.EditAsync(Orders, [KeyValuePair.Create("b", "1")], [], null, "bob", default);
         await centre.Releases.RollbackAsync(1, [], new("ann", ""), default);
 
-        var (changes, _) = await centre.Releases.DiffAsync([ConfigCentre.Target("orders/prod")], 0, 0, default);
+        var (changes, _) = await centre.History.DiffAsync([ConfigCentre.Target("orders/prod")], 0, 0, default);
         Assert.Equal(["b"], changes.Select(static change => change.Key));
         await centre.PublishAsync("orders/prod");
         Assert.Equal("a=1 b=1", centre.Settings("orders", "prod"));

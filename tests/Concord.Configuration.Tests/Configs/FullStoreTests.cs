@@ -94,8 +94,7 @@ public sealed class FullStoreTests
         await Assert.ThrowsAsync<StoreException>(() => For(small).GetAsync(1, Cancellation));
         Assert.Equal(Many, (await For(large).GetAsync(1, Cancellation)).Changes.Count);
 
-        ConfigReleases For(RequestMemory call) =>
-            new(centre.Store.For(null, call), centre.Time, NullLogger<ConfigReleases>.Instance);
+        ReleaseHistory For(RequestMemory call) => new(centre.Store.For(null, call));
     }
 
     [Fact]

@@ -1,5 +1,5 @@
+using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
-using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
@@ -28,7 +28,7 @@ public sealed class ReleaseTests
             (await centre.Views.ConfigurationsAsync("orders", "prod", Page.All, default)).Configurations,
             static entry => entry.HasDraft
         );
-        var release = await centre.Releases.GetAsync(1, default);
+        var release = await centre.History.GetAsync(1, default);
         Assert.Equal(
             ["billing/prod/application", "orders/default/db", "orders/prod/application"],
             release.Record.Items.Select(static item => item.Path)
@@ -203,11 +203,11 @@ public sealed class ReleaseTests
         Assert.Equal(2, outcome.Plan.Number);
         Assert.Equal(
             ["orders/prod/application"],
-            (await centre.Releases.GetAsync(2, default)).Record.Items.Select(static item => item.Path)
+            (await centre.History.GetAsync(2, default)).Record.Items.Select(static item => item.Path)
         );
         Assert.Equal(
             ["billing/prod/application"],
-            (await centre.Releases.GetAsync(1, default)).Record.Items.Select(static item => item.Path)
+            (await centre.History.GetAsync(1, default)).Record.Items.Select(static item => item.Path)
         );
     }
 
@@ -288,7 +288,7 @@ public sealed class ReleaseTests
             default
         );
         Assert.Equal((4, "{ /* kept */ \"a\": 1 }", ConfigFormat.Json), (release, document!.Content, document.Format));
-        var record = (await centre.Releases.GetAsync(4, default)).Record;
+        var record = (await centre.History.GetAsync(4, default)).Record;
         Assert.Equal((1, "bob", "too fast"), (record.RollbackTo, record.Author, record.Message));
         Assert.Equal(
             [("orders/prod/application", false, 2L), ("orders/prod/late", true, 2L)],
@@ -331,7 +331,7 @@ public sealed class ReleaseTests
 
         async Task<string> Page(string app, string env, int limit, long before)
         {
-            var (releases, more) = await centre.Releases.ListAsync(app, env, limit, before, default);
+            var (releases, more) = await centre.History.ListAsync(app, env, limit, before, default);
             return string.Join(' ', releases.Select(static release => release.Record.Number)) + (more ? " …" : "");
         }
 
@@ -354,7 +354,7 @@ public sealed class ReleaseTests
 
         async Task<string> Diff(long from, long to)
         {
-            var (changes, textOnly) = await centre.Releases.DiffAsync(
+            var (changes, textOnly) = await centre.History.DiffAsync(
                 [ConfigCentre.Target("orders/prod")],
                 from,
                 to,
@@ -821,7 +821,8 @@ public sealed class ReleaseTests
         {
             var state = centre.Store.State();
             var before = GC.GetAllocatedBytesForCurrentThread();
-            PublishPlanner.Plan(state, [ConfigCentre.Target("orders/prod")], new("ann", 0, ""));
+            var change = PublishPlanner.Plan(state, [ConfigCentre.Target("orders/prod")], new("", "ann"));
+            ChangePipeline.Default.Run(new(state, change, new("ann", ""), default), []);
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }

@@ -212,11 +212,8 @@ public sealed class ViewTests
     {
         var (suggesting, filtering) = (0, 0);
 
-        LongWork.Run(() => NearestName.Of("limts", ["colours", "limits", "prices"]), () => suggesting++);
-        LongWork.Run(
-            () => SettingsPage.From("col red", 0, 0).Includes(new("colour", "red", default!)),
-            () => filtering++
-        );
+        NearestName.Of("limts", ["colours", "limits", "prices"], () => suggesting++);
+        SettingsPage.From("col red", 0, 0).Includes(new("colour", "red", default!), () => filtering++);
 
         Assert.Equal((3, 2), (suggesting, filtering));
     }

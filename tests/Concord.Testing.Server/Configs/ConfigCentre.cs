@@ -35,6 +35,8 @@ internal sealed class ConfigCentre : IAsyncDisposable
 
     public ConfigDrafts Drafts { get; }
 
+    public ReleaseHistory History => new(Store);
+
     public ConfigReleases Releases { get; }
 
     public ConfigViews Views { get; }

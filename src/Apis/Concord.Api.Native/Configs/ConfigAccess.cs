@@ -19,6 +19,8 @@ public sealed class ConfigAccess(ConfigStore store, TimeProvider time, ILogger<C
 
     public ConfigViews Views(HttpContext http) => new(InTurn(http));
 
+    public ReleaseHistory History(HttpContext http) => new(InTurn(http));
+
     public ConfigDrafts Drafts(HttpContext http) => new(InTurn(http), time);
 
     public ConfigReleases Releases(HttpContext http) => new(InTurn(http), time, logger);

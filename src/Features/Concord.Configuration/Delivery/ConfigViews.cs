@@ -1,5 +1,4 @@
 using Concord.Configuration.Model;
-using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -91,7 +90,7 @@ public sealed class ConfigViews(ConfigStore store)
 
         if (release != 0)
         {
-            RollbackPlanner.Require(state, release, "release");
+            Known.RequireRelease(state, release, "release");
             state = state.After(release);
         }
 
@@ -252,7 +251,7 @@ public sealed class ConfigViews(ConfigStore store)
             return (head?.Release ?? 0, head is null ? null : state.Document(head), draft, ConfigETag.Of(head, draft));
         }
 
-        RollbackPlanner.Require(state, release, "release");
+        Known.RequireRelease(state, release, "release");
         var (touched, document) = state.At(path, release);
         return touched == 0
             ? throw new ConfigException(
@@ -309,13 +308,19 @@ public sealed class ConfigViews(ConfigStore store)
 
         // ToList would collect the settings in pooled arrays, and each thread would keep megabytes of them.
         var found = new List<ResolvedSetting>();
-        found.AddRange(view.Settings.Where(setting => IsBelow(setting.Key, prefix) && page.Includes(setting)));
+        found.AddRange(
+            view.Settings.Where(setting => IsBelow(setting.Key, prefix) && page.Includes(setting, state.Checkpoint))
+        );
         var asked = page.Of(found);
         if (found.Count == 0 && prefix.Length > 0 && page == SettingsPage.All)
         {
             throw NoKey(
                 prefix,
-                NearestName.Of(KeyText.Normalise(prefix), view.Settings.Select(static setting => setting.Key))
+                NearestName.Of(
+                    KeyText.Normalise(prefix),
+                    view.Settings.Select(static setting => setting.Key),
+                    state.Checkpoint
+                )
             );
         }
 

@@ -1,3 +1,4 @@
+using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;

@@ -1,5 +1,4 @@
 using Concord.Configuration.Model;
-using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
@@ -41,7 +40,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             asked?.KeepsReferences is not null,
             (state, writer) =>
             {
-                // Parsing takes memory. So it is done during the turn of the call, and only for callers who may edit.
+                // Parsing takes memory. So it is done under the request's permit, and only for callers who may edit.
                 if (document is not null)
                 {
                     Check(state, writer.Path, document, isNew: true);
@@ -52,7 +51,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                 {
                     throw state.Head(path) is null && state.Draft(path) is null
                         ? Known.Configuration(state, path, "id")
-                        : PublishPlanner.Nothing(
+                        : NothingToPublish.Error(
                             $"{path} is not published, so there is nothing to remove.",
                             "Discard its draft instead."
                         );
@@ -117,7 +116,8 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                             start ?? new(format ?? ConfigFormat.Properties, ""),
                             path.Name,
                             set,
-                            remove
+                            remove,
+                            state.Checkpoint
                         );
                         Check(state, path, document, isNew: false);
                         return document;
@@ -137,8 +137,16 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
     /// </param>
     public async Task<bool> DiscardAsync(ConfigPath path, CancellationToken cancellation, string? match = null)
     {
-        var state = await store.ReadAsync(cancellation);
-        path = state.Spelled(path);
+        var (wasDrafted, _) = await store.UpdateAsync(
+            UpdateOptions.Draft(path),
+            state => Discard(state, state.Spelled(path), match),
+            cancellation
+        );
+        return wasDrafted;
+    }
+
+    private static Update<bool> Discard(ConfigState state, ConfigPath path, string? match)
+    {
         state.Rights.RequireEdit(path);
         var draft = state.Draft(path);
         if (match is not null)
@@ -148,20 +156,14 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
 
         if (draft is null)
         {
-            return state.Head(path) is null ? throw Known.Configuration(state, path, "id") : false;
+            return state.Head(path) is null ? throw Known.Configuration(state, path, "id") : new(false, null, []);
         }
 
         var key = ConfigKeys.Draft(path);
-        var comparisons = match is null or DraftWriter.Anything or DraftWriter.Overwrite
-            ? (IReadOnlyList<Comparison>)[]
-            : [ReleasePlan.At(key, draft.Revision)];
-        return await store.TryWriteAsync(
-                new(comparisons, [new DeleteOperation(KeyRange.Single(key))], []),
-                ConfigRights.ToEdit(path),
-                cancellation
-            )
-                is not null
-            || await DiscardAsync(path, cancellation, match);
+        Comparison[] comparisons = match is null or DraftWriter.Anything or DraftWriter.Overwrite
+            ? []
+            : [Unchanged.Key(key, draft.Revision)];
+        return new(true, new(comparisons, [new DeleteOperation(KeyRange.Single(key))], []), ConfigRights.ToEdit(path));
     }
 
     private static void Check(ConfigState state, ConfigPath path, ConfigDocument document, bool isNew)
@@ -246,7 +248,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             new(range, ComparisonTarget.ModRevision, ComparisonResult.Less) { Number = state.Store.Revision + 1 };
     }
 
-    private void RequireRoomForEnvironment(ConfigState state, ConfigPath path)
+    private void CheckEnvironmentLimit(ConfigState state, ConfigPath path)
     {
         if (
             !state.Exists(path.Application, path.Environment)
@@ -280,52 +282,50 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         IReadOnlyList<string>? keys = null
     )
     {
-        ReleaseOrigin.CheckLength(author, ConfigLimits.AuthorCharacters, "author");
-        author = store.AuthorOf(author) is { Length: > 0 } known ? known : "anonymous";
-        for (var attempt = 0; attempt < ConfigLimits.EditAttempts; attempt++)
+        var actor = store.ActorOf(author);
+        var ((before, draft), revision) = await store.UpdateAsync(
+            UpdateOptions.Draft(path, isTried),
+            Attempt,
+            cancellation
+        );
+        var notes = draft.Record.Document is { } document
+            ? NotesOf(before, draft.Path, document, wasAsked, keys ?? [])
+            : [];
+        return draft with
         {
-            var state = await store.ReadAsync(cancellation);
-            path = state.Spelled(path);
-            state.Rights.RequireEdit(path);
-            var head = state.Head(path);
-            if (head is null && state.Draft(path) is null)
+            Revision = revision,
+            Mark = draft.Mark with { DraftRevision = revision },
+            Notes = [.. draft.Notes, .. notes],
+        };
+
+        Update<(ConfigState Before, StoredDraft Draft)> Attempt(ConfigState state)
+        {
+            var spelled = state.Spelled(path);
+            state.Rights.RequireEdit(spelled);
+            var (head, previous) = (state.Head(spelled), state.Draft(spelled));
+            if (head is null && previous is null)
             {
-                RequireRoomForEnvironment(state, path);
+                CheckEnvironmentLimit(state, spelled);
             }
 
-            var writer = new DraftWriter(state, path, author);
-            var draft = make(state, writer) with { TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
-            var key = ConfigKeys.Draft(path);
-            var revision = isTried
-                ? 0
-                : await store.TryWriteAsync(
-                    new(
-                        [
-                            ReleasePlan.At(key, state.Draft(path)?.Revision ?? 0),
-                            ReleasePlan.At(ConfigKeys.Head(path), head?.Revision ?? 0),
-                            .. TwinStaysMissing(state, path),
-                        ],
-                        [new PutOperation(key, Records.Encode(draft))],
-                        []
-                    ),
-                    ConfigRights.ToEdit(path),
-                    cancellation
-                );
-            if (revision is { } written)
+            var writer = new DraftWriter(state, spelled, actor.Author);
+            var record = make(state, writer) with { TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
+            var key = ConfigKeys.Draft(spelled);
+            var transaction = new TransactionOperation(
+                [
+                    Unchanged.Key(key, previous?.Revision ?? 0),
+                    Unchanged.Key(ConfigKeys.Head(spelled), head?.Revision ?? 0),
+                    .. TwinStaysMissing(state, spelled),
+                ],
+                [new PutOperation(key, Records.Encode(record))],
+                []
+            );
+            var planned = new StoredDraft(spelled, record, 0)
             {
-                var stored = new StoredDraft(path, draft, written);
-                return stored with
-                {
-                    Mark = ConfigETag.Of(head, stored),
-                    Notes =
-                    [
-                        .. writer.Notes,
-                        .. draft.Document is { } document ? NotesOf(state, path, document, wasAsked, keys ?? []) : [],
-                    ],
-                };
-            }
+                Mark = ConfigETag.Of(head, null),
+                Notes = writer.Notes,
+            };
+            return new((state, planned), transaction, ConfigRights.ToEdit(spelled));
         }
-
-        throw ConfigReleases.Contention(path.Text, ConfigLimits.EditAttempts);
     }
 }

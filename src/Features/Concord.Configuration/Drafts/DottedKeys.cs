@@ -10,7 +10,7 @@ namespace Concord.Configuration.Drafts;
 public static class DottedKeys
 {
     /// <param name="keys">The keys that were set, in ':' form.</param>
-    public static IEnumerable<string> Notes(ConfigNode tree, IReadOnlyList<string> keys)
+    public static IEnumerable<string> Notes(ConfigNode tree, IReadOnlyList<string> keys, Action checkpoint)
     {
         if (keys.Count == 0)
         {
@@ -21,7 +21,7 @@ public static class DottedKeys
         return keys.Where(key =>
             {
                 // One key can have thousands of spellings.
-                LongWork.Step();
+                checkpoint();
                 return spellings[Parted(key)].Contains(key, KeyText.Identity);
             })
             .SelectMany(key => spellings[Parted(key)].Except([key], KeyText.Identity).Select(other => Note(key, other)))

@@ -43,7 +43,7 @@ public static class DraftNotes
         }
 
         var tree = document.Parse(path.Name);
-        notes.AddRange(DottedKeys.Notes(tree, keys));
+        notes.AddRange(DottedKeys.Notes(tree, keys, state.Checkpoint));
         if (IsConfigMap(tree))
         {
             notes.Add(

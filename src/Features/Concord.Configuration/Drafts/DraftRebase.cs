@@ -19,7 +19,13 @@ public static class DraftRebase
 
         var before = draft.Record.BaseRelease == 0 ? null : state.At(draft.Path, draft.Record.BaseRelease).Document;
         var published = head is null ? null : state.Document(head);
-        var merged = DocumentMerge.Merge(draft.Path, before, published, draft.Record.Document);
+        var merged = DocumentMerge.Merge(
+            draft.Path,
+            before,
+            published,
+            draft.Record.Document,
+            checkpoint: state.Checkpoint
+        );
         // A publish has no notes. The writer gets one when the draft's document is put again.
         return merged.Loss is { } loss ? DocumentMerge.Refused(before, published, draft.Record.Document, loss) : merged;
     }

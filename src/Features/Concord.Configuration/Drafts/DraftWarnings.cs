@@ -31,7 +31,10 @@ public static partial class DraftWarnings
             var applications = state.VisibleApplications().Where(name => name != path.Application);
             if (applications.Any())
             {
-                Add($"'{path.Application}' is a new application.", NearestName.Of(path.Application, applications));
+                Add(
+                    $"'{path.Application}' is a new application.",
+                    NearestName.Of(path.Application, applications, state.Checkpoint)
+                );
             }
         }
         else if (path.Environment != ConfigNames.DefaultEnvironment)
@@ -39,7 +42,7 @@ public static partial class DraftWarnings
             Add(
                 $"'{path.Environment}' is a new environment of '{path.Application}', "
                     + $"beside {string.Join(", ", environments.Take(10))}.",
-                NearestName.Of(path.Environment, environments)
+                NearestName.Of(path.Environment, environments, state.Checkpoint)
             );
         }
 

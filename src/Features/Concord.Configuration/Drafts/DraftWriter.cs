@@ -195,11 +195,25 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             return written;
         }
 
-        var merged = DocumentMerge.Merge(path, before, published, written, new(chosen, []));
+        var merged = DocumentMerge.Merge(
+            path,
+            before,
+            published,
+            written,
+            new(chosen, []),
+            checkpoint: state.Checkpoint
+        );
         if (isForced && merged.Collisions.Count > 0)
         {
             chosen.AddRange(merged.Collisions.Select(static one => one.Key));
-            merged = DocumentMerge.Merge(path, before, published, written, new(chosen, []));
+            merged = DocumentMerge.Merge(
+                path,
+                before,
+                published,
+                written,
+                new(chosen, []),
+                checkpoint: state.Checkpoint
+            );
         }
 
         if (merged.Collisions.Count > 0)
@@ -417,7 +431,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             return document;
         }
 
-        var merged = DocumentMerge.Merge(path, copied.Document, Published, document);
+        var merged = DocumentMerge.Merge(path, copied.Document, Published, document, checkpoint: state.Checkpoint);
         if (merged.Collisions.Count > 0)
         {
             throw Collision(merged.Collisions, copied.Release, "document", isPublished: true);
@@ -449,7 +463,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
         }
 
         var (before, published) = (DraftBase, Published);
-        var merged = DocumentMerge.Merge(path, before, published, document);
+        var merged = DocumentMerge.Merge(path, before, published, document, checkpoint: state.Checkpoint);
         if (merged.Document is null)
         {
             // A writer who puts a document wants it to stay, also if the release has withdrawn the configuration.
@@ -459,7 +473,14 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
                     .Collisions.Where(one => one.Key.Length == 0 ? !UndoesKeys() : one.Yours != one.Before)
                     .Select(static one => one.Key)
                     .ToList();
-            merged = DocumentMerge.Merge(path, before, published, document, new(chosen, []));
+            merged = DocumentMerge.Merge(
+                path,
+                before,
+                published,
+                document,
+                new(chosen, []),
+                checkpoint: state.Checkpoint
+            );
             if (merged.Collisions.Count > 0)
             {
                 // The other changes of the release cannot be set in this text, for example in XML.
@@ -520,7 +541,15 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             return document;
         }
 
-        var merged = DocumentMerge.Merge(path, before, there, document, settled, keepsTheirText);
+        var merged = DocumentMerge.Merge(
+            path,
+            before,
+            there,
+            document,
+            settled,
+            keepsTheirText,
+            checkpoint: state.Checkpoint
+        );
         var isWithdrawn = document is not null && merged.Document is null && settled?.Theirs.Contains("") is not true;
         if (merged.Collisions.Count > 0 || isWithdrawn)
         {
@@ -544,7 +573,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
         {
             var settings = new ComparedSettings(path, before, drafted, document);
             var theirs = TextLoss.Side.Of(drafted, settings.Of(before), settings.Of(drafted));
-            NoteLoss(TextLoss.Find(before, new(document, []), theirs, document, []));
+            NoteLoss(TextLoss.Find(before, new(document, []), theirs, document, [], state.Checkpoint));
         }
     }
 

@@ -36,7 +36,7 @@ public static class HiddenGroups
                     + "Write the key in the same way in both documents.";
             }
 
-            foreach (var (key, hidden, isList) in Find(tree, below, null, keys).Take(NotesMax))
+            foreach (var (key, hidden, isList) in Find(tree, below, null, keys, state.Checkpoint).Take(NotesMax))
             {
                 yield return isList
                     ? $"The keys below '{ConfigNames.Shorten(key)}' replace the whole list or group of {lower}. "
@@ -97,7 +97,8 @@ public static class HiddenGroups
         ConfigNode upper,
         ConfigNode lower,
         string? key,
-        IReadOnlyList<string> keys
+        IReadOnlyList<string> keys,
+        Action checkpoint
     )
     {
         foreach (var child in upper.Children)
@@ -111,7 +112,7 @@ public static class HiddenGroups
             if (below.IsList || child is { IsList: true, Children.Count: > 0 })
             {
                 // Each of thousands of lists is compared with all keys of the edit.
-                LongWork.Step();
+                checkpoint();
                 if (
                     child.Children.Count > 0
                     && (!child.IsList || keys.Any(one => KeyText.IsAtOrBelow(one, place)))
@@ -129,7 +130,7 @@ public static class HiddenGroups
                 yield return (place, KeyText.Join(place, FlatSettings.Of(below)[0].Key), false);
             }
 
-            foreach (var found in child.IsList ? [] : Find(child, below, place, keys))
+            foreach (var found in child.IsList ? [] : Find(child, below, place, keys, checkpoint))
             {
                 yield return found;
             }

@@ -9,7 +9,7 @@ public static class NearestName
     /// The candidate with the smallest edit distance, without regard to case, if it is near enough to be a misspelling.
     /// Of equally near ones it is the first in order. Null if the name itself is a candidate: then it is not misspelt.
     /// </summary>
-    public static string? Of(string name, IEnumerable<string> candidates)
+    public static string? Of(string name, IEnumerable<string> candidates, Action? checkpoint = null)
     {
         if (name.Length > ConfigLimits.NameCharacters)
         {
@@ -30,7 +30,7 @@ public static class NearestName
         var lower = name.ToLowerInvariant();
         foreach (var candidate in candidates)
         {
-            LongWork.Step();
+            checkpoint?.Invoke();
             var limit =
                 best is not null && string.CompareOrdinal(candidate, best) < 0 ? bestDistance + 1 : bestDistance;
             var distance = Distance(lower, candidate.ToLowerInvariant(), limit);

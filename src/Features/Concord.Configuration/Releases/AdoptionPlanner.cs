@@ -11,47 +11,39 @@ namespace Concord.Configuration.Releases;
 /// </summary>
 public static class AdoptionPlanner
 {
-    /// <exception cref="ConfigException">The documents break a rule here, or nothing would change.</exception>
-    public static ReleasePlan Plan(
+    /// <exception cref="ConfigException">Nothing would change, or too much.</exception>
+    public static ChangeSet Plan(
         ConfigState state,
         ReleaseTarget target,
         IReadOnlyDictionary<ConfigPath, ConfigDocument> documents,
-        ReleaseOrigin origin
+        Actor actor
     )
     {
         var gone = state
             .Heads(target.Application, target.Environment)
             .Where(head => !head.Removed && !documents.ContainsKey(head.Path))
-            .Select(head => new ReleaseStep(
-                head.Path,
-                (head.Release, state.Document(head)),
-                null,
-                new ReleaseContent.Removed(),
-                null
-            ));
-        var steps = documents
+            .Select(head => new DocumentChange(head.Path, head.Release, state.Document(head), null));
+        var changes = documents
             .Select(one => (one.Key, After: one.Value, Head: state.Head(one.Key)))
-            .Select(one => new ReleaseStep(
+            .Select(one => new DocumentChange(
                 one.Key,
-                (one.Head?.Release ?? 0, one.Head is null ? null : state.Document(one.Head)),
-                one.After,
-                new ReleaseContent.Written(one.After),
-                null
+                one.Head?.Release ?? 0,
+                one.Head is null ? null : state.Document(one.Head),
+                one.After
             ))
-            .Where(static step => step.Before.Document != step.After)
+            .Where(static change => change.Before != change.After)
             .Concat(gone)
             .ToBoundedList(
-                static step => step.Before.Document?.Content.Length,
+                static change => change.Before?.Content.Length,
                 "Remove some of the configurations in this region first."
             )
-            .OrderBy(static step => step.Path.Text, StringComparer.Ordinal)
+            .OrderBy(static change => change.Path.Text, StringComparer.Ordinal)
             .ToList();
-        if (steps.Count == 0)
+        if (changes.Count == 0)
         {
-            throw PublishPlanner.Nothing($"{target} has these documents already.", "No action is needed.");
+            throw NothingToPublish.Error($"{target} has these documents already.", "No action is needed.");
         }
 
-        var reached = ReleaseCheck.Check(state, steps);
-        return ReleasePlan.Of(state, steps, [], origin, rollbackTo: 0) with { Reaches = reached };
+        return new(actor, ChangeKind.Adoption, changes);
     }
 }

@@ -1,5 +1,4 @@
 using Concord.Configuration.Model;
-using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 
@@ -11,12 +10,12 @@ namespace Concord.Configuration.Releases;
 /// </summary>
 public static class AffectedScopes
 {
-    public static IEnumerable<Scope> Of(ConfigState before, ConfigState after, IReadOnlyList<ReleaseStep> steps)
+    public static IEnumerable<Scope> Of(ConfigState before, ConfigState after, IReadOnlyList<DocumentChange> changes)
     {
         var affected = new HashSet<Scope>();
         foreach (
-            var changed in steps
-                .Select(static step => new Scope(step.Path.Application, step.Path.Environment))
+            var changed in changes
+                .Select(static change => new Scope(change.Path.Application, change.Path.Environment))
                 .Distinct()
         )
         {
@@ -36,28 +35,47 @@ public static class AffectedScopes
     /// The scopes in which changed defaults may be all that serves their application afterwards. That includes an
     /// environment that came from an import, because the release may drop the import.
     /// </summary>
-    public static IEnumerable<Scope> OfOwnDefaults(ConfigState before, IReadOnlyList<ReleaseStep> steps) =>
-        WithChangedDefaults(steps)
+    public static IEnumerable<Scope> OfOwnDefaults(
+        ConfigState before,
+        IReadOnlyList<DocumentChange> changes,
+        IEnumerable<Scope> except
+    ) =>
+        WithChangedDefaults(changes)
             .SelectMany(application =>
                 Environments(before, application)
                     .Where(static environment => environment != ConfigNames.DefaultEnvironment)
                     .Prepend(ConfigNames.DefaultEnvironment)
                     .Select(environment => new Scope(application, environment))
-            );
+            )
+            .Where(NotIn(except));
 
-    private static IEnumerable<string> WithChangedDefaults(IReadOnlyList<ReleaseStep> steps) =>
-        steps
-            .Where(static step => step.Path.Environment == ConfigNames.DefaultEnvironment)
-            .Select(static step => step.Path.Application)
+    private static IEnumerable<string> WithChangedDefaults(IReadOnlyList<DocumentChange> changes) =>
+        changes
+            .Where(static change => change.Path.Environment == ConfigNames.DefaultEnvironment)
+            .Select(static change => change.Path.Application)
             .Distinct();
 
-    /// <summary>The applications whose defaults import changed defaults.</summary>
-    public static IEnumerable<string> ImportersOfDefaults(ConfigState before, IReadOnlyList<ReleaseStep> steps) =>
-        WithChangedDefaults(steps)
+    /// <summary>The defaults that import changed defaults.</summary>
+    public static IEnumerable<Scope> OfImportedDefaults(
+        ConfigState before,
+        IReadOnlyList<DocumentChange> changes,
+        IEnumerable<Scope> except
+    ) =>
+        WithChangedDefaults(changes)
             .SelectMany(before.Importing)
             .Where(static imports => imports.Path.Environment == ConfigNames.DefaultEnvironment)
-            .Select(static imports => imports.Path.Application)
-            .Distinct();
+            .Select(static imports => new Scope(imports.Path.Application, ConfigNames.DefaultEnvironment))
+            .Except(except);
+
+    /// <summary>
+    /// Unlike <c>Except</c>, this does not retain the scopes that pass. An application has all environments of its
+    /// imports, so there may be far more of them than a release may affect.
+    /// </summary>
+    private static Func<Scope, bool> NotIn(IEnumerable<Scope> scopes)
+    {
+        var known = scopes.ToHashSet();
+        return scope => !known.Contains(scope);
+    }
 
     /// <param name="seenIn">The environment whose views contain the changed configuration. The default one stands for
     /// all.</param>

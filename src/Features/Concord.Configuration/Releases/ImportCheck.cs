@@ -12,19 +12,24 @@ namespace Concord.Configuration.Releases;
 /// </summary>
 public static class ImportCheck
 {
-    public static void Check(ConfigState before, ConfigState after, ReleaseStep step, PublisherVisibility sight)
+    public static void Check(
+        ConfigState before,
+        ConfigState after,
+        DocumentChange change,
+        PublisherVisibility visibility
+    )
     {
-        var path = step.Path;
-        var imports = Imports.Parse(step.After!, path.Application);
+        var path = change.Path;
+        var imports = Imports.Parse(change.After!, path.Application);
         var known = before.Head(path) is { Removed: false } head ? before.Imports(head) : [];
         foreach (var import in imports.Except(known))
         {
             var heads = Heads(after, path, import.Application);
             var named = heads.Where(head => head.Path.Name == import.Name);
-            sight.Rights.RequireImport(path, import, named);
+            visibility.Rights.RequireImport(path, import, named);
             if (!named.Any())
             {
-                throw Unknown(after, path, import, heads, sight);
+                throw Unknown(after, path, import, heads, visibility);
             }
 
             if (heads.Any(static head => head.Path.IsImports))
@@ -46,14 +51,14 @@ public static class ImportCheck
 
         if (known.Count == 0 && imports.Count > 0)
         {
-            CheckImporting(after, path, sight);
+            CheckImporting(after, path, visibility);
         }
     }
 
     /// <summary>
     /// Checks the opposite case: applications that already import this one would not get its new imports.
     /// </summary>
-    private static void CheckImporting(ConfigState after, ConfigPath path, PublisherVisibility sight)
+    private static void CheckImporting(ConfigState after, ConfigPath path, PublisherVisibility visibility)
     {
         var importing = after
             .Importing(path.Application)
@@ -67,7 +72,8 @@ public static class ImportCheck
             throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.InvalidRequest,
-                    $"'{path.Application}' is imported{(sight.MaySee(importing.Path) ? $" by {importing.Path}" : "")}, "
+                    $"'{path.Application}' is imported"
+                        + $"{(visibility.MaySee(importing.Path) ? $" by {importing.Path}" : "")}, "
                         + $"so it cannot import others: nested imports are not supported.",
                     "document.content",
                     "Add these imports to the applications that need them. "
@@ -100,16 +106,16 @@ public static class ImportCheck
         ConfigPath path,
         Import import,
         IEnumerable<PublishedHead> heads,
-        PublisherVisibility sight
+        PublisherVisibility visibility
     )
     {
         var names = heads
             .Select(static head => head.Path)
-            .Where(path => sight.MaySee(path))
+            .Where(path => visibility.MaySee(path))
             .Select(static path => path.Name);
         var nearest = names.Any()
-            ? NearestName.Of(import.Name, names)
-            : NearestName.Of(import.Application, after.VisibleApplications());
+            ? NearestName.Of(import.Name, names, after.Checkpoint)
+            : NearestName.Of(import.Application, after.VisibleApplications(), after.Checkpoint);
         return new(
             new ConfigError(
                 ConfigErrorCode.UnknownImport,

@@ -7,16 +7,14 @@ using Concord.Documents.Model;
 
 namespace Concord.Configuration.Releases;
 
-/// <summary>
-/// Plans a release of drafts: <c>targets + state → transaction</c>. It is a pure function and writes nothing.
-/// </summary>
+/// <summary>Plans a release of drafts.</summary>
 public static class PublishPlanner
 {
     /// <exception cref="ConfigException">The drafts cannot become a release; the error says why and what to
     /// do.</exception>
-    public static ReleasePlan Plan(ConfigState state, IReadOnlyList<ReleaseTarget> targets, ReleaseOrigin origin)
+    public static ChangeSet Plan(ConfigState state, IReadOnlyList<ReleaseTarget> targets, Actor actor)
     {
-        ReleaseTarget.Check(targets, state);
+        TargetCheck.Require(targets, state);
         var drafts = targets
             .SelectMany(target => DraftsOf(state, target))
             .DistinctBy(static draft => draft.Path)
@@ -26,9 +24,11 @@ public static class PublishPlanner
 
         // A draft that changes nothing is removed with the release, but only if the user may publish it.
         drafts.RemoveAll(draft => !state.Rights.MayPublish(draft.Path) && IsUnchanged(state, draft));
+
+        // The pipeline checks this too, but the errors below would already name hidden drafts.
         state.Rights.RequirePublish(drafts.Select(static draft => draft.Path), targets);
         CheckSize(drafts);
-        var steps = new List<ReleaseStep>();
+        var changes = new List<DocumentChange>();
         var unchanged = new List<StoredDraft>();
 
         // A short draft, or one that removes, may replace a long document.
@@ -45,31 +45,18 @@ public static class PublishPlanner
                 continue;
             }
 
-            ReleaseContent content = after is null ? new ReleaseContent.Removed() : new ReleaseContent.Written(after);
-            IReadOnlyList<string> writers = [draft.Record.Author, .. draft.Record.Others ?? []];
-            steps.Add(
-                new(draft.Path, (head?.Release ?? 0, before), after, content, draft.Revision)
-                {
-                    DraftedBy = People.Others(state.Rights, writers, origin.Author).Count == 0 ? null : writers,
-                }
-            );
+            changes.Add(new(draft.Path, head?.Release ?? 0, before, after) { Draft = draft });
         }
 
-        if (steps.Count == 0)
+        if (changes.Count == 0)
         {
-            throw Nothing(
+            throw NothingToPublish.Error(
                 $"The drafts of {string.Join(", ", targets)} equal what is published.",
                 "Change something, or discard the drafts."
             );
         }
 
-        var reached = ReleaseCheck.Check(state, steps);
-        var published = steps.Select(static step => step.Path).ToHashSet();
-        return ReleasePlan.Of(state, steps, unchanged, origin, rollbackTo: 0) with
-        {
-            Reaches = reached,
-            Others = Others(state, drafts.FindAll(draft => published.Contains(draft.Path)), origin.Author),
-        };
+        return new(actor, ChangeKind.Publish, changes) { UnchangedDrafts = unchanged };
     }
 
     private static bool IsUnchanged(ConfigState state, StoredDraft draft) =>
@@ -91,18 +78,11 @@ public static class PublishPlanner
             : new ConfigPath(target.Application, target.Environment, target.Name, target.Selector);
         throw path is not null && state.Head(path) is null
             ? Known.Configuration(state, path, "targets")
-            : Nothing($"{target} has no draft.", $"Edit it first, such as 'concord config put {target} KEY=VALUE'.");
+            : NothingToPublish.Error(
+                $"{target} has no draft.",
+                $"Edit it first, such as 'concord config put {target} KEY=VALUE'."
+            );
     }
-
-    /// <summary>The configurations with changes that others have drafted, also those that are hidden.</summary>
-    private static List<DraftedByOthers> Others(ConfigState state, IEnumerable<StoredDraft> drafts, string publisher) =>
-        drafts
-            .Select(draft => new DraftedByOthers(
-                draft.Path,
-                People.Others(state.Rights, [draft.Record.Author, .. draft.Record.Others ?? []], publisher)
-            ))
-            .Where(static drafted => drafted.Authors.Count > 0)
-            .ToList();
 
     private static ConfigDocument? Rebase(ConfigState state, StoredDraft draft, PublishedHead? head)
     {
@@ -151,7 +131,4 @@ public static class PublishPlanner
             );
         }
     }
-
-    public static ConfigException Nothing(string message, string remedy) =>
-        new(new ConfigError(ConfigErrorCode.NothingToPublish, message, "targets", remedy));
 }

@@ -8,12 +8,12 @@ namespace Concord.Configuration.Releases;
 /// What the publisher may learn while a release is checked. The check reads everything that the release affects, but
 /// its errors show only what this allows.
 /// </summary>
-public sealed class PublisherVisibility(ConfigRights rights, IReadOnlyList<ReleaseStep> steps)
+public sealed class PublisherVisibility(ConfigRights rights, IReadOnlyList<DocumentChange> changes)
 {
     /// <summary>The configurations whose text comes from drafts.</summary>
-    private readonly HashSet<ConfigPath> _drafted = steps
-        .Where(static step => step.DraftRevision is not null)
-        .Select(static step => step.Path)
+    private readonly HashSet<ConfigPath> _drafted = changes
+        .Where(static change => change.Draft is not null)
+        .Select(static change => change.Path)
         .ToHashSet();
 
     public ConfigRights Rights => rights;
@@ -33,7 +33,7 @@ public sealed class PublisherVisibility(ConfigRights rights, IReadOnlyList<Relea
     {
         var environment = view.Key.Environment;
         return environment == ConfigNames.DefaultEnvironment
-            || steps.Any(step => step.Path.Environment == environment)
+            || changes.Any(change => change.Path.Environment == environment)
             || view.Layers.Scopes.Any(scope => rights.MayReadSome(scope.Application, environment));
     }
 }

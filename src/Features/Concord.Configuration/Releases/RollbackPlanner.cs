@@ -1,4 +1,5 @@
 using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 
@@ -11,22 +12,17 @@ namespace Concord.Configuration.Releases;
 /// </summary>
 public static class RollbackPlanner
 {
-    /// <summary>The objects of a step, without its labels and texts.</summary>
-    private const int StepBytes = 400;
+    /// <summary>The objects of a change, without its labels and texts.</summary>
+    private const int ChangeBytes = 400;
 
     /// <param name="targets">
     /// Empty means everything that <paramref name="toRelease"/> and the releases after it touched.
     /// </param>
     /// <exception cref="ConfigException">There is no such release, or nothing would change.</exception>
-    public static ReleasePlan Plan(
-        ConfigState state,
-        long toRelease,
-        IReadOnlyList<ReleaseTarget> targets,
-        ReleaseOrigin origin
-    )
+    public static ChangeSet Plan(ConfigState state, long toRelease, IReadOnlyList<ReleaseTarget> targets, Actor actor)
     {
         var (last, _) = state.LastRelease();
-        Require(state, toRelease, "to_release");
+        Known.RequireRelease(state, toRelease, "to_release");
         if (targets.Count == 0)
         {
             targets = TouchedSince(state, toRelease, last);
@@ -43,44 +39,28 @@ public static class RollbackPlanner
             }
         }
 
-        ReleaseTarget.Check(targets, state);
-        var steps = targets
+        TargetCheck.Require(targets, state);
+        var changes = targets
             .SelectMany(target =>
                 state
                     .Heads(target.Application, target.Environment)
                     .Where(head => target.Includes(head.Path) && head.Release > toRelease)
             )
-            .Select(head => Step(state, head, toRelease))
-            .OfType<ReleaseStep>()
-            .DistinctBy(static step => step.Path)
+            .Select(head => Restore(state, head, toRelease))
+            .OfType<DocumentChange>()
+            .DistinctBy(static change => change.Path)
             .ToBoundedList(Characters)
-            .OrderBy(static step => step.Path.Text, StringComparer.Ordinal)
+            .OrderBy(static change => change.Path.Text, StringComparer.Ordinal)
             .ToList();
-        if (steps.Count == 0)
+        if (changes.Count == 0)
         {
-            throw PublishPlanner.Nothing(
+            throw NothingToPublish.Error(
                 $"{string.Join(", ", targets)} did not change after release {toRelease}.",
                 "Choose an earlier release, or other targets (see the history)."
             );
         }
 
-        state.Rights.RequirePublish(steps.Select(static step => step.Path), targets);
-        var reached = ReleaseCheck.Check(state, steps);
-        return ReleasePlan.Of(state, steps, [], origin, toRelease) with { Reaches = reached };
-    }
-
-    public static ReleaseRecord Require(ConfigState state, long number, string field)
-    {
-        var (last, _) = state.LastRelease();
-        return state.Release(number)?.Record
-            ?? throw new ConfigException(
-                new ConfigError(
-                    ConfigErrorCode.UnknownRelease,
-                    $"There is no release {number}.",
-                    field,
-                    last == 0 ? "Nothing was released yet." : $"Releases go from 1 to {last}."
-                )
-            );
+        return new(actor, ChangeKind.Rollback, changes) { RollbackTo = toRelease };
     }
 
     /// <summary>The applications and environments that a release and all later ones changed.</summary>
@@ -89,7 +69,7 @@ public static class RollbackPlanner
         var touched = new SortedSet<(string, string)>();
         for (var number = from; number <= to; number++)
         {
-            LongWork.Step();
+            state.Checkpoint();
             foreach (var path in state.Release(number)?.Record.Items.Select(static item => item.ConfigPath) ?? [])
             {
                 touched.Add((path.Application, path.Environment));
@@ -113,14 +93,14 @@ public static class RollbackPlanner
             .ToList();
     }
 
-    /// <summary>A step with short documents counts for its objects and labels.</summary>
-    private static int? Characters(ReleaseStep step) =>
+    /// <summary>A change with short documents counts for its objects and labels.</summary>
+    private static int? Characters(DocumentChange change) =>
         Math.Max(
-            (StepBytes + step.Path.Selector.HeldBytes) / sizeof(char),
-            Math.Max(step.Before.Document?.Content.Length ?? 0, step.After?.Content.Length ?? 0)
+            (ChangeBytes + change.Path.Selector.HeldBytes) / sizeof(char),
+            Math.Max(change.Before?.Content.Length ?? 0, change.After?.Content.Length ?? 0)
         );
 
-    private static ReleaseStep? Step(ConfigState state, PublishedHead head, long toRelease)
+    private static DocumentChange? Restore(ConfigState state, PublishedHead head, long toRelease)
     {
         var before = state.Document(head);
         var (touched, after) = state.At(head.Path, toRelease);
@@ -129,9 +109,9 @@ public static class RollbackPlanner
             return null;
         }
 
-        ReleaseContent content = after is null
-            ? new ReleaseContent.Removed()
-            : new ReleaseContent.Reference(state.Origin(head.Path, touched));
-        return new(head.Path, (head.Release, before), after, content, null);
+        return new(head.Path, head.Release, before, after)
+        {
+            RestoredFrom = after is null ? null : state.Origin(head.Path, touched),
+        };
     }
 }

@@ -1,4 +1,4 @@
-using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -17,12 +17,14 @@ namespace Concord.Configuration.Releases;
 public sealed class ViewCheck(
     ConfigState before,
     ConfigState after,
-    IReadOnlyList<ReleaseStep> steps,
-    PublisherVisibility sight
+    IReadOnlyList<DocumentChange> changes,
+    PublisherVisibility visibility
 )
 {
     /// <summary>Stands for the name in errors.</summary>
     public const string HiddenEnvironment = "an environment that the user may not read";
+
+    private readonly TrafficViewCheck _traffic = new(before.Checkpoint);
 
     /// <exception cref="ConfigException">The first new problem, as far as the publisher may see it.</exception>
     public void Check(Scope scope) => CheckViews(scope, Check);
@@ -48,7 +50,7 @@ public sealed class ViewCheck(
     {
         if (TrafficDocuments.IsJudged(scope.Application))
         {
-            foreach (var names in TrafficCheck.Stacks(after, scope, steps))
+            foreach (var names in TrafficViewCheck.Stacks(after, scope, changes))
             {
                 CheckWithOverlays(new(scope.Application, scope.Environment, names, Labels.Empty), check);
             }
@@ -76,9 +78,9 @@ public sealed class ViewCheck(
         if (TrafficDocuments.IsJudged(view.Key.Application))
         {
             var judged = WithoutHiddenTargets(view);
-            if (!TrafficCheck.IsValid(judged) && TrafficCheck.HasValidRules(WithoutHiddenTargets(before, view.Key)))
+            if (!_traffic.IsValid(judged) && _traffic.HasValidRules(WithoutHiddenTargets(before, view.Key)))
             {
-                TrafficCheck.View(null, judged, Seen(view), sight, Removed);
+                _traffic.View(null, judged, Seen(view), visibility, Removed);
             }
         }
 
@@ -156,10 +158,10 @@ public sealed class ViewCheck(
             )
             .Select(head => NameOf(head.Path))
             .ToHashSet();
-        var touched = steps.Select(step => NameOf(step.Path)).ToHashSet();
+        var touched = changes.Select(change => NameOf(change.Path)).ToHashSet();
         foreach (var name in touched.Contains(ConfigNames.DefaultName) ? staying : staying.Where(touched.Contains))
         {
-            LongWork.Step();
+            before.Checkpoint();
             var names = all.Names.Where(one => one == ConfigNames.DefaultName || one == name).ToList();
             if (
                 names.Count < all.Names.Count
@@ -194,9 +196,9 @@ public sealed class ViewCheck(
         var lost = FilledIn(before, [.. seen.Problems.Where(static problem => problem.Layer >= 0)])
             .GroupBy(problem => seen.Layers.Layers[problem.Layer].Head.Path)
             .SelectMany(inOne =>
-                inOne.Key.Application != view.Key.Application || StepOf(inOne.Key) is not { } step ? inOne.ToList()
-                : step.Before.Document is null ? []
-                : FilledIn(before.With([new(step.Path, step.After)]), [.. inOne])
+                inOne.Key.Application != view.Key.Application || ChangeOf(inOne.Key) is not { } change ? inOne.ToList()
+                : change.Before is null ? []
+                : FilledIn(before.With([new(change.Path, change.After)]), [.. inOne])
             );
         RefuseAny(view, seen, [.. lost]);
         return view;
@@ -231,12 +233,12 @@ public sealed class ViewCheck(
     }
 
     private ResolvedView WithoutHiddenTargets(ResolvedView view) =>
-        sight.MaySeeAll(view) ? view : view.Hiding(sight.MaySee, sight.IsForeign);
+        visibility.MaySeeAll(view) ? view : view.Hiding(visibility.MaySee, visibility.IsForeign);
 
     private ResolvedView WithoutHiddenTargets(ConfigState state, ViewKey key) =>
-        ResolvedView.Of(state, key, sight.MaySee, sight.IsForeign);
+        ResolvedView.Of(state, key, visibility.MaySee, visibility.IsForeign);
 
-    private ReleaseStep? StepOf(ConfigPath path) => steps.FirstOrDefault(step => step.Path.Equals(path));
+    private DocumentChange? ChangeOf(ConfigPath path) => changes.FirstOrDefault(change => change.Path.Equals(path));
 
     private ResolvedView Check(ViewKey key)
     {
@@ -262,7 +264,7 @@ public sealed class ViewCheck(
 
         if (TrafficDocuments.IsJudged(key.Application))
         {
-            TrafficCheck.View(before, view, seen, sight, Removed);
+            _traffic.View(before, view, seen, visibility, Removed);
         }
 
         return view;
@@ -289,7 +291,7 @@ public sealed class ViewCheck(
             );
     }
 
-    private ResolvedView Seen(ResolvedView view) => sight.MaySeeAll(view) ? view : view.Hiding(sight.MaySee);
+    private ResolvedView Seen(ResolvedView view) => visibility.MaySeeAll(view) ? view : view.Hiding(visibility.MaySee);
 
     private static HashSet<(string Key, string Reason)> ProblemsOf(ResolvedView view) =>
         [.. view.Problems.Select(static problem => problem.Identity)];
@@ -302,7 +304,7 @@ public sealed class ViewCheck(
 
             // The problem of an import belongs to no layer, and its text names the environment.
             var shown =
-                ReferenceEquals(seen, view) && sight.KnowsEnvironment(view)
+                ReferenceEquals(seen, view) && visibility.KnowsEnvironment(view)
                     ? fresh
                     : fresh.FindAll(problem => MaySee(seen, problem) && visible.Contains(problem.Identity));
             throw shown.Count > 0 ? Refuse(view, shown) : Unseen(fresh[0].Code, Removed());
@@ -328,10 +330,10 @@ public sealed class ViewCheck(
         }
 
         var texts = seen.Settings.ToDictionary(static setting => setting.Key, static setting => setting.Raw.Text);
-        var (unseen, broken) = (FailedBefore(sight.MaySee), FailedBefore(null));
+        var (unseen, broken) = (FailedBefore(visibility.MaySee), FailedBefore(null));
         var rewritten = problems
             .GroupBy(problem => seen.Layers.Layers[problem.Layer].Head.Path, static problem => problem.Key)
-            .SelectMany(inOne => StepOf(inOne.Key) is { } step ? WithNewText(step, inOne, texts) : [])
+            .SelectMany(inOne => ChangeOf(inOne.Key) is { } change ? WithNewText(change, inOne, texts) : [])
             .ToHashSet();
         foreach (var problem in problems)
         {
@@ -339,7 +341,7 @@ public sealed class ViewCheck(
             var text = texts.GetValueOrDefault(problem.Key);
             var isNewText = rewritten.Contains(problem.Key);
             var isNewTarget =
-                (sight.MaySee(path) || sight.Rights.MayPublish(path))
+                (visibility.MaySee(path) || visibility.Rights.MayPublish(path))
                 && !(Interpolation.IsNested(text ?? "") ? broken : unseen).Contains(problem.Key);
             if (isNewText || isNewTarget)
             {
@@ -361,25 +363,25 @@ public sealed class ViewCheck(
 
     /// <summary>
     /// The keys whose text was not there before the release. Only their references are new ones of the publisher.
-    /// The earlier settings are not kept, because those of all steps together could fill the memory.
+    /// The earlier settings are not kept, because those of all changes together could fill the memory.
     /// </summary>
     private static IEnumerable<string> WithNewText(
-        ReleaseStep step,
+        DocumentChange change,
         IEnumerable<string> keys,
         Dictionary<string, string> texts
     )
     {
-        var written = KeyDiff.Settings(step.Path, step.Before.Document);
+        var written = KeyDiff.Settings(change.Path, change.Before);
         return keys.Where(key => !written.TryGetValue(key, out var old) || old.Text != texts.GetValueOrDefault(key));
     }
 
     private bool MaySee(ResolvedView view, ViewProblem problem) =>
-        problem.Layer >= 0 && sight.MaySee(view.Layers.Layers[problem.Layer].Head.Path);
+        problem.Layer >= 0 && visibility.MaySee(view.Layers.Layers[problem.Layer].Head.Path);
 
     private IEnumerable<string> Removed() =>
-        steps
-            .Where(step => sight.MaySee(step.Path) && sight.Rights.MayRead(step.Path))
-            .SelectMany(static step => KeyDiff.Of(step.Path, step.Before.Document, step.After))
+        changes
+            .Where(change => visibility.MaySee(change.Path) && visibility.Rights.MayRead(change.Path))
+            .SelectMany(static change => KeyDiff.Of(change.Path, change.Before, change.After))
             .Where(static change => change.Kind == KeyChangeKind.Removed)
             .Select(static change => $"'{change.Key}'");
 
@@ -387,10 +389,10 @@ public sealed class ViewCheck(
     private string SeenBy(ResolvedView view)
     {
         var (application, environment) = (view.Key.Application, view.Key.Environment);
-        var isOwn = steps.Any(step => step.Path.Application == application);
-        return !isOwn && !sight.Rights.MayReadSome(application, environment) ? "an application that uses it"
-            : !sight.KnowsEnvironment(view) ? HiddenEnvironment
-            : view.Key.Labels.IsEmpty || !sight.MaySeeAll(view) ? $"{application}/{environment}"
+        var isOwn = changes.Any(change => change.Path.Application == application);
+        return !isOwn && !visibility.Rights.MayReadSome(application, environment) ? "an application that uses it"
+            : !visibility.KnowsEnvironment(view) ? HiddenEnvironment
+            : view.Key.Labels.IsEmpty || !visibility.MaySeeAll(view) ? $"{application}/{environment}"
             : $"{application}/{environment} with {view.Key.Labels}";
     }
 

@@ -1,5 +1,4 @@
 using Concord.Configuration.Model;
-using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Routing;
@@ -29,7 +28,7 @@ public static class Known
             ConfigErrorCode.UnknownApplication,
             $"There is no application '{application}'.",
             Join(field, "application"),
-            NearestName.Of(application, state.VisibleApplications()),
+            NearestName.Of(application, state.VisibleApplications(), state.Checkpoint),
             $"To create '{application}', put and publish a configuration: "
                 + $"'concord config put {application}/{environment} KEY=VALUE', "
                 + $"then 'concord config publish {application}/{environment} -m REASON'."
@@ -50,13 +49,27 @@ public static class Known
             ConfigErrorCode.UnknownEnvironment,
             $"The application '{application}' has no environment '{environment}'.",
             Join(field, "environment"),
-            NearestName.Of(environment, all),
+            NearestName.Of(environment, all, state.Checkpoint),
             (first.Length == 0 ? "" : $"It has: {first}. ")
                 + $"To create it, put and publish a configuration: "
                 + $"'concord config put {application}/{environment} KEY=VALUE', "
                 + $"then 'concord config publish {application}/{environment} -m REASON'. "
                 + $"'{application}/{ConfigNames.DefaultEnvironment}' is for all environments."
         );
+    }
+
+    public static ReleaseRecord RequireRelease(ConfigState state, long number, string field)
+    {
+        var (last, _) = state.LastRelease();
+        return state.Release(number)?.Record
+            ?? throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.UnknownRelease,
+                    $"There is no release {number}.",
+                    field,
+                    last == 0 ? "Nothing was released yet." : $"Releases go from 1 to {last}."
+                )
+            );
     }
 
     public static ConfigException Configuration(ConfigState state, ConfigPath path, string field)
@@ -75,7 +88,7 @@ public static class Known
             ConfigErrorCode.UnknownConfiguration,
             $"There is no configuration '{wanted}' in {path.Application}/{path.Environment}.",
             Join(field, part),
-            NearestName.Of(wanted, all),
+            NearestName.Of(wanted, all, state.Checkpoint),
             $"There are: {FirstOf(all)}."
         );
     }
@@ -99,7 +112,7 @@ public static class Known
 
         if (key.Release != 0)
         {
-            RollbackPlanner.Require(state, key.Release, Join(field, "release"));
+            RequireRelease(state, key.Release, Join(field, "release"));
             state = state.After(key.Release);
         }
 
@@ -158,7 +171,7 @@ public static class Known
                         ? $"The configuration '{name}' for {key.Application}/{key.Environment} was withdrawn."
                         : $"There is no configuration '{name}' for {key.Application}/{key.Environment}.",
                     Join(field, "names"),
-                    isWithdrawn ? null : NearestName.Of(name, names),
+                    isWithdrawn ? null : NearestName.Of(name, names, state.Checkpoint),
                     isWithdrawn
                         ? $"Publish it again, or roll back ('concord config history {key.Application}')."
                         : (names.Count == 0 ? "" : $"There are: {FirstOf(names)}. ")
@@ -166,6 +179,26 @@ public static class Known
                             + $"'concord config put {own} KEY=VALUE', then 'concord config publish {own} -m REASON'."
                 );
             }
+        }
+    }
+
+    /// <summary>As <see cref="ConfigStore.ReadToServeAsync"/>, for a view that must exist.</summary>
+    /// <exception cref="ConfigException">It does not exist, or this member cannot tell.</exception>
+    public static async ValueTask<ConfigState> ReadWithViewAsync(
+        this ConfigStore store,
+        ViewKey key,
+        CancellationToken cancellation
+    )
+    {
+        var state = await store.ReadToServeAsync(cancellation);
+        try
+        {
+            RequireView(state, key, "view");
+            return state;
+        }
+        catch (ConfigException e) when (state.IsStale && IsMissing(e.Error))
+        {
+            throw Uncertain(key, e.Error);
         }
     }
 

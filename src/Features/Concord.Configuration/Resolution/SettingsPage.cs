@@ -41,12 +41,12 @@ public readonly record struct SettingsPage(string Contains, int Skip, int Limit)
             );
     }
 
-    public bool Includes(ResolvedSetting setting)
+    public bool Includes(ResolvedSetting setting, Action checkpoint)
     {
         foreach (var word in Contains.AsSpan().Split(' '))
         {
             // A long word that nearly matches everywhere takes seconds in a large view.
-            LongWork.Step();
+            checkpoint();
             if (
                 !setting.Key.AsSpan().Contains(Contains.AsSpan()[word], StringComparison.OrdinalIgnoreCase)
                 && !setting.Value.AsSpan().Contains(Contains.AsSpan()[word], StringComparison.OrdinalIgnoreCase)

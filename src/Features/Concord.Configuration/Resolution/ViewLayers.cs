@@ -17,9 +17,6 @@ public enum LayerKind : byte
 
 public sealed record Layer(PublishedHead Head, LayerKind Kind);
 
-/// <summary>An application in an environment. The layers of a view come from such scopes.</summary>
-public readonly record struct Scope(string Application, string Environment);
-
 /// <summary>
 /// Which documents make up a view, lowest first: the imports in their order, then for each name in order the defaults
 /// of the application, its environment, and the overlays that match the labels. Overlays of the defaults are below

@@ -1,5 +1,4 @@
 using Concord.Configuration.Model;
-using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
@@ -143,18 +142,6 @@ public sealed class ConfigRights(AccessRights rights, string user)
         Require(MayPublish(path), "publish", path, ConfigurationRight.Publish);
 
     /// <summary>
-    /// Requires the right to read every layer of a view, also imported ones. So nobody can read the settings of another
-    /// application by importing them.
-    /// </summary>
-    public void RequireView(ResolvedView view)
-    {
-        foreach (var layer in view.Layers.Layers)
-        {
-            RequireRead(layer.Head.Path);
-        }
-    }
-
-    /// <summary>
     /// Requires the right to read what a new import names, because the publisher can then use it and see it in errors.
     /// The refusal is the same whether such a configuration exists or not.
     /// </summary>
@@ -177,8 +164,6 @@ public sealed class ConfigRights(AccessRights rights, string user)
             );
         }
     }
-
-    public bool MayReadView(ResolvedView view) => view.Layers.Layers.All(layer => MayRead(layer.Head.Path));
 
     public static IReadOnlyList<RequiredRight> ToEdit(ConfigPath path) => [new(Access.Write, Draft(path))];
 

@@ -1,5 +1,4 @@
 using Concord.Configuration.Model;
-using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
@@ -84,13 +83,22 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <summary>What the caller may do in this state.</summary>
     public ConfigRights Rights => rights;
 
+    /// <summary>
+    /// Called before each step of long work, such as reading one document. It throws if the work is cancelled. A short
+    /// request can ask for thousands of steps, and no size limit prevents that without refusing real releases.
+    /// </summary>
+    public Action Checkpoint { get; init; } = LongWork.Step;
+
+    /// <summary>True if this member could not catch up, so what is missing here may exist.</summary>
+    public bool IsStale { get; init; }
+
     /// <inheritdoc cref="ConfigLimits.MergedBytes"/>
     public long MergedBytes => caches.MergedBytes;
 
     /// <summary>This state with planned changes.</summary>
     public ConfigState With(IEnumerable<PlannedChange> changes)
     {
-        var after = new ConfigState(store, caches, rights) { _published = _published ?? this };
+        var after = new ConfigState(store, caches, rights) { _published = _published ?? this, Checkpoint = Checkpoint };
         foreach (var change in changes)
         {
             after._planned[change.Path] = change;
@@ -102,9 +110,13 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         return after;
     }
 
+    /// <summary>The stored state for work with another deadline.</summary>
+    public ConfigState WithCheckpoint(Action checkpoint) =>
+        new(store, caches, rights) { _release = _release, Checkpoint = checkpoint };
+
     /// <summary>The state after an earlier release; this state for 0. Drafts are always the present ones.</summary>
     public ConfigState After(long release) =>
-        release == _release ? this : new(store, caches, rights) { _release = release };
+        release == _release ? this : new(store, caches, rights) { _release = release, Checkpoint = Checkpoint };
 
     public PublishedHead? Head(ConfigPath path) =>
         Heads(path.Application, path.Environment).FirstOrDefault(head => head.Path.Equals(path));
@@ -155,8 +167,8 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     public IEnumerable<string> VisibleApplications(string after = "") =>
         StoredNames
             .Merge(
-                StoredNames.Below(store, ConfigKeys.AllHeads, static _ => true, after),
-                StoredNames.Below(store, ConfigKeys.AllDrafts, static _ => true, after)
+                StoredNames.Below(this, ConfigKeys.AllHeads, static _ => true, after),
+                StoredNames.Below(this, ConfigKeys.AllDrafts, static _ => true, after)
             )
             .Where(application => rights.MayReadSome(application, null));
 
@@ -188,7 +200,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// </summary>
     public IReadOnlyList<PublishedHead> Heads(string application, string environment)
     {
-        LongWork.Step();
+        Checkpoint();
         if (_heads.TryGetValue((application, environment), out var known))
         {
             return known;
@@ -262,7 +274,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <summary>Environments of an application in which something is or was published, in order.</summary>
     public IEnumerable<string> Environments(string application) =>
         StoredNames.Merge(
-            StoredNames.Below(store, ConfigKeys.Heads(application), static item =>
+            StoredNames.Below(this, ConfigKeys.Heads(application), static item =>
                 ConfigKeys.PathOfHead(item) is not null
             ),
             _planned
@@ -276,7 +288,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     public IEnumerable<string> EnvironmentsWithDrafts(string application) =>
         StoredNames.Merge(
             Environments(application),
-            StoredNames.Below(store, ConfigKeys.Drafts(application), static item =>
+            StoredNames.Below(this, ConfigKeys.Drafts(application), static item =>
                 ConfigKeys.PathOfDraft(item) is not null
             )
         );
@@ -318,7 +330,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <exception cref="ConfigException">The document is malformed, or too much is planned at once.</exception>
     public ConfigNode Tree(PublishedHead head)
     {
-        LongWork.Step();
+        Checkpoint();
         if (!_planned.TryGetValue(head.Path, out var change))
         {
             return caches.Documents.Get(head.Path, head.Revision, () => Document(head.Path, head.Release)!);
@@ -357,6 +369,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// </summary>
     public ConfigDocument? Document(ConfigPath path, long release)
     {
+        Checkpoint();
         var content = Content(path, release);
         return
             (content is ReleaseContent.Reference reference ? Content(path, reference.Release) : content)
@@ -396,6 +409,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
 
     public StoredDraft? Draft(ConfigPath path)
     {
+        Checkpoint();
         var item = store.Get(ConfigKeys.Draft(path).Span);
         return item is null ? null : new(path, Records.DecodeDraft(item.Value.Span), item.ModRevision);
     }
@@ -419,9 +433,9 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <param name="environment">Null is every environment.</param>
     public IEnumerable<ConfigPath> DraftPaths(string application, string? environment = null) =>
         Items(environment is null ? ConfigKeys.Drafts(application) : ConfigKeys.Drafts(application, environment))
-            .Select(static item =>
+            .Select(item =>
             {
-                LongWork.Step();
+                Checkpoint();
                 return ConfigKeys.PathOfDraft(item);
             })
             .OfType<ConfigPath>();
@@ -487,7 +501,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <summary>The newest keys of a range, newest first.</summary>
     public IReadOnlyList<KeyVersion> Newest(KeyRange range, int limit)
     {
-        LongWork.Step();
+        Checkpoint();
         var newest = new RangeOperation(range)
         {
             SortTarget = SortTarget.Key,
@@ -526,10 +540,10 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
             : new(path, 0, default, Removed: true, item.ModRevision);
     }
 
-    /// <summary>The keys of a range, read in parts. A long call may have to give way between two parts.</summary>
+    /// <summary>The keys of a range, read in parts. There is a checkpoint between two parts.</summary>
     private IEnumerable<KeyVersion> Items(KeyRange range)
     {
-        for (var rest = range; ; LongWork.Step())
+        for (var rest = range; ; Checkpoint())
         {
             var part = Read(store, new(rest) { Limit = KeysPerRead });
             foreach (var item in part.Items)

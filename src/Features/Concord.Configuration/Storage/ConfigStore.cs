@@ -1,5 +1,5 @@
 using Concord.Admission;
-using Concord.Configuration.Resolution;
+using Concord.Configuration.Model;
 using Concord.Documents.Model;
 using Concord.Http.Calls;
 using Concord.Mvcc;
@@ -93,9 +93,21 @@ public sealed class ConfigStore : CallerStore
         }
     }
 
+    /// <summary>The caller as the author of a change.</summary>
+    /// <param name="author">The name that the request gives.</param>
+    public Actor ActorOf(string author)
+    {
+        RequestText.CheckLength(author, ConfigLimits.AuthorCharacters, "author");
+        return new(User, AuthorOf(author) is { Length: > 0 } known ? known : "anonymous");
+    }
+
     public ConfigState State() => State(View());
 
     public ConfigState State(KeySpaceView view) => new(view, _caches, Rights(view));
+
+    /// <param name="checkpoint">See <see cref="ConfigState.Checkpoint"/>.</param>
+    public ConfigState State(KeySpaceView view, Action checkpoint) =>
+        new(view, _caches, Rights(view)) { Checkpoint = checkpoint };
 
     public async ValueTask<ConfigState> ReadAsync(CancellationToken cancellation) =>
         State(await ReadForWorkAsync(cancellation));
@@ -103,25 +115,61 @@ public sealed class ConfigStore : CallerStore
     /// <summary>
     /// The state for services: the newest one if this member can get it, otherwise that of this member.
     /// </summary>
-    public async ValueTask<ConfigState> ReadToServeAsync(CancellationToken cancellation) =>
-        State((await ReadIfPossibleAsync(cancellation)).View);
-
-    /// <summary>As <see cref="ReadToServeAsync"/>, for a view that must exist.</summary>
-    /// <exception cref="ConfigException">It does not exist, or this member cannot tell.</exception>
-    public async ValueTask<ConfigState> ReadWithViewAsync(ViewKey key, CancellationToken cancellation)
+    public async ValueTask<ConfigState> ReadToServeAsync(CancellationToken cancellation)
     {
         var (view, isNewest) = await ReadIfPossibleAsync(cancellation);
-        var state = State(view);
-        try
+
+        // A page says itself that its server has no leader.
+        return new(view, _caches, Rights(view)) { IsStale = !isNewest && !IsForPage };
+    }
+
+    /// <summary>
+    /// Plans a transaction from the newest state and commits it. After a conflict it is planned again, so every check
+    /// sees what has come between.
+    /// </summary>
+    /// <returns>The result of the last plan, and the revision of its commit; 0 if nothing was written.</returns>
+    public async Task<(T Result, long Revision)> UpdateAsync<T>(
+        UpdateOptions options,
+        Func<ConfigState, Update<T>> plan,
+        CancellationToken cancellation
+    )
+    {
+        if (options.IsExclusive)
         {
-            Known.RequireView(state, key, "view");
-            return state;
+            await Releasing.EnterAsync(UserOrAddress, cancellation);
+            try
+            {
+                LongWork.Add(GivingWayAt(Releasing));
+                return await UpdateAsync(options with { IsExclusive = false }, plan, cancellation);
+            }
+            finally
+            {
+                Releasing.Leave();
+            }
         }
-        catch (ConfigException e) when (!isNewest && !IsForPage && Known.IsMissing(e.Error))
+
+        for (var attempt = 0; attempt < options.Attempts; attempt++)
         {
-            // A page says itself that its server has no leader.
-            throw Known.Uncertain(key, e.Error);
+            var update = plan(await ReadAsync(cancellation));
+            if (options.IsDryRun || update.Transaction is null)
+            {
+                return (update.Result, 0);
+            }
+
+            if (await TryWriteAsync(update.Transaction, update.Rights, cancellation) is { } revision)
+            {
+                return (update.Result, revision);
+            }
         }
+
+        throw new ConfigException(
+            new ConfigError(
+                ConfigErrorCode.Contention,
+                $"{options.Subject} kept changing while this was written; {options.Attempts} attempts were made.",
+                "",
+                "Try again."
+            )
+        );
     }
 
     /// <summary>Runs a transaction. Returns its revision, or null if a comparison failed.</summary>

@@ -105,7 +105,6 @@ public sealed class KeyHistory
                 break;
             }
 
-            LongWork.Step();
             var older = state.Document(head.Path, release);
             read += older?.Content.Length ?? 0;
             if (older != document)

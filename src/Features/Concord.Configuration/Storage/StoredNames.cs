@@ -18,14 +18,14 @@ public static class StoredNames
     /// <param name="counts">Whether a key is one of Concord's. Root can write others there.</param>
     /// <param name="after">Only later names are listed.</param>
     public static IEnumerable<string> Below(
-        KeySpaceView store,
+        ConfigState state,
         KeyRange all,
         Func<KeyVersion, bool> counts,
         string after = ""
     )
     {
         var last = after;
-        foreach (var name in InOrderOfKeys(store, new(Key(after), all.End), all.Start.Length, counts))
+        foreach (var name in InOrderOfKeys(state, new(Key(after), all.End), all.Start.Length, counts))
         {
             // The keys of 'a-b' and 'a.b' come before those of 'a', because a '/' follows the name.
             for (var end = 1; end <= name.Length; end++)
@@ -36,7 +36,7 @@ public static class StoredNames
                     && string.CompareOrdinal(part, last) > 0
                     && (
                         end == name.Length
-                        || InOrderOfKeys(store, KeyRange.Prefix(Key(part + '/')), all.Start.Length, counts).Any()
+                        || InOrderOfKeys(state, KeyRange.Prefix(Key(part + '/')), all.Start.Length, counts).Any()
                     )
                 )
                 {
@@ -68,7 +68,7 @@ public static class StoredNames
 
     /// <param name="start">Where the name begins in a key.</param>
     private static IEnumerable<string> InOrderOfKeys(
-        KeySpaceView store,
+        ConfigState state,
         KeyRange rest,
         int start,
         Func<KeyVersion, bool> counts
@@ -78,8 +78,8 @@ public static class StoredNames
         var listed = ReadOnlyMemory<byte>.Empty;
         while (true)
         {
-            LongWork.Step();
-            var part = ConfigState.Read(store, new(rest) { Limit = KeysPerRead });
+            state.Checkpoint();
+            var part = ConfigState.Read(state.Store, new(rest) { Limit = KeysPerRead });
             foreach (var item in part.Items)
             {
                 if (

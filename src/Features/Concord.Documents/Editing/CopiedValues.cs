@@ -20,12 +20,13 @@ public static partial class CopiedValues
         string name,
         IReadOnlyCollection<KeyValuePair<string, string>> set,
         IReadOnlyCollection<string> remove,
-        IReadOnlyCollection<string> inherited
+        IReadOnlyCollection<string> inherited,
+        Action? checkpoint
     )
     {
         if (!HasKinds(document) || !HasKinds(source))
         {
-            return EditLines(document, source, name, set, remove);
+            return EditLines(document, source, name, set, remove, checkpoint);
         }
 
         var bare = BareValues(source, document.Format);
@@ -53,7 +54,7 @@ public static partial class CopiedValues
             }
         }
 
-        var marked = DocumentEditor.EditUnchecked(document, name, texts, removed).Text;
+        var marked = DocumentEditor.EditUnchecked(document, name, texts, removed, checkpoint).Text;
         // The editor puts '<<' in quotes, which makes it an ordinary key.
         marked = inherited.Count == 0 ? marked : QuotedMergeKey().Replace(marked, YamlEditor.MergeKey);
         var written = 0L;
@@ -133,7 +134,8 @@ public static partial class CopiedValues
         ConfigDocument source,
         string name,
         IReadOnlyCollection<KeyValuePair<string, string>> set,
-        IReadOnlyCollection<string> remove
+        IReadOnlyCollection<string> remove,
+        Action? checkpoint
     )
     {
         if (
@@ -142,7 +144,7 @@ public static partial class CopiedValues
             || (source.KeepsReferences is true) != (document.KeepsReferences is true)
         )
         {
-            return DocumentEditor.Edit(document, name, set, remove);
+            return DocumentEditor.Edit(document, name, set, remove, checkpoint);
         }
 
         var isEnv = source.Format == ConfigFormat.Env;
@@ -151,7 +153,8 @@ public static partial class CopiedValues
             document,
             name,
             [.. set.Where(pair => !isEnv || present.Contains(pair.Key))],
-            remove
+            remove,
+            checkpoint
         );
         var (from, into) = (source.Text, edited.Text);
         var keys = set.Select(static pair => pair.Key).ToHashSet(KeyText.Identity);

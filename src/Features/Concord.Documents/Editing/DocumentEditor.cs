@@ -11,15 +11,17 @@ public static class DocumentEditor
 {
     /// <param name="set">Keys in ':' or '.' form with their new texts.</param>
     /// <param name="remove">Keys that must exist. A group is removed with everything below it.</param>
+    /// <param name="checkpoint">Called between the steps of a long edit. It cancels the edit by throwing.</param>
     /// <exception cref="ConfigException">The format or the place does not allow it.</exception>
     public static ConfigDocument Edit(
         ConfigDocument document,
         string name,
         IReadOnlyCollection<KeyValuePair<string, string>> set,
-        IReadOnlyCollection<string> remove
+        IReadOnlyCollection<string> remove,
+        Action? checkpoint = null
     )
     {
-        var edited = EditUnchecked(document, name, set, remove);
+        var edited = EditUnchecked(document, name, set, remove, checkpoint);
         Verify(document, edited, name, set, remove);
         return edited;
     }
@@ -29,7 +31,8 @@ public static class DocumentEditor
         ConfigDocument document,
         string name,
         IReadOnlyCollection<KeyValuePair<string, string>> set,
-        IReadOnlyCollection<string> remove
+        IReadOnlyCollection<string> remove,
+        Action? checkpoint
     )
     {
         if (set.Count + remove.Count > ConfigLimits.KeysPerEdit)
@@ -51,7 +54,7 @@ public static class DocumentEditor
         var text = document.Text;
         if (remove.Count > 0)
         {
-            text = Remove(document.Format, text, FromTheEnd(remove));
+            text = Remove(document.Format, text, FromTheEnd(remove), checkpoint);
         }
 
         if (set.Count > 0)
@@ -61,7 +64,8 @@ public static class DocumentEditor
                 text,
                 set.Select(static pair => KeyValuePair.Create(pair.Key.Trim(), pair.Value))
                     .OrderBy(static pair => KeyText.Normalise(pair.Key), KeyText.PlaceOrder)
-                    .ToList()
+                    .ToList(),
+                checkpoint
             );
         }
 
@@ -85,24 +89,29 @@ public static class DocumentEditor
             .ToList();
     }
 
-    private static string Set(ConfigFormat format, string text, IReadOnlyList<KeyValuePair<string, string>> set) =>
+    private static string Set(
+        ConfigFormat format,
+        string text,
+        IReadOnlyList<KeyValuePair<string, string>> set,
+        Action? checkpoint
+    ) =>
         format switch
         {
-            ConfigFormat.Json => JsonEditor.Set(text, set),
+            ConfigFormat.Json => JsonEditor.Set(text, set, checkpoint),
             ConfigFormat.Properties => PropertiesEditor.Set(text, set),
-            ConfigFormat.Yaml => YamlEditor.Set(text, set),
-            ConfigFormat.Toml => TomlEditor.Set(text, set),
-            ConfigFormat.Ini => IniEditor.Set(text, set),
-            ConfigFormat.Env => EnvEditor.Set(text, set),
+            ConfigFormat.Yaml => YamlEditor.Set(text, set, checkpoint),
+            ConfigFormat.Toml => TomlEditor.Set(text, set, checkpoint),
+            ConfigFormat.Ini => IniEditor.Set(text, set, checkpoint),
+            ConfigFormat.Env => EnvEditor.Set(text, set, checkpoint),
             _ => throw CannotEdit($"Single keys of documents in {format.Word()} cannot be set.", "set"),
         };
 
-    private static string Remove(ConfigFormat format, string text, IReadOnlyList<string> keys) =>
+    private static string Remove(ConfigFormat format, string text, IReadOnlyList<string> keys, Action? checkpoint) =>
         format switch
         {
-            ConfigFormat.Json => keys.Aggregate(text, JsonEditor.Remove),
+            ConfigFormat.Json => keys.Aggregate(text, (rest, key) => JsonEditor.Remove(rest, key, checkpoint)),
             ConfigFormat.Properties => PropertiesEditor.Remove(text, keys),
-            ConfigFormat.Yaml => YamlEditor.Remove(text, keys),
+            ConfigFormat.Yaml => YamlEditor.Remove(text, keys, checkpoint),
             ConfigFormat.Toml => TomlEditor.Remove(text, keys),
             ConfigFormat.Ini => IniEditor.Remove(text, keys),
             ConfigFormat.Env => EnvEditor.Remove(text, keys),

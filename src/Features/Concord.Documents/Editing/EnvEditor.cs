@@ -9,7 +9,7 @@ namespace Concord.Documents.Editing;
 /// </summary>
 public static partial class EnvEditor
 {
-    public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set)
+    public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set, Action? checkpoint)
     {
         var lines = EnvReader.LinesOf(text);
         var newline = TextChange.NewLineOf(text);
@@ -17,7 +17,7 @@ public static partial class EnvEditor
             text,
             set.Select(pair =>
             {
-                LongWork.Step();
+                checkpoint?.Invoke();
                 var name = KeyText.Normalise(pair.Key);
                 return
                     lines.FirstOrDefault(line =>

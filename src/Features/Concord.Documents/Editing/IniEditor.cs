@@ -8,7 +8,7 @@ namespace Concord.Documents.Editing;
 /// </summary>
 public static class IniEditor
 {
-    public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set)
+    public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set, Action? checkpoint)
     {
         var (lines, sections) = Read(text);
         var newline = TextChange.NewLineOf(text);
@@ -16,7 +16,7 @@ public static class IniEditor
         var made = new HashSet<string>(KeyText.Identity);
         foreach (var (key, value) in set)
         {
-            LongWork.Step();
+            checkpoint?.Invoke();
             if (value.AsSpan().ContainsAny('\r', '\n'))
             {
                 throw DocumentEditor.CannotEdit(

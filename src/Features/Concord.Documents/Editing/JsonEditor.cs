@@ -10,7 +10,7 @@ namespace Concord.Documents.Editing;
 public static class JsonEditor
 {
     /// <summary>Sets keys. The document is parsed once, and once more for each level of new groups.</summary>
-    public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set)
+    public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set, Action? checkpoint)
     {
         var written = 0L;
         while (set.Count > 0)
@@ -22,6 +22,7 @@ public static class JsonEditor
             var later = new List<KeyValuePair<string, string>>();
             foreach (var (key, value) in set)
             {
+                checkpoint?.Invoke();
                 var place = FindEither(top, key);
                 if (
                     place.Rest.Length == 0
@@ -36,7 +37,7 @@ public static class JsonEditor
             foreach (var (node, members) in additions)
             {
                 // Each insertion searches the whole text for its indentation.
-                LongWork.Step();
+                checkpoint?.Invoke();
                 var change = Insert(utf8, node, members);
                 written += change.Text.Length;
                 DocumentEditor.CheckWritten(written);
@@ -54,13 +55,14 @@ public static class JsonEditor
     /// Removes a key, and the groups that would be empty without it. An element of a list stays, even if it becomes
     /// empty.
     /// </summary>
-    public static string Remove(string text, string key)
+    public static string Remove(string text, string key, Action? checkpoint)
     {
         if (string.IsNullOrWhiteSpace(text))
         {
             throw DocumentEditor.NotThere(key);
         }
 
+        checkpoint?.Invoke();
         var utf8 = Encoding.UTF8.GetBytes(text);
         var top = JsonSyntax.Read(utf8);
         var place = Find(top, key);
@@ -107,11 +109,7 @@ public static class JsonEditor
             || (Rest.Length == other.Rest.Length && Node.IsContainer && !other.Node.IsContainer);
     }
 
-    private static Place Find(JsonSyntax top, string key)
-    {
-        LongWork.Step();
-        return Find([top], key.Split(KeyText.Separator));
-    }
+    private static Place Find(JsonSyntax top, string key) => Find([top], key.Split(KeyText.Separator));
 
     /// <summary>
     /// Finds the place of a key. Names may contain ':', and a group may be written several times

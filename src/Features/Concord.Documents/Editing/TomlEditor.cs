@@ -15,12 +15,12 @@ namespace Concord.Documents.Editing;
 public static partial class TomlEditor
 {
     /// <inheritdoc cref="JsonEditor.Set"/>
-    public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set)
+    public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set, Action? checkpoint)
     {
         var (before, first) = (text, set[0].Key);
         while (set.Count > 0)
         {
-            (text, set) = TomlTrees.InPlace(text, () => SetOnce(text, set));
+            (text, set) = SetOnce(text, set, checkpoint);
             DocumentEditor.CheckWritten(text.Length);
             TomlSize.Check(text);
         }
@@ -40,7 +40,8 @@ public static partial class TomlEditor
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static (string Text, IReadOnlyList<KeyValuePair<string, string>> Later) SetOnce(
         string text,
-        IReadOnlyList<KeyValuePair<string, string>> set
+        IReadOnlyList<KeyValuePair<string, string>> set,
+        Action? checkpoint
     )
     {
         var places = new Places(Parse(text, "set"));
@@ -49,7 +50,7 @@ public static partial class TomlEditor
         var later = new List<KeyValuePair<string, string>>();
         foreach (var (key, value) in set)
         {
-            LongWork.Step();
+            checkpoint?.Invoke();
             var name = places.Values.ContainsKey(key) ? key : KeyText.Normalise(key);
             if (lists.Exists(list => KeyText.IsAtOrBelow(name, list)))
             {
@@ -87,10 +88,7 @@ public static partial class TomlEditor
     }
 
     /// <summary>Removes the lines of keys, and tables that are empty then.</summary>
-    public static string Remove(string text, IReadOnlyList<string> keys) =>
-        TomlTrees.InPlace(text, () => Without(text, keys));
-
-    private static string Without(string text, IReadOnlyList<string> keys)
+    public static string Remove(string text, IReadOnlyList<string> keys)
     {
         var places = new Places(Parse(text, "remove"));
         var changes = new List<TextChange>();
@@ -128,9 +126,6 @@ public static partial class TomlEditor
 
     /// <summary>The numbers and dates as they are written, by their keys.</summary>
     public static Dictionary<string, string> BareValues(string text) =>
-        TomlTrees.InPlace(text, () => BareValuesOf(text));
-
-    private static Dictionary<string, string> BareValuesOf(string text) =>
         new Places(Parse(text, "set"))
             .Values.Where(static pair => pair.Value is IntegerValueSyntax or FloatValueSyntax or DateTimeValueSyntax)
             .ToDictionary(
@@ -140,10 +135,8 @@ public static partial class TomlEditor
             );
 
     private static bool IsValid(string text) =>
-        TomlTrees.InPlace(text, () =>
-            SyntaxParser.Parse(text, sourceName: null, validate: false) is { HasErrors: false } document
-            && TomlConflicts.First(document) is null
-        );
+        SyntaxParser.Parse(text, sourceName: null, validate: false) is { HasErrors: false } document
+        && TomlConflicts.First(document) is null;
 
     private static DocumentSyntax Parse(string text, string field)
     {

@@ -14,7 +14,7 @@ public static class YamlEditor
     public const string MergeKey = "<<";
 
     /// <inheritdoc cref="JsonEditor.Set"/>
-    public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set)
+    public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set, Action? checkpoint)
     {
         var newline = TextChange.NewLineOf(text);
         var written = 0L;
@@ -36,7 +36,7 @@ public static class YamlEditor
             var later = new List<KeyValuePair<string, string>>();
             foreach (var (key, value) in set)
             {
-                var (way, node, rest) = Find(top, key);
+                var (way, node, rest) = Find(top, key, checkpoint);
                 var before = taken.TryGetValue(node, out var names) ? names : taken[node] = [];
                 if (
                     before.Count > 0
@@ -75,7 +75,7 @@ public static class YamlEditor
     /// stay, also if they are empty then.
     /// </summary>
     /// <param name="keys">The last elements of a list first.</param>
-    public static string Remove(string text, IReadOnlyList<string> keys)
+    public static string Remove(string text, IReadOnlyList<string> keys, Action? checkpoint)
     {
         while (keys.Count > 0)
         {
@@ -85,7 +85,7 @@ public static class YamlEditor
             var later = new List<string>();
             foreach (var key in keys)
             {
-                if (top is null || Find(top, key) is not { Missing.Length: 0, Way: { Count: > 0 } way })
+                if (top is null || Find(top, key, checkpoint) is not { Missing.Length: 0, Way: { Count: > 0 } way })
                 {
                     throw DocumentEditor.NotThere(key);
                 }
@@ -221,10 +221,11 @@ public static class YamlEditor
 
     private static (List<(YamlSyntax Node, YamlSyntax.Member Member)> Way, YamlSyntax Last, string[] Missing) Find(
         YamlSyntax top,
-        string key
+        string key,
+        Action? checkpoint
     )
     {
-        LongWork.Step();
+        checkpoint?.Invoke();
         var found = top.Find(key);
         return found.Missing.Length > 0 && KeyText.Normalise(key) is var dotted && dotted != key
             ? top.Find(dotted)

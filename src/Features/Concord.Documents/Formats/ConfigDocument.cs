@@ -40,7 +40,6 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
     /// <exception cref="ConfigException">It is malformed (with line and column) or beyond a limit.</exception>
     public ConfigNode Parse(string name, bool isNew = false)
     {
-        LongWork.Step();
         // Root can write the key of a draft by hand, with a longer text.
         if (!IsReleased)
         {

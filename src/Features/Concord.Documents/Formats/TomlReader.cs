@@ -23,11 +23,6 @@ public sealed class TomlReader
             TomlSize.Check(text);
         }
 
-        return TomlTrees.InPlace(text, () => ReadMeasured(text, tree));
-    }
-
-    private static ConfigNode ReadMeasured(string text, DocumentTree tree)
-    {
         var document = Parse(text);
         if (document.Diagnostics.FirstOrDefault(static one => one.Kind == DiagnosticMessageKind.Error) is { } fault)
         {

@@ -27,7 +27,7 @@ public static class TomlSize
         )
         {
             var beginning = Beginning(text, length);
-            if (TomlTrees.InPlace(beginning, () => Measure(beginning)) > ConfigLimits.TomlParts)
+            if (Measure(beginning) > ConfigLimits.TomlParts)
             {
                 throw DocumentTree.TooLarge(
                     $"The document has more than {ConfigLimits.TomlParts} names, values, signs and comments.",

@@ -35,7 +35,8 @@ public static class DocumentMerge
         ConfigDocument? theirs,
         ConfigDocument? yours,
         ConflictResolution? settled = null,
-        bool keepsTheirText = false
+        bool keepsTheirText = false,
+        Action? checkpoint = null
     )
     {
         settled ??= ConflictResolution.None;
@@ -124,14 +125,14 @@ public static class DocumentMerge
             _ => best,
         };
 
-        Result? InYours() => Checked(second, first, Apply(path, settings, yours, theirs, kept));
+        Result? InYours() => Checked(second, first, Apply(path, settings, yours, theirs, kept, checkpoint));
 
         // A writer who has only set keys has no text of their own that could be lost.
         Result? InTheirs() =>
             Checked(
                 first,
                 keepsTheirText ? second with { Document = before ?? theirs } : second,
-                Apply(path, settings, theirs, yours, different.Except(kept, KeyText.Identity).ToList())
+                Apply(path, settings, theirs, yours, different.Except(kept, KeyText.Identity).ToList(), checkpoint)
             );
 
         Result? Checked(TextLoss.Side host, TextLoss.Side guest, ConfigDocument? merged) =>
@@ -139,7 +140,7 @@ public static class DocumentMerge
                 ? null
                 : new(merged, kept, [])
                 {
-                    Loss = TextLoss.Find(before, host, guest, merged, settled.Mine.Concat(settled.Theirs)),
+                    Loss = TextLoss.Find(before, host, guest, merged, settled.Mine.Concat(settled.Theirs), checkpoint),
                 };
 
         KeyCollision Collision(string key) => new(key, Shown(old, key), Shown(their, key), Shown(your, key));
@@ -255,7 +256,8 @@ public static class DocumentMerge
         ComparedSettings settings,
         ConfigDocument document,
         ConfigDocument source,
-        List<string> changes
+        List<string> changes,
+        Action? checkpoint
     )
     {
         var values = settings.Of(source);
@@ -275,8 +277,8 @@ public static class DocumentMerge
         {
             var edited =
                 changes.Count == 0 ? document
-                : path.IsImports ? DocumentEditor.Edit(document, path.Name, set, removed)
-                : CopiedValues.Edit(document, source, path.Name, set, removed, inherited);
+                : path.IsImports ? DocumentEditor.Edit(document, path.Name, set, removed, checkpoint)
+                : CopiedValues.Edit(document, source, path.Name, set, removed, inherited, checkpoint);
             return Changes(expected, settings.Of(edited)).Count == 0 ? edited : null;
         }
         catch (ConfigException)

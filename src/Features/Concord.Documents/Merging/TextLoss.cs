@@ -57,7 +57,8 @@ public sealed partial record TextLoss(LossKind Kind, string Change)
         Side host,
         Side guest,
         ConfigDocument merged,
-        IEnumerable<string> decided
+        IEnumerable<string> decided,
+        Action? checkpoint
     )
     {
         if (before is not null && LostProperty(before, guest.Document, merged) is { } property)
@@ -87,6 +88,7 @@ public sealed partial record TextLoss(LossKind Kind, string Change)
 
         IEnumerable<Step> Lost(string[][] texts)
         {
+            checkpoint?.Invoke();
             var (ofHost, ofGuest) = (Steps(texts[0], texts[1]), Steps(texts[0], texts[2]));
             var ofMerge = Steps(texts[1], texts[3]);
             var wanted = WithoutShared(ofGuest, Shareable(ofHost, ofGuest)).ToList();
@@ -167,7 +169,6 @@ public sealed partial record TextLoss(LossKind Kind, string Change)
 
     private static List<Step> Steps(string[] old, string[] now)
     {
-        LongWork.Step();
         var steps = new List<Step>();
         foreach (var (start, end, added) in SequenceDiff.Of(old, now))
         {

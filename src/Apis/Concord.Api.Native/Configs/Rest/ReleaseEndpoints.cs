@@ -59,7 +59,7 @@ public static class ReleaseEndpoints
     {
         var target = ReleaseTarget.From(app, env, name ?? "", Labels.Parse(selector ?? "", "selector").Items, null);
         var (changes, textOnly) = await access
-            .Releases(request.HttpContext)
+            .History(request.HttpContext)
             .DiffAsync([target], from ?? 0, to ?? 0, cancellation);
         return TypedResults.Ok(
             new DiffBody(changes.Select(ChangeBody.Of).ToList(), textOnly.Select(ConfigurationName.Of).ToList())
@@ -106,7 +106,7 @@ public static class ReleaseEndpoints
     )
     {
         var (page, more) = await access
-            .Releases(request.HttpContext)
+            .History(request.HttpContext)
             .ListAsync(app ?? "", env ?? "", limit ?? 0, before ?? 0, cancellation);
         return TypedResults.Ok(
             new ReleaseList(
@@ -123,7 +123,7 @@ public static class ReleaseEndpoints
         CancellationToken cancellation
     )
     {
-        var (record, revision, changes) = await access.Releases(request.HttpContext).GetAsync(number, cancellation);
+        var (record, revision, changes) = await access.History(request.HttpContext).GetAsync(number, cancellation);
         return TypedResults.Ok(
             new ReleaseDetails(ReleaseBody.Of(record, revision), changes.Select(ChangeBody.Of).ToList())
         );

@@ -1,8 +1,8 @@
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
-using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Http.Calls;
@@ -182,7 +182,7 @@ public sealed class ConfigsService(
     public override async Task<DiffResponse> Diff(DiffRequest request, ServerCallContext context)
     {
         var (changes, textOnly) = await access
-            .Releases(context.GetHttpContext())
+            .History(context.GetHttpContext())
             .DiffAsync(
                 Requests.Targets(request.Targets),
                 request.FromRelease,
@@ -218,7 +218,7 @@ public sealed class ConfigsService(
     )
     {
         var (page, more) = await access
-            .Releases(context.GetHttpContext())
+            .History(context.GetHttpContext())
             .ListAsync(
                 request.Application,
                 request.Environment,
@@ -236,7 +236,7 @@ public sealed class ConfigsService(
     public override async Task<GetReleaseResponse> GetRelease(GetReleaseRequest request, ServerCallContext context)
     {
         var (record, revision, changes) = await access
-            .Releases(context.GetHttpContext())
+            .History(context.GetHttpContext())
             .GetAsync(request.Number, context.CancellationToken);
         CountIds(context, changes.Select(static change => change.Path));
         return new() { Release = Messages.Release(record, revision), Changes = { changes.Select(Messages.Change) } };

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -13,28 +13,32 @@ namespace Concord.Configuration.Releases;
 /// Refuses a release that puts a hidden value into a setting of the publisher, such as an address that services call.
 /// </summary>
 /// <remarks>
-/// <see cref="ViewCheck"/> reads all configurations of an environment in one order. There, a key of the publisher can
+/// <see cref="ViewValidator"/> reads all configurations of an environment in one order. There, the publisher's key can
 /// cover the reference or its target. But services may read fewer configurations, in another order, or only the
 /// defaults. A reference that leads nowhere is no fault here, because these views need not be complete.
 /// </remarks>
-public sealed class HiddenTargetCheck(
-    ConfigState before,
-    ConfigState after,
-    IReadOnlyList<ReleaseStep> steps,
-    PublisherVisibility sight
-)
+public sealed class HiddenReferenceValidator : IChangeValidator
 {
     /// <exception cref="ConfigException">A reference leads to a hidden key, and did not before.</exception>
-    public void Check(IEnumerable<Scope> scopes)
+    public void Validate(ChangeContext context)
     {
-        foreach (var scope in sight.Rights.IsRoot ? [] : scopes)
+        var (before, after, changes) = (context.Before, context.After, context.Change.Documents);
+        if (before.Rights.IsRoot)
         {
-            foreach (var names in Stacks(scope))
+            return;
+        }
+
+        var scopes = context
+            .Affected.Concat(AffectedScopes.OfOwnDefaults(before, changes, except: context.Affected))
+            .Concat(AffectedScopes.OfImportedDefaults(before, changes, except: context.Affected));
+        foreach (var scope in scopes)
+        {
+            foreach (var names in Stacks(context, scope))
             {
                 var plain = new ViewKey(scope.Application, scope.Environment, names, Labels.Empty);
                 foreach (var labels in ViewLayers.Of(after, plain).Selectors.Prepend(Labels.Empty).Distinct())
                 {
-                    CheckView(plain.With(labels));
+                    CheckView(context, plain.With(labels));
                 }
             }
         }
@@ -44,11 +48,12 @@ public sealed class HiddenTargetCheck(
     /// The hidden configurations alone, above each one of the publisher, and above all of these. The default one is
     /// always the lowest.
     /// </summary>
-    private IEnumerable<IReadOnlyList<string>> Stacks(Scope scope)
+    private static IEnumerable<IReadOnlyList<string>> Stacks(ChangeContext context, Scope scope)
     {
+        var (after, visibility) = (context.After, context.Visibility);
         if (TrafficDocuments.IsJudged(scope.Application))
         {
-            return TrafficCheck.Stacks(after, scope, steps);
+            return TrafficViewCheck.Stacks(after, scope, context.Change.Documents);
         }
 
         var all = ViewKey.OfAll(after, scope.Application, scope.Environment).Names;
@@ -57,8 +62,8 @@ public sealed class HiddenTargetCheck(
             .Concat(after.Heads(scope.Application, after.Spelled(scope.Application, scope.Environment)))
             .Where(static head => !head.Removed)
             .ToLookup(static head => head.Path.Name, static head => head.Path);
-        var hidden = all.Where(name => !paths[name].All(sight.MaySee)).ToList();
-        var own = all.Where(name => !paths[name].All(sight.IsForeign)).ToList();
+        var hidden = all.Where(name => !paths[name].All(visibility.MaySee)).ToList();
+        var own = all.Where(name => !paths[name].All(visibility.IsForeign)).ToList();
         return own.Select(name => hidden.Prepend(name).Distinct())
             .Append(hidden)
             .Append(own.Union(hidden))
@@ -71,16 +76,17 @@ public sealed class HiddenTargetCheck(
     private static string Digest(List<string> names) =>
         Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('+', names))));
 
-    private void CheckView(ViewKey key)
+    private static void CheckView(ChangeContext context, ViewKey key)
     {
+        var (before, after, visibility) = (context.Before, context.After, context.Visibility);
         var paths = ViewLayers.Of(after, key).Layers.Select(static layer => layer.Head.Path).ToList();
-        if (paths.TrueForAll(sight.MaySee) || paths.TrueForAll(sight.IsForeign))
+        if (paths.TrueForAll(visibility.MaySee) || paths.TrueForAll(visibility.IsForeign))
         {
             return;
         }
 
-        var found = References(after, key);
-        var known = found.Count == 0 ? [] : References(before, key);
+        var found = References(after, key, visibility);
+        var known = found.Count == 0 ? [] : References(before, key, visibility);
         foreach (var (setting, reference) in found)
         {
             if (
@@ -89,7 +95,7 @@ public sealed class HiddenTargetCheck(
                 || !KeyText.Identity.Equals(old.Target, reference.Target)
             )
             {
-                throw sight.MaySee(reference.Path)
+                throw visibility.MaySee(reference.Path)
                     ? Refusal(setting, reference)
                     : ViewCheck.Unseen(ConfigErrorCode.UnresolvedReference, []);
             }
@@ -97,9 +103,13 @@ public sealed class HiddenTargetCheck(
     }
 
     /// <summary>The references to hidden keys, by the key of their setting.</summary>
-    private Dictionary<string, Reference> References(ConfigState state, ViewKey key)
+    private static Dictionary<string, Reference> References(
+        ConfigState state,
+        ViewKey key,
+        PublisherVisibility visibility
+    )
     {
-        var view = ResolvedView.Of(state, key, sight.MaySee, sight.IsForeign);
+        var view = ResolvedView.Of(state, key, visibility.MaySee, visibility.IsForeign);
         var texts = view.Settings.ToDictionary(static setting => setting.Key, static setting => setting.Raw.Text);
         return view
             .Problems.Where(static problem => problem.HiddenTarget is not null)

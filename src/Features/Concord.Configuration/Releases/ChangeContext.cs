@@ -1,0 +1,90 @@
+using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
+using Concord.Documents.Merging;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>One attempt to make a change, as validators and policies see it.</summary>
+public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseRequest request, DateTimeOffset time)
+{
+    private readonly List<Comparison> _comparisons = [];
+    private readonly List<Operation> _writes = [];
+
+    public ChangeSet Change => change;
+
+    public ReleaseRequest Request => request;
+
+    public DateTimeOffset Time => time;
+
+    /// <summary>The number that the release will have.</summary>
+    public long Number { get; } = before.LastRelease().Number + 1;
+
+    public ConfigState Before => before;
+
+    public ConfigState After { get; } =
+        before.With(change.Documents.Select(static one => new PlannedChange(one.Path, one.After)));
+
+    /// <summary>What an error may show. The other members ignore the actor's permissions.</summary>
+    public PublisherVisibility Visibility { get; } = new(before.Rights, change.Documents);
+
+    /// <summary>Each application and environment whose views may change, importers included.</summary>
+    public IReadOnlyList<Scope> Affected => field ??= [.. AffectedScopes.Of(before, After, change.Documents)];
+
+    /// <summary>The changed keys of all documents.</summary>
+    /// <exception cref="ConfigException">They exceed <see cref="ConfigLimits.DifferenceCharacters"/>.</exception>
+    public IReadOnlyList<KeyDifference> Differences => field ??= Compare();
+
+    /// <summary>The published drafts to which others than the actor have contributed.</summary>
+    public IReadOnlyList<DraftedByOthers> Others =>
+        field ??= [
+            .. change
+                .Documents.Where(static one => one.Draft is not null)
+                .Select(one => new DraftedByOthers(
+                    one.Path,
+                    DraftAuthors.Others(before, one.Draft!, change.Actor.Author)
+                ))
+                .Where(static drafted => drafted.Authors.Count > 0),
+        ];
+
+    public IReadOnlyList<Comparison> Comparisons => _comparisons;
+
+    public IReadOnlyList<Operation> Writes => _writes;
+
+    /// <summary>
+    /// Reads a key, and requires that it is unchanged at the commit. Use it for everything that is not published
+    /// configuration, because the release counter covers only that.
+    /// </summary>
+    public KeyVersion? Read(ReadOnlyMemory<byte> key)
+    {
+        var item = before.Store.Get(key.Span);
+        Require(Unchanged.Key(key, item?.ModRevision ?? 0));
+        return item;
+    }
+
+    /// <summary>If a comparison fails at the commit, the change is planned and checked again.</summary>
+    public void Require(params IEnumerable<Comparison> comparisons) => _comparisons.AddRange(comparisons);
+
+    /// <summary>Adds writes to the transaction of the release. The actor needs no permission for their keys.</summary>
+    public void Write(params IEnumerable<Operation> writes) => _writes.AddRange(writes);
+
+    private List<KeyDifference> Compare()
+    {
+        var differences = new List<KeyDifference>();
+        var characters = 0L;
+        foreach (var document in change.Documents)
+        {
+            before.Checkpoint();
+            foreach (var difference in KeyDiff.Of(document.Path, document.Before, document.After))
+            {
+                characters += difference.Characters;
+                KeyDiff.CheckSize(characters);
+                differences.Add(difference);
+            }
+        }
+
+        return differences;
+    }
+}

@@ -1,0 +1,54 @@
+using Concord.Configuration.Model;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>Decides whether the configuration is correct after a change.</summary>
+public interface IChangeValidator
+{
+    /// <exception cref="ConfigException">The change is refused.</exception>
+    void Validate(ChangeContext context);
+}
+
+/// <summary>Decides whether a valid change may be made now, and adds what must be committed with it.</summary>
+public interface IChangePolicy
+{
+    /// <exception cref="ConfigException">The change is refused.</exception>
+    void Apply(ChangeContext context);
+}
+
+/// <summary>
+/// The stages between a planner and the commit of a release. They run for a preview too, and again after each conflict,
+/// so they must have no effect outside their <see cref="ChangeContext"/>.
+/// </summary>
+public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, IReadOnlyList<IChangePolicy> Policies)
+{
+    /// <summary>The client gets the first refusal. So a stage can rely on what earlier ones have checked.</summary>
+    public static ChangePipeline Default { get; } =
+        new(
+            Validators: [new DocumentValidator(), new ViewValidator(), new HiddenReferenceValidator()],
+            Policies: [new SeenPlanPolicy(), new OwnDraftsPolicy()]
+        );
+
+    public ChangePipeline With(IChangePolicy policy) => this with { Policies = [.. Policies, policy] };
+
+    /// <summary>Authorizes, validates, applies the policies and encodes.</summary>
+    /// <param name="targets">What the request has named. A refusal may repeat these names.</param>
+    /// <exception cref="ConfigException">A stage has refused the change.</exception>
+    public TransactionOperation Run(ChangeContext context, IReadOnlyList<ReleaseTarget> targets)
+    {
+        context.Before.Rights.RequirePublish(context.Change.Paths, targets);
+        foreach (var validator in Validators)
+        {
+            validator.Validate(context);
+        }
+
+        foreach (var policy in Policies)
+        {
+            policy.Apply(context);
+        }
+
+        return ReleaseEncoder.Encode(context);
+    }
+}

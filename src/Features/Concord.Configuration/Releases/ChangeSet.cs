@@ -1,0 +1,63 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Releases;
+
+public enum ChangeKind
+{
+    /// <summary>Drafts are published. To delete a configuration is to publish a draft without a document.</summary>
+    Publish,
+
+    Rollback,
+
+    /// <summary>The release of another region is taken over.</summary>
+    Adoption,
+}
+
+/// <summary>What a release does with one configuration.</summary>
+/// <param name="PreviousRelease">The release that changed it last; 0 if it is new.</param>
+/// <param name="Before">Null if it is not published.</param>
+/// <param name="After">Null deletes it.</param>
+public sealed record DocumentChange(
+    ConfigPath Path,
+    long PreviousRelease,
+    ConfigDocument? Before,
+    ConfigDocument? After
+)
+{
+    /// <summary>The draft that is published. Null for other kinds of change.</summary>
+    public StoredDraft? Draft { get; init; }
+
+    /// <summary>The earlier release that stores <see cref="After"/> already. Only a rollback has one.</summary>
+    public long? RestoredFrom { get; init; }
+}
+
+/// <summary>The result of a planner. It is not yet validated, and says nothing about how it is stored.</summary>
+/// <param name="Documents">At least one, ordered by path.</param>
+public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<DocumentChange> Documents)
+{
+    /// <summary>The release that a rollback returns to; otherwise 0.</summary>
+    public long RollbackTo { get; init; }
+
+    /// <summary>Drafts that equal what is published. They are removed with the release.</summary>
+    public IReadOnlyList<StoredDraft> UnchangedDrafts { get; init; } = [];
+
+    public IEnumerable<ConfigPath> Paths => Documents.Select(static document => document.Path);
+
+    /// <summary>
+    /// Identifies which draft replaces which release. It is made from their numbers, because somebody who may not read
+    /// a document could guess it from a hash of its content.
+    /// </summary>
+    public string Fingerprint()
+    {
+        var lines = Documents.Select(static one =>
+            string.Create(CultureInfo.InvariantCulture, $"{one.Path.Text} {one.PreviousRelease} {one.Draft?.Revision}")
+        );
+        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
+    }
+}

@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Text;
+using Concord.Configuration.Storage;
+using Concord.Mvcc;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>Turns an accepted change into its transaction. The layout is in <see cref="ConfigKeys"/>.</summary>
+public static class ReleaseEncoder
+{
+    public static TransactionOperation Encode(ChangeContext context) =>
+        new([.. Comparisons(context), .. context.Comparisons], [.. Writes(context), .. context.Writes], []);
+
+    /// <summary>
+    /// Every release writes the counter, so its revision stands for each head, document and import that was read.
+    /// Drafts can change between releases.
+    /// </summary>
+    private static IEnumerable<Comparison> Comparisons(ChangeContext context) =>
+        context
+            .Change.Documents.Select(static document => document.Draft)
+            .OfType<StoredDraft>()
+            .Concat(context.Change.UnchangedDrafts)
+            .Select(static draft => Unchanged.Key(ConfigKeys.Draft(draft.Path), draft.Revision))
+            .Prepend(Unchanged.Key(ConfigKeys.Counter, context.Before.LastRelease().Revision));
+
+    private static IEnumerable<Operation> Writes(ChangeContext context)
+    {
+        var (change, number) = (context.Change, context.Number);
+        yield return new PutOperation(
+            ConfigKeys.Counter,
+            Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture))
+        );
+        yield return new PutOperation(ConfigKeys.Release(number), Records.Encode(Record(context)));
+        foreach (var document in change.Documents)
+        {
+            var head = new ConfigHead(number, document.After?.Format ?? default, document.After is null);
+            yield return new PutOperation(ConfigKeys.Content(document.Path, number), Content(document).Encode());
+            yield return new PutOperation(ConfigKeys.Head(document.Path), Records.Encode(head));
+            if (document.Draft is { } draft)
+            {
+                yield return Delete(draft);
+            }
+        }
+
+        foreach (var path in change.Paths.DistinctBy(static path => (path.Application, path.Environment)))
+        {
+            yield return new PutOperation(ConfigKeys.History(path.Application, path.Environment, number), default);
+        }
+
+        foreach (var draft in change.UnchangedDrafts)
+        {
+            yield return Delete(draft);
+        }
+    }
+
+    private static ReleaseRecord Record(ChangeContext context)
+    {
+        var change = context.Change;
+        var items = change.Documents.Select(one => new ReleaseItem(
+            one.Path.Text,
+            one.After?.Format ?? default,
+            one.After is null,
+            one.PreviousRelease
+        )
+        {
+            DraftedBy =
+                one.Draft?.Record is { } draft && context.Others.Any(other => other.Path == one.Path)
+                    ? [draft.Author, .. draft.Others ?? []]
+                    : null,
+        });
+        return new(
+            context.Number,
+            change.Actor.Author,
+            context.Time.ToUnixTimeMilliseconds(),
+            context.Request.Message,
+            change.RollbackTo,
+            [.. items]
+        )
+        {
+            LimitsViews = true,
+        };
+    }
+
+    private static ReleaseContent Content(DocumentChange document) =>
+        document.After is null ? new ReleaseContent.Removed()
+        : document.RestoredFrom is { } release ? new ReleaseContent.Reference(release)
+        : new ReleaseContent.Written(document.After);
+
+    private static DeleteOperation Delete(StoredDraft draft) => new(KeyRange.Single(ConfigKeys.Draft(draft.Path)));
+}

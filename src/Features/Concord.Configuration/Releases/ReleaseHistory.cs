@@ -1,0 +1,241 @@
+using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Merging;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>Lists releases, and compares them with each other or with the drafts.</summary>
+public sealed class ReleaseHistory(ConfigStore store)
+{
+    /// <summary>One page of releases below <paramref name="before"/> (0: from the newest), newest first.</summary>
+    public async Task<(IReadOnlyList<(ReleaseRecord Record, long Revision)> Releases, bool More)> ListAsync(
+        string application,
+        string environment,
+        int limit,
+        long before,
+        CancellationToken cancellation
+    )
+    {
+        var state = await store.ReadToServeAsync(cancellation);
+        if (limit is < 0 or > ConfigLimits.ReleasesPerPage)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.InvalidRequest,
+                    $"{limit} is not a number of releases.",
+                    "limit",
+                    $"Ask for 1 to {ConfigLimits.ReleasesPerPage}; use 'before' for the next page."
+                )
+            );
+        }
+
+        if (before < 0)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.InvalidRequest,
+                    $"{before} is not a release.",
+                    "before",
+                    "Give the number of the last release of the previous page, or 0."
+                )
+            );
+        }
+
+        var most = limit == 0 ? 50 : limit;
+        var numbers = Numbers(state, application, environment, before == 0 ? long.MaxValue : before, most + 1);
+        var (count, bytes) = (0, 0);
+        while (count < Math.Min(most, numbers.Count) && bytes < ConfigLimits.HistoryPageBytes)
+        {
+            bytes += state.Store.Get(ConfigKeys.Release(numbers[count++]).Span)?.Value.Length ?? 0;
+        }
+
+        var page = numbers
+            .Take(count)
+            .Select(state.Release)
+            .OfType<(ReleaseRecord Record, long Revision)>()
+            .Select(release => (Record: Visible(state, release.Record), release.Revision))
+            .ToList();
+        return (page, numbers.Count > count);
+    }
+
+    public async Task<(ReleaseRecord Record, long Revision, IReadOnlyList<KeyDifference> Changes)> GetAsync(
+        long number,
+        CancellationToken cancellation
+    )
+    {
+        var state = await store.ReadToServeAsync(cancellation);
+        var record = Visible(state, Known.RequireRelease(state, number, "number"));
+
+        // An earlier version, or a member with more memory, may have allowed far more differences than this one does.
+        // A character counts as one byte, because a growing list gets only half of the room that an answer gets.
+        var all = record.Items.SelectMany(item => Changes(state, record, item));
+        var changes = store.Counted(all, static change => change.Characters).ToList();
+
+        // From here on, the answer counts instead.
+        store.Call?.TryHoldList(0);
+        return (record, state.RevisionOf(number)!.Value, changes);
+    }
+
+    /// <summary>
+    /// Compares the drafts with what is published (both releases 0), or the targets after two releases.
+    /// </summary>
+    public async Task<(IReadOnlyList<KeyDifference> Changes, IReadOnlyList<ConfigPath> TextOnly)> DiffAsync(
+        IReadOnlyList<ReleaseTarget> targets,
+        long from,
+        long to,
+        CancellationToken cancellation
+    )
+    {
+        var state = await store.ReadToServeAsync(cancellation);
+        targets = state.Spelled(targets);
+        foreach (var target in targets)
+        {
+            state.Rights.RequireSome(target.Application, target.Environment);
+            if (from == 0 && to == 0)
+            {
+                state.Rights.RequireSomeDrafts(target.Application, target.Environment);
+            }
+
+            // A named configuration is refused even if it has not changed. Otherwise the answer would tell that.
+            if (target.Name is not null)
+            {
+                var named = new ConfigPath(target.Application, target.Environment, target.Name, target.Selector);
+                state.Rights.RequireRead(named);
+                if (from == 0 && to == 0)
+                {
+                    state.Rights.RequireReadDraft(named);
+                }
+            }
+        }
+
+        TargetCheck.Require(targets, state);
+        foreach (var (number, field) in ((long, string)[])[(from, "from_release"), (to, "to_release")])
+        {
+            if (number != 0)
+            {
+                Known.RequireRelease(state, number, field);
+            }
+        }
+
+        var changes = new List<KeyDifference>();
+        var textOnly = new List<ConfigPath>();
+        var characters = 0L;
+        foreach (var target in targets)
+        {
+            // The documents are read one by one, because all of them together may not fit into the memory.
+            var pairs = from == 0 && to == 0 ? Drafts(state, target) : Between(state, target, from, to);
+            foreach (var (path, before, after) in pairs.Where(static pair => pair.Before != pair.After))
+            {
+                // A hidden configuration in a named environment is left out, as in lists.
+                if (!state.Rights.MayRead(path) || (from == 0 && to == 0 && !state.Rights.MayReadDraft(path)))
+                {
+                    continue;
+                }
+
+                var count = changes.Count;
+                changes.AddRange(KeyDiff.Of(path, before, after));
+                characters += changes.Skip(count).Sum(static change => change.Characters);
+
+                if (changes.Count == count)
+                {
+                    textOnly.Add(path);
+                    characters += path.AnswerBytes / sizeof(char);
+                }
+
+                KeyDiff.CheckSize(characters);
+            }
+        }
+
+        return (changes, textOnly);
+    }
+
+    /// <summary>
+    /// The release without configurations that the caller may not read. Its number and time are no secret, because all
+    /// applications share one sequence of numbers.
+    /// </summary>
+    private static ReleaseRecord Visible(ConfigState state, ReleaseRecord record)
+    {
+        var items = record.Items.Where(item => state.Rights.MayRead(item.ConfigPath)).ToList();
+        return items.Count == record.Items.Count ? record
+            : items.Count > 0 ? record with { Items = items }
+            : record with { Items = items, Author = "", Message = "" };
+    }
+
+    private static List<long> Numbers(ConfigState state, string application, string environment, long before, int most)
+    {
+        if (application.Length == 0 && environment.Length == 0)
+        {
+            return state.Newest(ConfigKeys.ReleasesBefore(before), most).Select(ConfigKeys.NumberOf).ToList();
+        }
+
+        var app = ConfigNames.Application(application, "application");
+        var env =
+            environment.Length > 0 ? state.Spelled(app, ConfigNames.Environment(environment, "environment")) : null;
+        state.Rights.RequireSome(app, env);
+        if (env is not null)
+        {
+            Known.RequireEnvironment(state, app, env, "");
+            return state.Newest(ConfigKeys.HistoryBefore(app, env, before), most).Select(ConfigKeys.NumberOf).ToList();
+        }
+
+        Known.RequireApplication(state, app, "");
+        return state
+            .Environments(app)
+            .SelectMany(one =>
+                state.Newest(ConfigKeys.HistoryBefore(app, one, before), most).Select(ConfigKeys.NumberOf)
+            )
+            .Distinct()
+            .OrderDescending()
+            .Take(most)
+            .ToList();
+    }
+
+    private static IEnumerable<KeyDifference> Changes(ConfigState state, ReleaseRecord record, ReleaseItem item)
+    {
+        var path = item.ConfigPath;
+        var before = item.PreviousRelease == 0 ? null : state.Document(path, item.PreviousRelease);
+        return KeyDiff.Of(path, before, state.Document(path, record.Number));
+    }
+
+    private static IEnumerable<(ConfigPath Path, ConfigDocument? Before, ConfigDocument? After)> Drafts(
+        ConfigState state,
+        ReleaseTarget target
+    ) =>
+        state
+            .DraftPaths(target.Application, target.Environment)
+            .Where(target.Includes)
+            .Select(path => state.Draft(path)!)
+            .Select(draft =>
+                (
+                    draft.Path,
+                    state.Head(draft.Path) is { } head ? state.Document(head) : null,
+                    AfterPublish(state, draft)
+                )
+            );
+
+    /// <summary>
+    /// The document after a publish. If the draft collides with a newer release, it cannot be published and is shown as
+    /// it is.
+    /// </summary>
+    private static ConfigDocument? AfterPublish(ConfigState state, StoredDraft draft) =>
+        DraftRebase.Of(state, draft) is { Collisions.Count: 0 } rebased ? rebased.Document : draft.Record.Document;
+
+    private static IEnumerable<(ConfigPath Path, ConfigDocument? Before, ConfigDocument? After)> Between(
+        ConfigState state,
+        ReleaseTarget target,
+        long from,
+        long to
+    ) =>
+        state
+            .Heads(target.Application, target.Environment)
+            .Where(head => target.Includes(head.Path))
+            .OrderBy(static head => head.Path.Text, StringComparer.Ordinal)
+            .Select(head => (head.Path, Before: After(state, head, from), After: After(state, head, to)));
+
+    private static ConfigDocument? After(ConfigState state, PublishedHead head, long release) =>
+        release == 0 ? state.Document(head) : state.At(head.Path, release).Document;
+}

@@ -1,0 +1,15 @@
+namespace Concord.Configuration.Releases;
+
+/// <summary>What a client says about the release that it wants to make.</summary>
+/// <param name="DryRun">Plan the release, but do not write it.</param>
+/// <param name="OwnOnly">Refuse a release with changes that others have drafted. A rollback has no drafts.</param>
+/// <param name="IfPlan">
+/// The mark of the plan that the client has seen. Any other plan is refused. If it is empty, any plan is accepted.
+/// </param>
+public sealed record ReleaseRequest(
+    string Author,
+    string Message,
+    bool DryRun = false,
+    bool OwnOnly = false,
+    string IfPlan = ""
+);
