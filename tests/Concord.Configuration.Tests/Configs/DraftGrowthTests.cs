@@ -1,5 +1,4 @@
 using System.Buffers;
-using Concord.Configuration.Drafts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
 using Concord.Documents.Formats;
@@ -230,25 +229,6 @@ public sealed class DraftGrowthTests
         var draft = await centre.PutAsync($"orders/prod@{string.Join(',', labels)}", Lines(10, static i => $"k{i}=1"));
 
         Assert.Equal(ConfigLimits.ProblemsListed, draft.Notes.Count);
-    }
-
-    [ResourceTest]
-    [Fact]
-    public async Task The_search_for_the_base_of_a_document_ends_when_it_has_too_many_keys()
-    {
-        await using var centre = new ConfigCentre();
-        await centre.ReleaseAsync("orders/prod", "a=1\nb=1\n");
-        for (var release = 0; release < 5; release++)
-        {
-            var text = $"[{new string('p', 490)}{release}]\n{Lines(4000, static i => $"k{i}=1")}";
-            await centre.Drafts.PutAsync(Orders, new(ConfigFormat.Ini, text), "ann", default, DraftWriter.Overwrite);
-            await centre.PublishAsync("orders/prod");
-        }
-
-        var state = centre.Store.State();
-        var found = AssumedBase.Of(state, state.Head(Orders)!, new(ConfigFormat.Properties, "a=1\nb=1\n"), "bob");
-
-        Assert.Null(found!.Base);
     }
 
     private static void RefusedEarly(Action work)

@@ -147,9 +147,9 @@ public sealed class DraftWritingTests
         await centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, theirs), "ann", default);
 
         await ConfigErrors.Of(
-            () => centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, yours), "bob", default),
+            () => centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, yours), "bob", default, "1"),
             ConfigErrorCode.Conflict,
-            "document"
+            "if_match"
         );
     }
 
@@ -186,18 +186,61 @@ public sealed class DraftWritingTests
         Assert.All(draft.Notes, static note => Assert.Contains("published: l:1.", note, StringComparison.Ordinal));
     }
 
-    /// <summary>The writer does not say what it has read, like an older command line or curl.</summary>
-    [Fact]
-    public async Task An_edited_older_copy_does_not_undo_what_another_has_published()
+    [Theory]
+    [InlineData("debug=true\n", "debug")]
+    [InlineData("", "debug")]
+    [InlineData("debug=false\ntrace=true\n", "trace")]
+    public async Task A_file_without_a_base_is_published_as_it_is(string between, string undone)
     {
         await using var centre = new ConfigCentre();
-        await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
-        await ReleaseAsync(centre, "ann", "a=2\nb=1\n");
+        await ReleaseAsync(centre, "ci", "debug=false\n");
+        await ReleaseAsync(centre, "bob", between);
 
-        var draft = await PutAsync(centre, "bob", "a=1\nb=2\n");
+        var draft = await PutAsync(centre, "ci", "debug=false\nv=2\n");
+        await centre.PublishAsync("orders/prod");
 
-        Assert.Equal("a=2\nb=2\n", draft.Record.Content);
-        Assert.Contains(draft.Notes, static note => note.Contains("release 1", StringComparison.Ordinal));
+        Assert.Equal("debug=false v=2", centre.Settings("orders", "prod"));
+        Assert.StartsWith(
+            $"This undoes what release 2 by bob has published: {undone}.",
+            Assert.Single(draft.Notes),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("a=2\n", "a=1\nb=1\n", "This replaces what bob had drafted: a.")]
+    [InlineData("a=2\n", "a=3\n", "This replaces what bob had drafted: a.")]
+    [InlineData("# why\na=1\n", "a=3\n", "This replaces the draft of bob.")]
+    [InlineData(null, "a=1\n", "This replaces the draft of bob.")]
+    [InlineData("a=2\n", null, "This replaces the draft of bob.")]
+    public async Task A_file_without_a_base_replaces_a_draft_with_a_note(string? drafted, string? file, string note)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ci", "a=1\n");
+        await WriteAsync("bob", drafted);
+
+        var draft = await WriteAsync("ci", file);
+
+        Assert.Equal((file, note), (draft.Record.Content, Assert.Single(draft.Notes)));
+
+        Task<StoredDraft> WriteAsync(string author, string? text) =>
+            centre.Drafts.PutAsync(Orders, text is null ? null : new(ConfigFormat.Properties, text), author, default);
+    }
+
+    [Fact]
+    public async Task A_file_without_a_base_is_not_merged_with_a_rollback_after_its_draft()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ci", "a=1\n");
+        await ReleaseAsync(centre, "ci", "a=2\n");
+        await PutAsync(centre, "ci", "a=2\nb=1\n");
+        await centre.Releases.RollbackAsync(1, [], new("bob", ""), default);
+
+        var draft = await PutAsync(centre, "ci", "a=2\nb=2\n");
+        await centre.PublishAsync("orders/prod");
+
+        Assert.Equal("a=2 b=2", centre.Settings("orders", "prod"));
+        Assert.Contains("release 3 by bob has published: a.", Assert.Single(draft.Notes), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -218,31 +261,10 @@ public sealed class DraftWritingTests
         Assert.Equal(Text(2, "old", Pin), draft.Record.Content);
 
         Task<StoredDraft> PutYamlAsync(string author, string text) =>
-            centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, text), author, default);
+            centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, text), author, default, author == "ann" ? "1" : null);
 
         static string Text(int a, string db, string own) =>
             $"a: {a}\nb: 1\nshared: &all\n  db: {db}\nprod:\n  <<: *all\n{own}";
-    }
-
-    [Theory]
-    [InlineData(2)]
-    [InlineData(15)]
-    public async Task A_copy_that_lacks_several_releases_undoes_none_of_them(int releases)
-    {
-        await using var centre = new ConfigCentre();
-        await ReleaseAsync(centre, "ann", Text(0));
-        for (var changed = 1; changed <= releases; changed++)
-        {
-            await ReleaseAsync(centre, "bob", Text(changed));
-        }
-
-        var draft = await PutAsync(centre, "ann", Text(0) + "own=1\n");
-
-        Assert.Equal(Text(releases) + "own=1\n", draft.Record.Content);
-        Assert.Contains("copy of release 1.", Assert.Single(draft.Notes), StringComparison.Ordinal);
-
-        static string Text(int changed) =>
-            string.Concat(Enumerable.Range(0, 20).Select(key => $"k{key}={(key < changed ? 2 : 1)}\n"));
     }
 
     [Fact]
@@ -253,27 +275,17 @@ public sealed class DraftWritingTests
         await ReleaseAsync(centre, "bob", "a=2\nb=2\nc=1\nd=1\n");
         await ReleaseAsync(centre, "bob", "a=2\nb=2\nc=2\nd=1\n");
 
-        var refused = await Assert.ThrowsAsync<ConfigException>(() => PutAsync(centre, "ann", "a=3\nb=1\nc=1\nd=1\n"));
+        var refused = await Assert.ThrowsAsync<ConfigException>(() =>
+            PutAsync(centre, "ann", "a=3\nb=1\nc=1\nd=1\n", "1")
+        );
 
         Assert.Equal([new KeyCollision("a", "1", "2", "3")], refused.Error.Collisions);
     }
 
-    [Fact]
-    public async Task A_copy_takes_back_an_own_release_and_keeps_a_later_one_of_others()
-    {
-        await using var centre = new ConfigCentre();
-        await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
-        await ReleaseAsync(centre, "ann", "a=2\nb=1\n");
-        await ReleaseAsync(centre, "bob", "a=2\nb=2\n");
-
-        Assert.Equal("a=1\nb=2\n", (await PutAsync(centre, "ann", "a=1\nb=1\n")).Record.Content);
-    }
-
-    /// <summary>The file has the change of release 4, so it is no copy of the releases before.</summary>
     [Theory]
-    [InlineData("a=1\nb=1\nc=2\nd=1\n", "others have published: a, b.")]
-    [InlineData("a=1\nb=1\nc=2\nd=2\n", "others have published: a, b.")]
-    [InlineData("a=3\nb=1\nc=2\nd=1\n", "release 2 by bob has published: b.")]
+    [InlineData("a=1\nb=1\nc=2\nd=1\n", "others have published: a, b, d.")]
+    [InlineData("a=1\nb=1\nc=2\nd=2\n", "release 2 by bob has published: a, b.")]
+    [InlineData("a=3\nb=1\nc=2\nd=2\n", "release 2 by bob has published: b.")]
     public async Task A_note_names_all_that_a_mixed_file_undoes(string file, string undone)
     {
         await using var centre = new ConfigCentre();
@@ -285,7 +297,7 @@ public sealed class DraftWritingTests
 
         var draft = await PutAsync(centre, "ann", file);
 
-        Assert.Contains("d=2", draft.Record.Content, StringComparison.Ordinal);
+        Assert.Equal(file, draft.Record.Content);
         Assert.Contains(draft.Notes, note => note.StartsWith($"This undoes what {undone}", StringComparison.Ordinal));
     }
 
@@ -297,7 +309,7 @@ public sealed class DraftWritingTests
         await ReleaseAsync(centre, "bob", "a=2\nb=1\n");
         await PutAsync(centre, "cy", "a=2\nb=1\n");
 
-        Assert.Equal("a=2\nb=2\n", (await PutAsync(centre, "ann", "a=1\nb=2\n")).Record.Content);
+        Assert.Equal("a=2\nb=2\n", (await PutAsync(centre, "ann", "a=1\nb=2\n", "1")).Record.Content);
     }
 
     [Fact]
@@ -307,7 +319,7 @@ public sealed class DraftWritingTests
         await ReleaseAsync(centre, "ann", "# prices\na=1\nb=1\n");
         await ReleaseAsync(centre, "bob", "# why\na=2\nb=1\n");
 
-        var draft = await PutAsync(centre, "ann", "# mine\na=1\nb=2\n");
+        var draft = await PutAsync(centre, "ann", "# mine\na=1\nb=2\n", "1");
 
         Assert.Equal("# mine\na=2\nb=2\n", draft.Record.Content);
         Assert.Contains(draft.Notes, static note => note.Contains("'# why'", StringComparison.Ordinal));
@@ -344,9 +356,9 @@ public sealed class DraftWritingTests
         await ReleaseAsync(centre, "ann", "a=2\nb=2\nc=1\nd=1\n");
 
         var error = await ConfigErrors.Of(
-            () => PutAsync(centre, "bob", "a=3\nb=1\nc=1\nd=1\n"),
+            () => PutAsync(centre, "bob", "a=3\nb=1\nc=1\nd=1\n", "1"),
             ConfigErrorCode.Conflict,
-            "document"
+            "if_match"
         );
 
         Assert.Equal([new KeyCollision("a", "1", "2", "3")], error.Collisions);
@@ -365,7 +377,7 @@ public sealed class DraftWritingTests
         await ReleaseAsync(centre, "ann", "a=2\nb=1\nc=1\n");
         await PutAsync(centre, "cy", "a=2\nb=5\nc=1\n");
 
-        var draft = await PutAsync(centre, "bob", "a=1\nb=1\nc=7\n");
+        var draft = await PutAsync(centre, "bob", "a=1\nb=1\nc=7\n", "1");
 
         Assert.Equal("a=2\nb=5\nc=7\n", draft.Record.Content);
     }
@@ -384,7 +396,7 @@ public sealed class DraftWritingTests
         await centre.Releases.RollbackAsync(1, [], new("ann", ""), default);
         await ConfigErrors.Of(() => centre.PublishAsync("orders/prod"), ConfigErrorCode.Conflict, "targets");
 
-        var draft = await PutAsync(centre, "bob", "a=5\nb=2\nc=1\n");
+        var draft = await PutAsync(centre, "bob", "a=5\nb=2\nc=1\n", await MarkAsync(centre));
 
         Assert.Equal("a=5\nb=1\nc=1\n", draft.Record.Content);
         Assert.Contains(draft.Notes, static note =>
@@ -415,9 +427,16 @@ public sealed class DraftWritingTests
         await centre.Releases.RollbackAsync(1, [], new("bob", ""), default);
 
         await ConfigErrors.Of(
-            () => centre.PutAsync("orders/prod", ConfigFormat.Xml, drafted),
+            async () =>
+                await centre.Drafts.PutAsync(
+                    Orders,
+                    new(ConfigFormat.Xml, drafted),
+                    "ann",
+                    default,
+                    await MarkAsync(centre)
+                ),
             ConfigErrorCode.Conflict,
-            "document"
+            "if_match"
         );
 
         Assert.Equal(drafted, centre.Store.State().Draft(Orders)!.Record.Content);
@@ -435,7 +454,7 @@ public sealed class DraftWritingTests
         await PutAsync(centre, "ann", "a=2\n");
         await centre.Releases.RollbackAsync(1, [], new("bob", ""), default);
 
-        Assert.Equal("a=1\n", (await PutAsync(centre, "ann", "a=1\n")).Record.Content);
+        Assert.Equal("a=1\n", (await PutAsync(centre, "ann", "a=1\n", await MarkAsync(centre))).Record.Content);
     }
 
     [Fact]
@@ -444,7 +463,8 @@ public sealed class DraftWritingTests
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ann", "a=1\nb=1\nc=1\n");
         await ReleaseAsync(centre, "bob", "a=2\nb=1\nc=1\n");
-        await centre.ReleaseAsync("orders/prod", "a=1\nb=2\nc=1\n");
+        await PutAsync(centre, "ann", "a=1\nb=2\nc=1\n", "1");
+        await centre.PublishAsync("orders/prod");
         Assert.Equal("a=2 b=2 c=1", centre.Settings("orders", "prod"));
 
         var draft = await PutAsync(centre, "ann", "a=1\nb=2\nc=2\n");
@@ -481,18 +501,18 @@ public sealed class DraftWritingTests
         await PutAsync(centre, "ann", "a=5\nb=1\n");
 
         var error = await ConfigErrors.Of(
-            () => PutAsync(centre, "bob", "a=6\nb=1\n"),
+            () => PutAsync(centre, "bob", "a=6\nb=1\n", "1"),
             ConfigErrorCode.Conflict,
-            "document"
+            "if_match"
         );
         Assert.Contains("ann has drafted", error.Message, StringComparison.Ordinal);
         await ConfigErrors.Of(
-            () => centre.Drafts.PutAsync(Orders, null, "bob", default),
+            () => centre.Drafts.PutAsync(Orders, null, "bob", default, "1"),
             ConfigErrorCode.Conflict,
-            "document"
+            "if_match"
         );
 
-        var both = await PutAsync(centre, "bob", "a=1\nb=6\n");
+        var both = await PutAsync(centre, "bob", "a=1\nb=6\n", "1");
         Assert.Equal("a=5\nb=6\n", both.Record.Content);
         Assert.Equal(["ann"], both.Record.Others);
 
@@ -590,9 +610,9 @@ public sealed class DraftWritingTests
         var withdrawn = await centre.Drafts.PutAsync(Orders, null, "ann", default);
 
         var error = await ConfigErrors.Of(
-            () => PutAsync(centre, "bob", "a=1\nb=1\n"),
+            () => PutAsync(centre, "bob", "a=1\nb=1\n", "1-0"),
             ConfigErrorCode.Conflict,
-            "document"
+            "if_match"
         );
         Assert.Contains("withdrawn", error.Message, StringComparison.Ordinal);
         await ConfigErrors.Of(() => PutAsync(centre, "bob", "a=1\nb=1\n", "1"), ConfigErrorCode.Conflict, "if_match");
@@ -787,12 +807,12 @@ public sealed class DraftWritingTests
         await ReleaseAsync(centre, "ann", "a=1\n");
         await PutAsync(centre, "bob", "# why\na=1\n");
 
-        var draft = await PutAsync(centre, "ann", "a=2\n");
+        var draft = await PutAsync(centre, "ann", "a=2\n", "1");
 
         Assert.Equal("# why\na=2\n", draft.Record.Content);
         Assert.Equal(["bob"], draft.Record.Others);
         Assert.Contains(
-            "'# why'",
+            "draft of bob",
             Assert.Single((await PutAsync(centre, "ann", "a=2\n")).Notes),
             StringComparison.Ordinal
         );
@@ -805,22 +825,9 @@ public sealed class DraftWritingTests
         await ReleaseAsync(centre, "ann", "# prices\na=1\n");
         await PutAsync(centre, "bob", "# why\na=1\n");
 
-        var draft = await PutAsync(centre, "ann", "# mine\na=2\n");
+        var draft = await PutAsync(centre, "ann", "# mine\na=2\n", "1");
 
         Assert.Contains(draft.Notes, static note => note.Contains("'# why'", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task A_note_names_what_a_file_with_the_keys_of_a_draft_leaves_out()
-    {
-        await using var centre = new ConfigCentre();
-        await centre.PutAsync("orders/prod", ConfigFormat.Yaml, "a: 1\nb: 1\n");
-        await centre.PublishAsync("orders/prod");
-        await centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, "a: &shared 2\nb: 1\n"), "bob", default);
-
-        var draft = await centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, "a: 2\nb: 2\n"), "ann", default);
-
-        Assert.Contains("'a: &shared 2'", Assert.Single(draft.Notes), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -837,7 +844,7 @@ public sealed class DraftWritingTests
             ConfigErrorCode.Conflict,
             "targets"
         );
-        var draft = await PutAsync(centre, "bob", "# mine\na=2\nb=2\n");
+        var draft = await PutAsync(centre, "bob", "# mine\na=2\nb=2\n", await MarkAsync(centre));
         await centre.PublishAsync("orders/prod");
 
         Assert.Contains("without losing '# why'", error.Message, StringComparison.Ordinal);
@@ -858,9 +865,16 @@ public sealed class DraftWritingTests
         await DraftAsync();
         await centre.Releases.RollbackAsync(1, [], new("bob", ""), default);
 
-        await ConfigErrors.Of(DraftAsync, ConfigErrorCode.Conflict, "document");
+        await ConfigErrors.Of(DraftAsync, ConfigErrorCode.Conflict, "if_match");
 
-        Task<StoredDraft> DraftAsync() => centre.PutAsync("orders/prod", ConfigFormat.Yaml, "a: &second 1\nb: 2\n");
+        async Task<StoredDraft> DraftAsync() =>
+            await centre.Drafts.PutAsync(
+                Orders,
+                new(ConfigFormat.Yaml, "a: &second 1\nb: 2\n"),
+                "ann",
+                default,
+                await MarkAsync(centre)
+            );
     }
 
     [Fact]
@@ -943,12 +957,12 @@ public sealed class DraftWritingTests
         await centre.Drafts.EditAsync(Orders, [KeyValuePair.Create("b", "2")], [], null, "ann", default);
         await centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod")], new("ci", ""), default);
 
-        var kept = await PutAsync(centre, "ci", "a=2\nb=1\nc=1\n");
-        Assert.Equal("a=2\nb=2\nc=1\n", kept.Record.Content);
+        var others = await PutAsync(centre, "ci", "a=2\nb=1\nc=1\n");
+        Assert.Contains("has published: b.", Assert.Single(others.Notes), StringComparison.Ordinal);
 
         await centre.Drafts.DiscardAsync(Orders, default);
         var own = await PutAsync(centre, "ann", "a=2\nb=1\nc=1\n");
-        Assert.Equal("a=2\nb=1\nc=1\n", own.Record.Content);
+        Assert.Empty(own.Notes);
     }
 
     [Fact]

@@ -50,18 +50,6 @@ public static partial class DraftWarnings
             notes.Add(nearest is null ? news : $"{news} Did you mean '{nearest}'?");
     }
 
-    /// <summary>The writer of an old file may not know that the configuration was withdrawn.</summary>
-    public static void CheckWithdrawn(ConfigState state, PublishedHead? head, List<string> notes)
-    {
-        if (head is { Removed: true } && state.Rights.MayRead(head.Path))
-        {
-            notes.Add(
-                $"Release {head.Release}{state.ByWhom(head.Release)} has withdrawn {head.Path}. "
-                    + "This draft brings it back."
-            );
-        }
-    }
-
     public static void CompareFormats(ConfigDocument? before, ConfigDocument? after, List<string> notes)
     {
         if (before is { Content.Length: > 0 } && after is not null && before.Format != after.Format)

@@ -6,9 +6,9 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Drafts;
 
 /// <summary>
-/// Plans the new draft when somebody writes: <c>document + what was read + state → draft</c>. Changes that others have
-/// published or drafted in between are merged. If they collide with the new ones, the write is refused and both sides
-/// are shown. It is a pure function and writes nothing.
+/// Plans the new draft when somebody writes: <c>document + what was read + state → draft</c>. If the writer names
+/// what was read, changes that others have published or drafted since are merged. If they collide with the new ones,
+/// the write is refused and both sides are shown. It is a pure function and writes nothing.
 /// </summary>
 public sealed class DraftWriter(ConfigState state, ConfigPath path, string author)
 {
@@ -67,18 +67,13 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             Anything => Present is null ? throw Gone() : document,
             Overwrite => document,
             Nothing => Present is null ? document : throw Collision([], 0, MatchField),
-            null => PutUnread(document),
-            _ when IsPresent(match) => Rebase(document, MatchField),
+            null => PutWithoutBase(document),
+            _ when IsPresent(match) => Rebase(document),
             _ => PutOnOlder(document, match, settled),
         };
-        if (written is not null && IsOwnDraft && (match is null || IsRelease(match)))
+        if (written is not null && IsOwnDraft && match is not null && IsRelease(match))
         {
             NoteReplaced(written);
-        }
-
-        if (written is not null && match is null && _draft is null)
-        {
-            DraftWarnings.CheckWithdrawn(state, _head, _notes);
         }
 
         DraftWarnings.CompareFormats(Present, written, _notes);
@@ -94,7 +89,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     private ConfigDocument? PutOnOlder(ConfigDocument? document, string match, ConflictResolution settled)
     {
         var start = Read(match);
-        var merged = Merge(start, document, MatchField, replacesOwn: IsOwnDraft && IsRelease(match), settled);
+        var merged = Merge(start, document, replacesOwn: IsOwnDraft && IsRelease(match), settled);
         return KeepEdit(merged, Changed, MatchField, isForced: false);
 
         // A key that the writer has left to the other person is no longer a part of the edit.
@@ -137,7 +132,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             var start = Read(match!);
             var replacesOwn = IsOwnDraft && IsRelease(match!);
             var edited = edit(start);
-            written = Merge(start, edited, MatchField, replacesOwn, keepsTheirText: true);
+            written = Merge(start, edited, replacesOwn, keepsTheirText: true);
             RequireSet(keys, edited, written, replacesOwn);
             written = replacesOwn ? edit(StartOfEdit(match)) : written;
             DraftWarnings.CompareFormats(Present, written, _notes);
@@ -281,11 +276,12 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     }
 
     /// <summary>
-    /// Single keys are set without a check, and so is a document that replaces the writer's own draft. If somebody else
+    /// Single keys are set without a check, and so is a document that replaces the draft. If somebody else
     /// had just drafted the keys, the writer gets a note. That includes the same name on another host, because
     /// <c>root@one</c> and <c>root@two</c> may be two people.
     /// </summary>
-    private void NoteReplaced(ConfigDocument written)
+    /// <returns>True if there is such a note.</returns>
+    private bool NoteReplaced(ConfigDocument written)
     {
         if (
             _draft?.Record.Document is not { } drafted
@@ -294,7 +290,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             || !state.Rights.MayReadDraft(path)
         )
         {
-            return;
+            return false;
         }
 
         var (old, there, here) = (
@@ -312,6 +308,8 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
                 : string.Join(", ", DraftAuthors.Others(state, _draft, author));
             _notes.Add($"This replaces what {writers} had drafted: {Keys(replaced)}.");
         }
+
+        return replaced.Count > 0;
     }
 
     /// <summary>Fails if the configuration has changed since it was read.</summary>
@@ -338,62 +336,45 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
         }
     }
 
-    /// <summary>
-    /// Handles a write by a program that does not say what it had read. The write works as before, but it must not undo
-    /// the work of others. That means a draft of another person, or a release that is missing in the document.
-    /// </summary>
-    private ConfigDocument? PutUnread(ConfigDocument? document)
+    /// <summary>A document without a base is taken as it is. Notes say whose work it takes back.</summary>
+    private ConfigDocument? PutWithoutBase(ConfigDocument? document)
     {
-        var isDraftOld = _draft is not null && _draft.Record.BaseRelease != (_head?.Release ?? 0);
-        if (_draft is null || IsOwnDraft)
+        var hasNamedKeys = document is not null && NoteReplaced(document);
+        if (_draft is not null && !IsOwnDraft && !hasNamedKeys)
         {
-            return isDraftOld ? NoteUndone(Rebase(document, "document")) : KeepReleases(document);
+            var writers = state.Rights.MayReadDraft(path)
+                ? string.Join(", ", DraftAuthors.Others(state, _draft, author))
+                : "somebody else";
+            _notes.Add($"This replaces the draft of {writers}.");
         }
 
-        RequireSight("document");
-        var before = DraftBase;
-        if (_draft.Record.Document == before)
+        if (document is not null && _head is not null && state.Rights.MayRead(path))
         {
-            // A draft that changes nothing does not tell what the writer has read.
-            return KeepReleases(document);
+            if (!_head.Removed)
+            {
+                NoteUndone(UndoneReleases.Find(state, _head, document, author));
+            }
+            else if (_draft?.Record.BaseRelease != _head.Release)
+            {
+                _notes.Add(
+                    $"Release {_head.Release}{state.ByWhom(_head.Release)} has withdrawn {path}. "
+                        + "This draft brings it back."
+                );
+            }
         }
 
-        if (KnowsDraft(before, document))
-        {
-            NoteLeftOut(before, document);
-            return NoteUndone(Rebase(document, "document"));
-        }
-
-        return isDraftOld
-            ? NoteUndone(Merge(before, document, "document"))
-            : Merge(before, KeepReleases(document), "document");
+        return document;
     }
 
-    /// <summary>
-    /// Warns if a document that continues the draft undoes a release of others. It is not merged with that release,
-    /// because the draft may take back a part of it on purpose.
-    /// </summary>
-    private ConfigDocument? NoteUndone(ConfigDocument? written)
+    private void NoteUndone(Dictionary<string, long> undone)
     {
-        if (state.Rights.MayReadDraft(path) && FindBase(written) is { } found)
-        {
-            var (drafted, here) = (KeyDiff.Settings(path, _draft!.Record.Document), KeyDiff.Settings(path, written));
-            NoteUndone(found, DocumentMerge.Changes(drafted, here));
-        }
-
-        return written;
-    }
-
-    /// <summary>Names those of <paramref name="changed"/> that undo a release of others.</summary>
-    private void NoteUndone(AssumedBase.Found found, IEnumerable<string> changed)
-    {
-        var keys = changed.Where(found.Undone.ContainsKey).ToList();
+        var keys = undone.Keys.Order(KeyText.ByteOrder).ToList();
         if (keys.Count == 0)
         {
             return;
         }
 
-        var by = keys.Select(key => found.Undone[key]).Distinct().ToList() is [var release]
+        var by = undone.Values.Distinct().ToList() is [var release]
             ? $"release {release}{state.ByWhom(release)} has"
             : "others have";
         _notes.Add(
@@ -402,55 +383,11 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
         );
     }
 
-    private AssumedBase.Found? FindBase(ConfigDocument? document) =>
-        document is not null && _head is { Removed: false } && state.Rights.MayRead(path)
-            ? AssumedBase.Of(state, _head, document, author)
-            : null;
-
-    /// <summary>Adds what others have published since the release that the document seems to be made from.</summary>
-    private ConfigDocument? KeepReleases(ConfigDocument? document)
-    {
-        if (FindBase(document) is not { } found)
-        {
-            return document;
-        }
-
-        var undone = found.Undone.Keys.Order(KeyText.ByteOrder);
-        if (found.Base is not { } copied)
-        {
-            NoteUndone(found, undone);
-            return document;
-        }
-
-        if (copied.Differences == 0)
-        {
-            _notes.Add(
-                $"This is the content of release {copied.Release}. "
-                    + $"It undoes what others have published since: {Keys(copied.Since)}."
-            );
-            return document;
-        }
-
-        var merged = DocumentMerge.Merge(path, copied.Document, Published, document, checkpoint: state.Checkpoint);
-        if (merged.Collisions.Count > 0)
-        {
-            throw Collision(merged.Collisions, copied.Release, "document", isPublished: true);
-        }
-
-        _notes.Add(
-            $"The document looks like an edited copy of release {copied.Release}. "
-                + $"What others have published since is kept: {Keys(merged.Kept)}."
-        );
-        NoteUndone(found, undone.Except(merged.Kept, KeyText.Identity));
-        NoteLoss(merged.Loss);
-        return merged.Document;
-    }
-
     /// <summary>
     /// The writer knows the draft, but the text may still lack a release that came after the draft was begun. Where the
     /// two changed the same keys, the writer has chosen. Everything else of that release stays.
     /// </summary>
-    private ConfigDocument? Rebase(ConfigDocument? document, string field)
+    private ConfigDocument? Rebase(ConfigDocument? document)
     {
         if (
             _draft is null
@@ -484,7 +421,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             if (merged.Collisions.Count > 0)
             {
                 // The other changes of the release cannot be set in this text, for example in XML.
-                throw Collision(merged.Collisions, _draft.Record.BaseRelease, field, isPublished: true);
+                throw Collision(merged.Collisions, _draft.Record.BaseRelease, MatchField, isPublished: true);
             }
 
             NoteOverwritten(chosen);
@@ -497,42 +434,18 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
         bool UndoesKeys() => KeyDiff.Of(path, before, published).Any();
     }
 
-    /// <summary>
-    /// True if the document has every change of the draft: then it was made from the draft. If the draft changes only
-    /// comments or order, its keys do not tell that.
-    /// </summary>
-    private bool KnowsDraft(ConfigDocument? before, ConfigDocument? document)
-    {
-        if (document is null || _draft!.Record.Document is not { } drafted)
-        {
-            return document is null && _draft!.Record.Removes;
-        }
-
-        var settings = new ComparedSettings(path, before, drafted, document);
-        var (old, there, here) = (settings.Of(before), settings.Of(drafted), settings.Of(document));
-        var changes = DocumentMerge.Changes(old, there);
-        // The keys of a list are places. Two who remove different elements both remove the last key, so the other
-        // elements must agree too.
-        var units = changes.Select(DocumentMerge.UnitOf).ToHashSet(KeyText.Identity);
-        return changes.Count > 0
-            && changes
-                .Concat(there.Keys.Where(key => units.Contains(DocumentMerge.UnitOf(key))))
-                .All(key => ComparedSettings.Agree(key, old, there, here));
-    }
-
     /// <param name="replacesOwn">The present draft is the writer's own and is replaced. The text is compared only with
     /// what is published.</param>
     /// <param name="keepsTheirText">As in <see cref="DocumentMerge.Merge"/>.</param>
     private ConfigDocument? Merge(
         ConfigDocument? before,
         ConfigDocument? document,
-        string field,
         bool replacesOwn = false,
         ConflictResolution? settled = null,
         bool keepsTheirText = false
     )
     {
-        RequireSight(field);
+        RequireSight(MatchField);
         var renewed = replacesOwn ? null : Renewed();
         _isFromDraft = _draft is not null && !replacesOwn && renewed is null;
         var there = replacesOwn ? Published : renewed ?? Present;
@@ -557,24 +470,13 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             throw Collision(
                 merged.Collisions.Count > 0 ? merged.Collisions : [Withdrawn(document!.Format)],
                 _read ?? _draft?.Record.BaseRelease ?? _head?.Release ?? 0,
-                field,
+                MatchField,
                 isPublished: replacesOwn
             );
         }
 
         NoteMerged(merged);
         return merged.Document;
-    }
-
-    /// <summary>The document has the keys of the draft, but it may lack what no key shows.</summary>
-    private void NoteLeftOut(ConfigDocument? before, ConfigDocument? document)
-    {
-        if (document is not null && _draft!.Record.Document is { } drafted)
-        {
-            var settings = new ComparedSettings(path, before, drafted, document);
-            var theirs = TextLoss.Side.Of(drafted, settings.Of(before), settings.Of(drafted));
-            NoteLoss(TextLoss.Find(before, new(document, []), theirs, document, [], state.Checkpoint));
-        }
     }
 
     private void NoteLoss(TextLoss? loss)
