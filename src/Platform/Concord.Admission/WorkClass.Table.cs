@@ -58,7 +58,7 @@ public sealed partial record WorkClass
         new("region_release", (int)Math.Clamp(Memory >> 25, 1, 256), Target);
 
     /// <summary>Concurrent releases would only make each other plan again.</summary>
-    public static WorkClass ConfigRelease { get; } = Config("config_release", 1, 30) with { IsCpuBound = false };
+    public static WorkClass ConfigRelease { get; } = Config("config_release", 1, 30);
 
     /// <summary>A search reads every setting that its user may see.</summary>
     public static WorkClass ConfigSearch { get; } = Config("config_search", 1, 30);

@@ -85,7 +85,8 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
         return View();
     }
 
-    private async ValueTask CatchUpAsync(CancellationToken cancellation)
+    /// <summary>Waits until this member has every write that was acknowledged before the call.</summary>
+    protected async ValueTask CatchUpAsync(CancellationToken cancellation)
     {
         var read = IsForPage ? store.ReadForPageAsync(cancellation) : store.ReadAsync(cancellation);
         var waits = !read.IsCompleted;
@@ -97,6 +98,20 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
         }
     }
 
+    /// <summary>As <see cref="CatchUpAsync"/>. False if no leader answers.</summary>
+    public async ValueTask<bool> TryCatchUpAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await CatchUpAsync(cancellation).ConfigureAwait(false);
+            return !IsForPage || store.Status.HasLeader;
+        }
+        catch (StoreException e) when (e.Failure is StoreFailure.NoLeader or StoreFailure.TimedOut)
+        {
+            return false;
+        }
+    }
+
     /// <summary>
     /// Returns the newest state if possible, and otherwise the state of this server. It is for data that services need
     /// to start and to find each other while there is no leader. Data that is some seconds old is then better than
@@ -104,17 +119,7 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     /// </summary>
     protected async ValueTask<(KeySpaceView View, bool IsNewest)> ReadIfPossibleAsync(CancellationToken cancellation)
     {
-        bool isNewest;
-        try
-        {
-            await CatchUpAsync(cancellation).ConfigureAwait(false);
-            isNewest = !IsForPage || store.Status.HasLeader;
-        }
-        catch (StoreException e) when (e.Failure is StoreFailure.NoLeader or StoreFailure.TimedOut)
-        {
-            isNewest = false;
-        }
-
+        var isNewest = await TryCatchUpAsync(cancellation).ConfigureAwait(false);
         return (await InTurnAsync(isToServe: true, cancellation).ConfigureAwait(false), isNewest);
     }
 

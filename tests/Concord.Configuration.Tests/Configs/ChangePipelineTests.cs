@@ -1,9 +1,11 @@
 using System.Text;
+using Concord.Admission;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
+using Concord.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Configs;
@@ -116,6 +118,36 @@ public sealed class ChangePipelineTests : IAsyncLifetime
         await ConfigErrors.Of(() => MakeAsync("publish", new([], [never])), ConfigErrorCode.Contention, "");
 
         Assert.Equal(ConfigLimits.PublishAttempts, attempts);
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("cy", true)]
+    public async Task A_long_release_is_cancelled_only_if_another_user_waits(string waiting, bool isCancelled)
+    {
+        Task<Permit>? next = null;
+        var slow = new Stage(_ =>
+        {
+            next = _centre.Admission.Scheduler(WorkClass.ConfigRelease).AcquireAsync(waiting, default).AsTask();
+            _centre.Time.Advance(2 * WorkClass.ConfigRelease.WorkLimit!.Value);
+        });
+
+        var error = await Record.ExceptionAsync(() => MakeAsync("publish", new([slow], [])));
+
+        Assert.Equal(isCancelled ? true : null, error?.Message.Contains("took too long", StringComparison.Ordinal));
+        Assert.Equal(isCancelled ? "a=2" : "a=3", _centre.Settings("orders", "prod"));
+        (await next!).Dispose();
+    }
+
+    [Fact]
+    public async Task A_release_without_a_leader_fails_before_it_queues()
+    {
+        using var running = _centre.Admission.Scheduler(WorkClass.ConfigRelease).TryAcquire("cy");
+        _centre.IsWithoutLeader = true;
+
+        var error = await Assert.ThrowsAsync<StoreException>(() => MakeAsync("rollback", ChangePipeline.Default));
+
+        Assert.Equal(StoreFailure.TimedOut, error.Failure);
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using Concord.Admission;
-using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Http.Calls;
 using Concord.Server.WebConsole;
@@ -277,15 +276,16 @@ public sealed class ConfigMemoryTests
     }
 
     [Fact]
-    public async Task Edits_wait_for_a_place_and_do_not_delay_services()
+    public async Task Edits_wait_for_a_permit_and_do_not_delay_services()
     {
         await using var server = await AuthServer.StartAsync();
         using var http = new HttpClient { BaseAddress = new(server.Url) };
         await PublishAsync(http, keys: 1);
-        var turns = server.Server.Services.GetRequiredService<ConfigCallLimiter>();
-        for (var i = 0; i < turns.Places; i++)
+        var admission = server.Server.Services.GetRequiredService<AdmissionControl>();
+        var permits = new List<Permit>();
+        while (permits.Count < WorkClass.ConfigEdit.Concurrency)
         {
-            await turns.Editing.EnterAsync("others", Cancellation);
+            permits.Add(await admission.Scheduler(WorkClass.ConfigEdit).AcquireAsync("others", Cancellation));
         }
 
         using var text = new StringContent("a=2");
@@ -300,8 +300,8 @@ public sealed class ConfigMemoryTests
             new CallOptions(cancellationToken: Cancellation)
         );
 
-        // There are more calls than places, so each call must give its place back.
-        for (var i = 0; i < turns.Places + 50; i++)
+        // There are more calls than permits, so each call must release its own.
+        for (var i = 0; i < WorkClass.ConfigRead.Concurrency + 50; i++)
         {
             await http.GetStringAsync("/v1/apps/shop/prod/effective", Cancellation);
         }
@@ -309,7 +309,7 @@ public sealed class ConfigMemoryTests
         Assert.False(overRest.IsCompleted);
         Assert.False(overGrpc.ResponseAsync.IsCompleted);
 
-        turns.Editing.Leave();
+        permits[0].Dispose();
         using var saved = await overRest;
         Assert.Equal(HttpStatusCode.OK, saved.StatusCode);
         await overGrpc;

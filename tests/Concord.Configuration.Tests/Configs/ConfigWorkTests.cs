@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Concord.Admission;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
@@ -60,25 +61,28 @@ public sealed class ConfigWorkTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_call_that_waits_for_a_place_keeps_no_state_of_the_store(bool isToServe)
+    public async Task A_queued_request_keeps_no_state_of_the_store(bool isToServe)
     {
         await using var centre = new ConfigCentre();
         await centre.WriteAsync("k"u8.ToArray(), default);
-        var limiter = new ConfigCallLimiter(centre.Time);
-        var places = isToServe ? limiter.Reading : limiter.Editing;
-        for (var i = 0; i < limiter.Places; i++)
-        {
-            await places.EnterAsync("others", Cancellation);
-        }
-
-        using var turn = new ConfigCallLimiter.Turn(limiter, "ann");
-        var asker = centre.Store.For(null);
-        asker.Turn = turn;
-        var reading = isToServe ? asker.ReadToServeAsync(Cancellation) : asker.ReadAsync(Cancellation);
+        var work = isToServe ? WorkClass.ConfigRead : WorkClass.ConfigEdit;
+        using var permit = centre.Admission.Scheduler(work with { Concurrency = 1 }).TryAcquire("others")!;
+        using var request = new RequestContext(centre.Admission) { Work = work };
+        var asker = centre.Store.For(request);
+        Task reading = isToServe
+            ? asker.ReadAsync(static state => state.LastRelease(), Cancellation)
+            : new ConfigDrafts(asker, centre.Time).EditAsync(
+                ConfigCentre.Path("shop/prod"),
+                [new("a", "1")],
+                [],
+                null,
+                "ann",
+                Cancellation
+            );
 
         await UntilPresentStateIsGoneAsync(centre);
         Assert.False(reading.IsCompleted);
-        places.Leave();
+        permit.Dispose();
         await reading;
     }
 
@@ -107,7 +111,7 @@ public sealed class ConfigWorkTests
         }
 
         using var turn = new ConfigCallLimiter.Turn(limiter, "ann");
-        var asker = centre.Store.For(null);
+        var asker = centre.Store.For(caller: null);
         asker.Turn = turn;
         var listing = fleet.ListAsync(asker, "orders", "prod", Cancellation);
 
@@ -414,7 +418,7 @@ public sealed class ConfigWorkTests
     {
         var document = new ConfigDocument(
             Enum.Parse<ConfigFormat>(format, ignoreCase: true),
-            format is "json" or "yaml" ? """{"a": 1}""" : "a=1\n"
+            format == "yaml" ? "a: 1" : ""
         );
         var set = Enumerable.Range(0, 100).ToDictionary(static i => $"k{i}", static _ => "1");
         var steps = 0;

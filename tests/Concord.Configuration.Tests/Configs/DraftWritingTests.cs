@@ -1,3 +1,4 @@
+using Concord.Configuration.Drafts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -37,7 +38,10 @@ public sealed class DraftWritingTests
         await using var centre = new ConfigCentre();
         centre.BeforeApply = () =>
         {
-            centre.PutAsync($"orders/{first}", "a=1\n").GetAwaiter().GetResult();
+            new ConfigDrafts(centre.OtherMember(), centre.Time)
+                .PutAsync(ConfigCentre.Path($"orders/{first}"), new(ConfigFormat.Properties, "a=1\n"), "ann", default)
+                .GetAwaiter()
+                .GetResult();
             if (isPublished)
             {
                 centre.PublishAsync($"orders/{first}").GetAwaiter().GetResult();

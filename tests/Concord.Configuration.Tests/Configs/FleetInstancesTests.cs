@@ -42,7 +42,7 @@ public sealed class FleetInstancesTests
         }
 
         using var turn = new ConfigCallLimiter.Turn(limiter, "ann");
-        var asker = centre.Store.For(null);
+        var asker = centre.Store.For(caller: null);
         asker.Turn = turn;
         var (view, answer) = (await Task.Run(Follow), await Task.Run(AskAsync));
         var listing = fleet.ListAsync(asker, "orders", "prod", Cancellation);
@@ -113,8 +113,8 @@ public sealed class FleetInstancesTests
             await fleet.Listing.EnterAsync("others", Cancellation);
         }
 
-        var refused = fleet.ListAsync(centre.Store.For(null), "unknown", "prod", Cancellation);
-        var listing = fleet.ListAsync(centre.Store.For(null), "orders", "prod", Cancellation);
+        var refused = fleet.ListAsync(centre.Store.For(caller: null), "unknown", "prod", Cancellation);
+        var listing = fleet.ListAsync(centre.Store.For(caller: null), "orders", "prod", Cancellation);
 
         Assert.False(refused.IsCompleted || listing.IsCompleted);
         fleet.Listing.Leave();

@@ -1,3 +1,5 @@
+using Concord.Configuration.Drafts;
+using Concord.Configuration.Releases;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
@@ -38,7 +40,7 @@ public sealed class OverlappingRoutesTests
     }
 
     [Fact]
-    public async Task The_search_for_them_gives_way()
+    public async Task The_search_for_them_can_be_cancelled()
     {
         const int Routes = 300;
         await using var centre = new ConfigCentre();
@@ -46,13 +48,15 @@ public sealed class OverlappingRoutesTests
             .Range(0, Routes)
             .Select(static i => $"routes.r{i}.service=shop\nroutes.r{i}.match.hosts=h{i}.example.com\n");
         var steps = 0;
-        LongWork.Begin(() => steps++);
+        var draft = await centre.PutAsync("gateway/prod", string.Concat(routes));
+        var state = centre.Store.State(centre.Keys, () => steps++);
 
-        await centre.PutAsync("gateway/prod", string.Concat(routes));
+        TrafficCheck.Overlaps(state, draft.Path, draft.Record.Document!.Parse(draft.Path.Name));
         Assert.InRange(steps, Routes - 1, int.MaxValue);
 
         steps = 0;
-        await centre.PublishAsync("gateway/prod");
+        var change = PublishPlanner.Plan(state, [ConfigCentre.Target("gateway/prod")], new("", "ann"));
+        new ViewValidator().Validate(new(state, change, new("ann", ""), default));
         Assert.InRange(steps, Routes - 1, int.MaxValue);
     }
 

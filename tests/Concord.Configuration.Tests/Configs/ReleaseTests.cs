@@ -196,7 +196,7 @@ public sealed class ReleaseTests
         await using var centre = new ConfigCentre();
         await centre.PutAsync("billing/prod", "b=1\n");
         await centre.PutAsync("orders/prod", "a=1\n");
-        centre.BeforeApply = () => centre.PublishAsync("billing/prod").GetAwaiter().GetResult();
+        centre.BeforeApply = () => centre.PublishElsewhereAsync("billing/prod").GetAwaiter().GetResult();
 
         var outcome = await centre.PublishAsync("orders/prod");
 

@@ -172,27 +172,6 @@ public sealed class ViewTests
         async Task WaitAsync() => await centre.Store.Searching.EnterAsync(waiting, default);
     }
 
-    [Theory]
-    [InlineData("", false)]
-    [InlineData("bob", true)]
-    public async Task A_long_release_gives_way_to_the_release_of_another_user(string waiting, bool isEnded)
-    {
-        await using var centre = new ConfigCentre();
-        await centre.PutAsync("orders/prod", "colour=red\n");
-        var (before, next) = (centre.Revision, (Task?)null);
-        LongWork.Begin(() =>
-        {
-            next ??= centre.Store.Releasing.EnterAsync(waiting, default);
-            centre.Time.Advance(2 * ConfigCallLimiter.WorkMax);
-        });
-
-        var error = await Record.ExceptionAsync(() => centre.PublishAsync("orders/prod"));
-
-        Assert.Equal(isEnded ? ConfigCallLimiter.TookTooLong().Message : null, error?.Message);
-        Assert.Equal(isEnded, centre.Revision == before);
-        await next!;
-    }
-
     [Fact]
     public async Task A_search_can_give_way_within_a_document()
     {

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
@@ -7,6 +8,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
+using Concord.Store;
 using Concord.Tests.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -22,7 +24,8 @@ internal sealed class ConfigCentre : IAsyncDisposable
     public ConfigCentre()
     {
         _store = new(Time);
-        Store = new(_store);
+        Admission = new(Time, StoreException.Overloaded);
+        Store = new(_store, Admission);
         Drafts = new(Store, Time);
         Releases = new(Store, Time, NullLogger<ConfigReleases>.Instance);
         Views = new(Store);
@@ -30,6 +33,8 @@ internal sealed class ConfigCentre : IAsyncDisposable
     }
 
     public FakeTimeProvider Time { get; } = new(DateTimeOffset.UnixEpoch.AddDays(20_000));
+
+    public AdmissionControl Admission { get; }
 
     public ConfigStore Store { get; }
 
@@ -102,6 +107,16 @@ internal sealed class ConfigCentre : IAsyncDisposable
 
     public static ViewKey Key(string application, string environment, string labels, long release) =>
         ViewKey.From(application, environment, [], Labels.Parse(labels, "label").Items, "view", release);
+
+    /// <summary>Publishes through another member, which shares the data but not the queues.</summary>
+    public Task<ReleaseOutcome> PublishElsewhereAsync(string target) =>
+        new ConfigReleases(OtherMember(), Time, NullLogger<ConfigReleases>.Instance).PublishAsync(
+            [Target(target)],
+            new("ann", ""),
+            default
+        );
+
+    public ConfigStore OtherMember() => new(_store, new(Time, StoreException.Overloaded));
 
     public Task<StoredDraft> PutAsync(string path, ConfigFormat format, string content, string author = "ann") =>
         Drafts.PutAsync(Path(path), new ConfigDocument(format, content), author, default);

@@ -4,7 +4,6 @@ using Concord.Api.Native.Configs.Rpc;
 using Concord.Api.Native.Rpc;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Storage;
-using Concord.Store;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Concord.Api.Native.Configs;
@@ -15,7 +14,7 @@ public static class ConfigsSlice
     public static IServiceCollection AddConfigs(this IServiceCollection services)
     {
         services.TryAddSingleton(TimeProvider.System);
-        services.TryAddSingleton(static provider => new ConfigStore(provider.GetRequiredService<IStore>()));
+        services.TryAddSingleton<ConfigStore>();
         services.AddSingleton<ConfigAccess>();
         services.AddSingleton<ConfigCallLimiter>();
         services.AddSingleton<ConfigHub>();

@@ -19,7 +19,5 @@ public sealed class ConfigCaches
 
     public ImportIndex Imports { get; } = new();
 
-    public FairPlaces Releasing { get; } = new(1);
-
     public FairPlaces Searching { get; } = new(1);
 }

@@ -11,25 +11,20 @@ namespace Concord.Configuration.Storage;
 /// <summary>The store as the configuration centre uses it on behalf of one caller.</summary>
 public sealed class ConfigStore : CallerStore
 {
+    private readonly AdmissionControl _admission;
     private readonly ConfigCaches _caches;
 
     /// <summary>For the server itself.</summary>
-    public ConfigStore(IStore store)
-        : this(store, null, isServer: true, new()) { }
+    public ConfigStore(IStore store, AdmissionControl admission)
+        : this(store, admission, null, isServer: true, new()) { }
 
-    private ConfigStore(IStore store, Caller? caller, bool isServer, ConfigCaches caches)
-        : base(store, caller, isServer) => _caches = caches;
+    private ConfigStore(IStore store, AdmissionControl admission, Caller? caller, bool isServer, ConfigCaches caches)
+        : base(store, caller, isServer) => (_admission, _caches) = (admission, caches);
 
     /// <summary>
     /// The call that uses the store. Memory that is kept for it counts there. Null where calls are not counted.
     /// </summary>
-    public RequestMemory? Call { get; private init; }
-
-    /// <summary>
-    /// Lets only one release of this member be written at a time. Several at once would only make each other plan
-    /// again. Users take turns.
-    /// </summary>
-    public FairPlaces Releasing => _caches.Releasing;
+    public RequestMemory? Call { get; set; }
 
     /// <summary>
     /// Lets only one search run at a time, and users take turns. A search reads every setting that its user may see,
@@ -43,7 +38,7 @@ public sealed class ConfigStore : CallerStore
     public string User => Caller?.User ?? "";
 
     /// <summary>Who takes turns with others: the user, or the client address if there is none.</summary>
-    public string UserOrAddress => User.Length > 0 ? User : Call?.Address ?? "";
+    public string UserOrAddress => User.Length > 0 ? User : Context?.Address ?? Call?.Address ?? "";
 
     /// <summary>The name of this member, for the list of instances.</summary>
     public string MemberName() => Store.Status.MemberName;
@@ -69,7 +64,15 @@ public sealed class ConfigStore : CallerStore
 
     /// <summary>The store as one caller may use it.</summary>
     public ConfigStore For(Caller? caller, RequestMemory? call = null, bool isForPage = false) =>
-        new(Store, caller, isServer: false, _caches) { Call = call, IsForPage = isForPage };
+        new(Store, _admission, caller, isServer: false, _caches) { Call = call, IsForPage = isForPage };
+
+    /// <summary>The store with the permissions, the work class and the memory account of one request.</summary>
+    public ConfigStore For(RequestContext context) =>
+        new(Store, _admission, context.Caller, isServer: false, _caches)
+        {
+            Context = context,
+            IsForPage = context.IsForPage,
+        };
 
     /// <summary>What the caller may do in a state.</summary>
     /// <exception cref="ConfigException">The caller's credentials were rejected.</exception>
@@ -87,6 +90,7 @@ public sealed class ConfigStore : CallerStore
         foreach (var item in items)
         {
             sum += bytes(item);
+            Context?.Retain(sum);
             yield return Call?.TryGrowList(sum) == false
                 ? throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message)
                 : item;
@@ -109,6 +113,25 @@ public sealed class ConfigStore : CallerStore
     public ConfigState State(KeySpaceView view, Action checkpoint) =>
         new(view, _caches, Rights(view)) { Checkpoint = checkpoint };
 
+    /// <summary>Works on this member's present state under a permit. It does not wait for a leader.</summary>
+    /// <param name="client">The fairness key of background work.</param>
+    public Task<T> RunAsync<T>(
+        WorkClass workClass,
+        Func<ConfigState, T> work,
+        CancellationToken cancellation,
+        string? client = null
+    ) => AdmitAsync(Freshness.Local, workClass, state => ValueTask.FromResult(work(state)), client, cancellation);
+
+    /// <summary>Works on the newest state if this member can get it, and otherwise on its own.</summary>
+    public Task<T> ReadAsync<T>(Func<ConfigState, T> work, CancellationToken cancellation) =>
+        AdmitAsync(
+            Freshness.NewestIfPossible,
+            WorkClass.ConfigRead,
+            state => ValueTask.FromResult(work(state)),
+            null,
+            cancellation
+        );
+
     public async ValueTask<ConfigState> ReadAsync(CancellationToken cancellation) =>
         State(await ReadForWorkAsync(cancellation));
 
@@ -120,7 +143,11 @@ public sealed class ConfigStore : CallerStore
         var (view, isNewest) = await ReadIfPossibleAsync(cancellation);
 
         // A page says itself that its server has no leader.
-        return new(view, _caches, Rights(view)) { IsStale = !isNewest && !IsForPage };
+        return new(view, _caches, Rights(view))
+        {
+            IsStale = !isNewest && !IsForPage,
+            Checkpoint = Context is null ? LongWork.Step : Context.Deadline.Check,
+        };
     }
 
     /// <summary>
@@ -134,31 +161,11 @@ public sealed class ConfigStore : CallerStore
         CancellationToken cancellation
     )
     {
-        if (options.IsExclusive)
-        {
-            await Releasing.EnterAsync(UserOrAddress, cancellation);
-            try
-            {
-                LongWork.Add(GivingWayAt(Releasing));
-                return await UpdateAsync(options with { IsExclusive = false }, plan, cancellation);
-            }
-            finally
-            {
-                Releasing.Leave();
-            }
-        }
-
         for (var attempt = 0; attempt < options.Attempts; attempt++)
         {
-            var update = plan(await ReadAsync(cancellation));
-            if (options.IsDryRun || update.Transaction is null)
+            if (await AdmitAsync(Freshness.Newest, options.Work, TryCommitAsync, null, cancellation) is { } outcome)
             {
-                return (update.Result, 0);
-            }
-
-            if (await TryWriteAsync(update.Transaction, update.Rights, cancellation) is { } revision)
-            {
-                return (update.Result, revision);
+                return outcome;
             }
         }
 
@@ -170,6 +177,14 @@ public sealed class ConfigStore : CallerStore
                 "Try again."
             )
         );
+
+        async ValueTask<(T, long)?> TryCommitAsync(ConfigState state)
+        {
+            var (result, transaction, rights) = plan(state);
+            var revision =
+                options.IsDryRun || transaction is null ? 0 : await TryWriteAsync(transaction, rights, cancellation);
+            return revision is null ? null : (result, revision.Value);
+        }
     }
 
     /// <summary>Runs a transaction. Returns its revision, or null if a comparison failed.</summary>
@@ -204,5 +219,49 @@ public sealed class ConfigStore : CallerStore
                 throw ConfigRights.Refused(result.Error),
             var error => throw new InvalidOperationException($"The store refused a write: {error}."),
         };
+    }
+
+    /// <summary>
+    /// Catches up, acquires a permit, takes the view and works, in this order. So no permit is held while waiting for a
+    /// leader, and queued work retains no values that the store has dropped.
+    /// </summary>
+    /// <remarks>
+    /// The permit of the endpoint's own work class stays with the request, because the response is built under it too.
+    /// </remarks>
+    private async Task<T> AdmitAsync<T>(
+        Freshness freshness,
+        WorkClass workClass,
+        Func<ConfigState, ValueTask<T>> work,
+        string? client,
+        CancellationToken cancellation
+    )
+    {
+        // A request holds one permit at a time, so work classes cannot deadlock.
+        Context?.ReleasePermit();
+        if (freshness == Freshness.Newest)
+        {
+            await CatchUpAsync(cancellation);
+        }
+        else if (freshness == Freshness.NewestIfPossible)
+        {
+            await TryCatchUpAsync(cancellation);
+        }
+
+        if (Context?.Work == workClass)
+        {
+            await Context.AdmitAsync();
+            return await work(State(View(), Context.Deadline.Check));
+        }
+
+        client ??= workClass.Fairness == Fairness.User ? UserOrAddress : Context?.Address ?? "";
+        using var permit = await _admission.Scheduler(workClass).AcquireAsync(client, cancellation);
+        return await work(State(View(), permit.Deadline.Check));
+    }
+
+    private enum Freshness
+    {
+        Local,
+        NewestIfPossible,
+        Newest,
     }
 }

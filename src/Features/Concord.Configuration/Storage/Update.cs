@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
@@ -11,13 +12,18 @@ namespace Concord.Configuration.Storage;
 public sealed record Update<T>(T Result, TransactionOperation? Transaction, IReadOnlyList<RequiredRight> Rights);
 
 /// <param name="Subject">Names what is written, for the error after the last attempt.</param>
-/// <param name="IsExclusive">Updates of this kind always conflict, so a member makes one at a time.</param>
 /// <param name="IsDryRun">The update is planned but not committed.</param>
-public sealed record UpdateOptions(string Subject, int Attempts, bool IsExclusive, bool IsDryRun)
+public sealed record UpdateOptions(string Subject, int Attempts, WorkClass Work, bool IsDryRun)
 {
     public static UpdateOptions Draft(ConfigPath path, bool isDryRun = false) =>
-        new(path.Text, ConfigLimits.EditAttempts, IsExclusive: false, isDryRun);
+        new(path.Text, ConfigLimits.EditAttempts, WorkClass.ConfigEdit, isDryRun);
 
+    /// <summary>A preview conflicts with nothing, so it does not queue with the releases.</summary>
     public static UpdateOptions Release(bool isDryRun) =>
-        new("The configurations", ConfigLimits.PublishAttempts, IsExclusive: !isDryRun, isDryRun);
+        new(
+            "The configurations",
+            ConfigLimits.PublishAttempts,
+            isDryRun ? WorkClass.ConfigEdit : WorkClass.ConfigRelease,
+            isDryRun
+        );
 }
