@@ -1,5 +1,6 @@
 using Concord.Admission;
 using Concord.Api;
+using Concord.Api.Errors;
 using Concord.Http.Calls;
 using Concord.Http.InProcess;
 using Concord.Operations;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Concord.Api.Errors;
 using Concord.Mvcc;
 using Concord.Operations;
 using Concord.Protocol.V1;

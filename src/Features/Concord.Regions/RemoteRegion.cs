@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Security.Authentication;
 using Concord.Admission;
 using Concord.Connectors;
-using Concord.Http.Grpc;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
 using Google.Protobuf;
@@ -57,7 +56,7 @@ public sealed class RemoteRegion : IRegionStore
         // The largest answer is a list of all values. They may take a third of this (GlobalValues.RequireRoom).
         var answerBytesMax = (int)Math.Min((memoryBytes ?? ProcessLimits.MemoryBytes) / 8, int.MaxValue);
         _region = region;
-        _answers = new(fieldsMax ?? MessageFields.Most);
+        _answers = new(fieldsMax ?? ResourceLimits.MessageFields(ProcessLimits.MemoryBytes));
         _channels =
         [
             .. region.Urls.Select(url =>

@@ -94,7 +94,7 @@ public sealed class ListScheduler(AdmissionControl admission)
         while (true)
         {
             var entered = scheduler;
-            using var permit = await entered.AcquireAsync(store.Call?.Address ?? "", cancellation);
+            using var permit = await entered.AcquireAsync(store.Context?.Address ?? "", cancellation);
             var state = store.State();
             scheduler = entered == OfFewInstances ? choose(state) ?? entered : entered;
             if (scheduler == entered)

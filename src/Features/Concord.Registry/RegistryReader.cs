@@ -1,6 +1,5 @@
 using Concord.Admission;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
 using Concord.Registry.Model;
 using Concord.Registry.Planning;
 using Concord.Registry.Push;
@@ -59,7 +58,7 @@ public sealed class RegistryReader(RegistryStore store)
                 ? new(services, zones, next, state.Revision)
                 : throw new StoreException(
                     StoreFailure.TooManyRequests,
-                    $"{CallGate.Message} A list of fewer than {services.Count} services needs less."
+                    $"{MemoryBudget.ExhaustedMessage} A list of fewer than {services.Count} services needs less."
                 );
         }
     }
@@ -147,7 +146,7 @@ public sealed class RegistryReader(RegistryStore store)
         {
             throw new StoreException(
                 StoreFailure.TooManyRequests,
-                $"{CallGate.Message} A list of fewer than {found.Instances.Count} instances needs less."
+                $"{MemoryBudget.ExhaustedMessage} A list of fewer than {found.Instances.Count} instances needs less."
             );
         }
     }
@@ -159,7 +158,8 @@ public sealed class RegistryReader(RegistryStore store)
     private static long BytesOf(IReadOnlyList<ServiceView> services) =>
         services.Sum(static one => ServiceBytes + (TagBytes * one.Tags.Count));
 
-    private bool TryHold(long bytes) => bytes <= MemoryBudget.BytesPerCall || store.Call?.TryHoldList(bytes) != false;
+    private bool TryHold(long bytes) =>
+        bytes <= MemoryBudget.BytesPerCall || store.Context?.Memory?.TryResize(bytes) != false;
 }
 
 /// <param name="Next">Where the page ends. Empty if nothing follows.</param>

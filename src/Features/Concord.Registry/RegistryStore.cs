@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Concord.Admission;
-using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Registry.Expiry;
@@ -31,9 +30,6 @@ public sealed class RegistryStore : CallerStore
     /// <summary>Changes of known instances may go beyond the quota until the key space has this size.</summary>
     public long SizeBytesMax { get; init; } = long.MaxValue;
 
-    /// <summary>The call that uses the store, to account for kept memory; null if calls are not counted.</summary>
-    public RequestMemory? Call { get; private init; }
-
     /// <summary>The user whose permissions are checked; empty: none.</summary>
     public string User => Caller?.User ?? "";
 
@@ -62,11 +58,11 @@ public sealed class RegistryStore : CallerStore
         Store.KeepAliveAsync(lease, cancellation);
 
     /// <summary>The store as one caller may use it.</summary>
-    public RegistryStore For(Caller? caller, RequestMemory? call = null, bool isForPage = false) =>
-        new(Store, caller, isServer: false, _others, Admission)
+    public RegistryStore For(RequestContext request) =>
+        new(Store, request.Caller, isServer: false, _others, Admission)
         {
-            Call = call,
-            IsForPage = isForPage,
+            Context = request,
+            IsForPage = request.IsForPage,
             SizeBytesMax = SizeBytesMax,
         };
 

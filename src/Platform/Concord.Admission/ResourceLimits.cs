@@ -119,4 +119,7 @@ public static class ResourceLimits
     /// </summary>
     public static int Concurrency(long memoryBytes, long bytesEach) =>
         (int)Math.Clamp(memoryBytes / 8 / bytesEach, 1, Math.Min(64, 2 * Environment.ProcessorCount));
+
+    /// <summary>The fields of one protobuf message. Their objects take about a tenth of the memory.</summary>
+    public static long MessageFields(long memoryBytes) => memoryBytes / 2048;
 }

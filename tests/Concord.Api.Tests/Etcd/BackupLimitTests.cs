@@ -1,4 +1,5 @@
 using Concord.Admission;
+using Concord.Api;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Operations;

@@ -115,12 +115,12 @@ public sealed class AgentChecksTests : IAsyncDisposable
         await RegisterAsync("a", "host-a");
         await UntilAsync(() => _board.Count == 1);
         var memory = new MemoryBudget(1 << 20);
-        using var share = new RequestMemory(memory, "agent");
+        using var share = TestAdmission.Request(memory, "agent");
 
-        using var stream = new CheckStream(new("host-a", _board, _centre.Store, _centre.Time, share: share), () => { });
+        using var stream = new CheckStream(new("host-a", _board, _centre.Store.For(share), _centre.Time), () => { });
         await stream.NextAsync();
 
-        Assert.InRange(memory.Used, MemoryBudget.BytesPerCall + 1, 2 * MemoryBudget.BytesPerCall);
+        Assert.InRange(memory.Used, 1, MemoryBudget.BytesPerCall);
     }
 
     /// <summary>A wait that stays registered for a change of rights also keeps the signal of its host.</summary>
@@ -256,7 +256,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         Say(checking: "host-a");
         await RegisterAsync("a", "host-a");
         await UntilAsync(() => _board.Count == 1);
-        var agent = _centre.Store.For(new("agent", long.MaxValue));
+        var agent = _centre.Store.For(new(TestAdmission.Create()) { Caller = new("agent", long.MaxValue) });
         using var stream = new CheckStream(new AgentChecks("host-a", _board, agent, _centre.Time, presence), () =>
             _centre.Time.Advance(TimeSpan.FromMilliseconds(50))
         );
@@ -289,7 +289,7 @@ public sealed class AgentChecksTests : IAsyncDisposable
         _listener.Start();
         using var presence = new AgentPresence(_centre.Store, _centre.Time, NullLogger<AgentPresence>.Instance);
         await Task.WhenAll(_centre.StartHubAsync(), presence.StartAsync(default));
-        var mallory = _centre.Store.For(new("mallory", long.MaxValue));
+        var mallory = _centre.Store.For(new(TestAdmission.Create()) { Caller = new("mallory", long.MaxValue) });
         await new RegistryWriter(mallory, _centre.Time) { Node = "host-a" }.RegisterAsync(
             RegistryCentre.Instance("hers", "a", state: InstanceState.Starting, persistent: true, check: Target),
             0,
@@ -373,7 +373,13 @@ public sealed class AgentChecksTests : IAsyncDisposable
 
         CheckStream Open(string user) =>
             new(
-                new AgentChecks("host-a", _board, _centre.Store.For(new(user, long.MaxValue)), _centre.Time, presence),
+                new AgentChecks(
+                    "host-a",
+                    _board,
+                    _centre.Store.For(new(TestAdmission.Create()) { Caller = new(user, long.MaxValue) }),
+                    _centre.Time,
+                    presence
+                ),
                 () => _centre.Time.Advance(TimeSpan.FromMilliseconds(50))
             );
     }
@@ -508,8 +514,8 @@ public sealed class AgentChecksTests : IAsyncDisposable
         }
 
         _board.Set(Enumerable.Range(0, Count).Select(n => _centre.Find("web", $"i{n}")!));
-        using var call = new RequestMemory(new(4 << 20), "here");
-        using var stream = new CheckStream(new("host-a", _board, _centre.Store, _centre.Time, share: call), () => { });
+        using var call = TestAdmission.Request(new(4 << 20), "here");
+        using var stream = new CheckStream(new("host-a", _board, _centre.Store.For(call), _centre.Time), () => { });
         List<WatchChecksResponse> parts = [await stream.NextAsync()];
         while (parts[^1].More)
         {
@@ -595,8 +601,8 @@ public sealed class AgentChecksTests : IAsyncDisposable
         using var stream = Watch("host-a");
         await Wait.UntilAsync(() => places.HasWaitingBesides("other"), "the stream waits for a place");
 
-        using var call = new RequestMemory(new(100_000), "here");
-        var crowded = new AgentChecks("host-a", _board, _centre.Store, _centre.Time, share: call);
+        using var call = TestAdmission.Request(new(100_000), "here");
+        var crowded = new AgentChecks("host-a", _board, _centre.Store.For(call), _centre.Time);
         var refusal = await Assert.ThrowsAsync<StoreException>(() =>
             crowded.RunAsync(stream, default).WaitAsync(Wait.Bound)
         );

@@ -171,7 +171,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         await _centre.RegisterAsync("orders", "a");
         await _centre.StartHubAsync();
         var memory = new MemoryBudget(5_000);
-        var store = _centre.Store.For(null, new(memory, "here"));
+        var store = _centre.Store.For(TestAdmission.Request(memory, "here"));
         using (await StartAsync("orders"))
         using (await StartAsync("orders"))
         {
@@ -204,7 +204,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
     public async Task A_view_that_grows_beyond_the_memory_of_calls_ends()
     {
         var memory = new MemoryBudget(50_000);
-        var store = _centre.Store.For(null, new(memory, "here"));
+        var store = _centre.Store.For(TestAdmission.Request(memory, "here"));
         using var following = await InstancesSubscription.StartAsync(
             _centre.Hub,
             store,
@@ -238,10 +238,13 @@ public sealed class RegistryHubTests : IAsyncDisposable
         }
 
         var query = RegistryCentre.Query("orders", zone: "nowhere");
-        using var call = new RequestMemory(new(40_000), "here");
-        var reader = new RegistryReader(_centre.Store.For(null, call));
+        using var call = TestAdmission.Request(new(40_000), "here");
+        var reader = new RegistryReader(_centre.Store.For(call));
 
         Assert.Throws<StoreException>(() => _centre.Hub.Join(query, new(), call));
+
+        // A real request has paid its fixed cost before it makes a list.
+        Assert.True(call.Memory!.Budget.Open("here").TryGrow(MemoryBudget.BytesPerCall));
         await Assert.ThrowsAsync<StoreException>(() => reader.InstancesAsync(query, Patience));
         await Assert.ThrowsAsync<StoreException>(() => reader.ServicesAsync("", "", Page.All, Patience));
     }
@@ -670,8 +673,8 @@ public sealed class RegistryHubTests : IAsyncDisposable
     public void One_address_leaves_half_of_the_views_for_others(bool isWhole)
     {
         var memory = new MemoryBudget(1 << 30);
-        using RequestMemory greedy = new(memory, "here"),
-            modest = new(memory, "there");
+        using RequestContext greedy = TestAdmission.Request(memory, "here"),
+            modest = TestAdmission.Request(memory, "there");
         var signal = new FollowerSignal();
         var half = isWhole
             ? (int)(MemoryPool.FilteredViews.Limit / MemoryPool.ViewEntryBytes)
@@ -686,7 +689,7 @@ public sealed class RegistryHubTests : IAsyncDisposable
         _centre.Hub.Join(RegistryCentre.Query("orders"), signal, modest);
         _centre.Hub.Join(RegistryCentre.Query("orders", tag: "blue"), signal, modest);
 
-        InstancesEntry Join(int number, RequestMemory call) =>
+        InstancesEntry Join(int number, RequestContext call) =>
             _centre.Hub.Join(RegistryCentre.Query($"s{number}", tag: isWhole ? "" : "red"), signal, call);
     }
 

@@ -21,7 +21,7 @@ public sealed class RegistryListTests : IAsyncDisposable
 {
     private readonly RegistryCentre _centre = new();
 
-    private RegistryReader Reader => new(_centre.Store.For(null));
+    private RegistryReader Reader => new(_centre.Store.For(new(TestAdmission.Create())));
 
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
 
@@ -167,7 +167,9 @@ public sealed class RegistryListTests : IAsyncDisposable
     public async Task Known_instances_go_beyond_the_quota_only_as_far_as_the_memory_allows()
     {
         var full = new FullStore(_centre.Time) { IsFull = true };
-        var store = new RegistryStore(TestAdmission.Create(), full) { SizeBytesMax = full.View.SizeBytes }.For(null);
+        var store = new RegistryStore(TestAdmission.Create(), full) { SizeBytesMax = full.View.SizeBytes }.For(
+            new(TestAdmission.Create())
+        );
 
         await store.GrantAsync(10, default, isForKnown: true);
 
@@ -182,8 +184,11 @@ public sealed class RegistryListTests : IAsyncDisposable
             await _centre.RegisterAsync("orders", $"i{i}", zone: $"z{i}");
         }
 
-        using var call = new RequestMemory(new(40_000), "here");
-        var reader = new RegistryReader(_centre.Store.For(null, call));
+        using var call = TestAdmission.Request(new(40_000), "here");
+        var reader = new RegistryReader(_centre.Store.For(call));
+
+        // A real request has paid its fixed cost before it makes a list.
+        Assert.True(call.Memory!.Budget.Open("here").TryGrow(MemoryBudget.BytesPerCall));
 
         await reader.ServicesAsync("", "", Page.All, default);
         await Assert.ThrowsAsync<StoreException>(() =>
@@ -195,10 +200,10 @@ public sealed class RegistryListTests : IAsyncDisposable
     public async Task The_view_that_a_long_poll_answers_with_counts()
     {
         await _centre.FillAsync("orders", 300);
-        using var call = new RequestMemory(new(40_000), "here");
+        using var call = TestAdmission.Request(new(40_000), "here");
         var view = _centre.Resolve(RegistryCentre.Query("orders"));
 
-        Assert.Throws<StoreException>(() => new RegistryReader(_centre.Store.For(null, call)).Keep(view));
+        Assert.Throws<StoreException>(() => new RegistryReader(_centre.Store.For(call)).Keep(view));
     }
 
     [Fact]
@@ -355,7 +360,7 @@ public sealed class RegistryListTests : IAsyncDisposable
     private Task<InstancesSubscription> FollowAsync(string service, long known = 0) =>
         InstancesSubscription.StartAsync(
             _centre.Hub,
-            _centre.Store.For(null),
+            _centre.Store.For(new(TestAdmission.Create())),
             RegistryCentre.Query(service),
             known,
             default

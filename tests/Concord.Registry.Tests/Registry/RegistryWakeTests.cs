@@ -145,14 +145,14 @@ public sealed class RegistryWakeTests : IAsyncDisposable
         var query = RegistryCentre.Query("orders");
         using var alice = await InstancesSubscription.StartAsync(
             _centre.Hub,
-            _centre.Store.For(new("alice", long.MaxValue)),
+            _centre.Store.For(new(TestAdmission.Create()) { Caller = new("alice", long.MaxValue) }),
             query,
             0,
             _ending.Token
         );
         using var root = await InstancesSubscription.StartAsync(
             _centre.Hub,
-            _centre.Store.For(new("root", long.MaxValue)),
+            _centre.Store.For(new(TestAdmission.Create()) { Caller = new("root", long.MaxValue) }),
             query,
             0,
             _ending.Token

@@ -1,6 +1,4 @@
 using Concord.Http;
-using Concord.Http.Calls;
-using Concord.Http.InProcess;
 using Concord.Protocol.V1;
 using Concord.Registry;
 using Concord.Registry.Model;
@@ -14,8 +12,7 @@ namespace Concord.Api.Native.Registry;
 /// </summary>
 public sealed class RegistryAccess(RegistryStore store, RegistryRoom room, TimeProvider time)
 {
-    public RegistryStore Store(HttpContext http) =>
-        store.For(http.Caller(), http.Features.Get<RequestMemory>(), ForwardedClient.IsForPage(http));
+    public RegistryStore Store(HttpContext http) => store.For(http.Context());
 
     /// <exception cref="Concord.Registry.Model.RegistryException">The agent name is invalid.</exception>
     public RegistryWriter Writer(HttpContext http) => new(Store(http), time) { Node = NodeOf(http), Room = room };

@@ -1,6 +1,5 @@
 using Concord.Admission;
 using Concord.Checks;
-using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
 using Concord.Registry.Expiry;
@@ -21,14 +20,12 @@ namespace Concord.Registry.Checks;
 /// <param name="node">The agent.</param>
 /// <param name="store">The store with the permissions of the agent.</param>
 /// <param name="agents">This is notified while the agent has something to check.</param>
-/// <param name="share">It counts the memory of the list. Null where memory is not counted.</param>
 public sealed class AgentChecks(
     string node,
     AgentCheckIndex board,
     RegistryStore store,
     TimeProvider time,
-    AgentPresence? agents = null,
-    RequestMemory? share = null
+    AgentPresence? agents = null
 )
 {
     /// <summary>Instances in one message: some hundred kilobytes.</summary>
@@ -136,7 +133,9 @@ public sealed class AgentChecks(
             void Hold(long newsBytes)
             {
                 if (
-                    share?.TryHoldList((ToldBytes * Math.Max(instances.Count, _told.Capacity / 2)) + newsBytes) == false
+                    store.Context?.Memory?.TryResize(
+                        (ToldBytes * Math.Max(instances.Count, _told.Capacity / 2)) + newsBytes
+                    ) == false
                 )
                 {
                     throw ViewMemory.NoRoom();

@@ -3,8 +3,6 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Threading.Tasks.Sources;
 using Concord.Admission;
-using Concord.Http.Calls;
-using Concord.Http.Grpc;
 using Concord.Protocol.V1;
 using Concord.Registry.Model;
 using Concord.Registry.Views;
@@ -43,7 +41,7 @@ public sealed class InstancesSubscription : IDisposable
         _hub = hub;
         _store = store;
         _signal = new();
-        _entry = hub.Join(query, _signal, store.Call, fingerprint != 0 ? revision : 0);
+        _entry = hub.Join(query, _signal, store.Context, fingerprint != 0 ? revision : 0);
         _cancellation = cancellation;
         _cancelling = cancellation.UnsafeRegister(static following => ((InstancesSubscription)following!).Wake(), this);
         Revision =
@@ -323,6 +321,9 @@ public sealed class PublishedInstances
     /// <summary>How many short messages are kept for distinct revisions, while this version is the newest.</summary>
     private const int DeltasMax = 64;
 
+    /// <summary>A message of this size is part of the fixed cost of a request, so it need not be shared.</summary>
+    private const int ShortDeltaBytes = 16 << 10;
+
     /// <summary>An instance in a recent version. Its record is usually shared with other versions.</summary>
     private const long RecentInstanceBytes = 256;
 
@@ -393,7 +394,7 @@ public sealed class PublishedInstances
 
             var since = DifferenceSince(revision, history);
             var bytes = 0;
-            if (since is null || since.Bytes > Math.Max(_deltaRoom, LeanCall.SmallBytes))
+            if (since is null || since.Bytes > Math.Max(_deltaRoom, ShortDeltaBytes))
             {
                 message = _full.Value;
             }
@@ -404,7 +405,7 @@ public sealed class PublishedInstances
             }
 
             // A message can be a few bytes longer than its estimate, so a long one may have no room after all.
-            if (bytes <= _deltaRoom && (bytes > LeanCall.SmallBytes || _deltas.Count < DeltasMax))
+            if (bytes <= _deltaRoom && (bytes > ShortDeltaBytes || _deltas.Count < DeltasMax))
             {
                 _deltaRoom -= bytes;
                 _deltas.Add(revision, message);
@@ -603,10 +604,12 @@ public static class WatchFrames
 
     private static byte[] Framed(WatchServicesResponse message)
     {
+        // gRPC puts one byte for the compression and four for the length before a message.
+        const int PrefixBytes = 5;
         var size = message.CalculateSize();
-        var frame = new byte[LeanCall.PrefixBytes + size];
+        var frame = new byte[PrefixBytes + size];
         BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), size);
-        message.WriteTo(frame.AsSpan(LeanCall.PrefixBytes));
+        message.WriteTo(frame.AsSpan(PrefixBytes));
         return frame;
     }
 }

@@ -1,6 +1,5 @@
 using Concord.Admission;
 using Concord.Configuration.Delivery;
-using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Registry.Model;
 using Concord.Registry.Records;
@@ -106,18 +105,18 @@ public sealed class RegistryHub : IDisposable
     }
 
     /// <summary>Begins to follow a view; <see cref="Leave"/> ends it.</summary>
-    /// <param name="call">The call on whose behalf the view is kept.</param>
+    /// <param name="request">The call on whose behalf the view is kept.</param>
     /// <param name="known">
     /// The revision of the follower's own view. If the shared view is older, it is refreshed.
     /// </param>
     /// <exception cref="StoreException">There is no memory for another view.</exception>
-    public InstancesEntry Join(InstanceQuery query, FollowerSignal signal, RequestMemory? call, long known = 0)
+    public InstancesEntry Join(InstanceQuery query, FollowerSignal signal, RequestContext? request, long known = 0)
     {
         // Views are resolved outside of the lock, because clients may ask for any number of them and everybody else
         // waits for the lock.
         InstancesEntry? entry;
         ResolvedInstances? ready = null;
-        while ((entry = TryEnter(query, signal, call, ready)) is null)
+        while ((entry = TryEnter(query, signal, request, ready)) is null)
         {
             ready = ResolvedInstances.Of(_store.State(), query);
         }
@@ -278,7 +277,7 @@ public sealed class RegistryHub : IDisposable
     private InstancesEntry? TryEnter(
         InstanceQuery query,
         FollowerSignal signal,
-        RequestMemory? call,
+        RequestContext? request,
         ResolvedInstances? ready
     )
     {
@@ -291,7 +290,7 @@ public sealed class RegistryHub : IDisposable
                     return null;
                 }
 
-                var memory = call?.Keep();
+                var memory = request?.RetainView();
                 memory?.Begin(InstancesEntry.BytesOf(ready));
                 entry = new(query, PublishedInstances.First(ready), memory)
                 {

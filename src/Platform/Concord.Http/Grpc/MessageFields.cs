@@ -24,8 +24,7 @@ public static class MessageFields
     /// <summary>The number of fields of each request that has many. The parser does not know the call.</summary>
     private static readonly ConditionalWeakTable<IMessage, StrongBox<int>> Counts = [];
 
-    /// <summary>The objects of this many fields take about a tenth of the memory.</summary>
-    public static long Most { get; } = ProcessLimits.MemoryBytes / 2048;
+    public static long Most { get; } = ResourceLimits.MessageFields(ProcessLimits.MemoryBytes);
 
     /// <param name="empty">Any message of the same type.</param>
     public static bool Exceed(ReadOnlySequence<byte> message, IMessage empty, long most) =>

@@ -271,8 +271,8 @@ public sealed class RegistryService(
         try
         {
             var http = context.GetHttpContext();
-            var share = http.Features.Get<RequestMemory>();
-            await new AgentChecks(RegistryAccess.Node(http), board, access.Store(http), time, agents, share).RunAsync(
+
+            await new AgentChecks(RegistryAccess.Node(http), board, access.Store(http), time, agents).RunAsync(
                 responseStream,
                 ending.Token
             );

@@ -1,6 +1,7 @@
+using Concord.Api.Errors;
 using Grpc.Core;
 
-namespace Concord.Operations;
+namespace Concord.Api;
 
 /// <summary>
 /// Limits the backups that a member sends at the same time. Each keeps buffers and a list of all keys while it waits

@@ -1,10 +1,11 @@
 using Concord.Http.Errors;
+using Concord.Operations;
 using Concord.Protocol.V1;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Concord.Operations;
+namespace Concord.Api.Errors;
 
 /// <summary>
 /// Errors as gRPC statuses. A trailer has a stable code, the message and the remedy
